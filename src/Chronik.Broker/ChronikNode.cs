@@ -334,7 +334,7 @@ public sealed class ChronikNode : IBrokerNode
         int most, PartitionOrder order, string filter = "", IReadOnlySet<PartitionId>? shown = null) =>
         new LedPartitions(_parts.Partitions).Find(most, order, filter, shown);
 
-    internal Task<List<BlockedMove>> FindBlockedMovesAsync() => BlockedMoves.FindAsync(_parts.Partitions, _parts.Node.Meters);
+    internal Task<List<BlockedSender>> FindBlockedSendersAsync() => BlockedSenders.FindAsync(_parts.Partitions, _parts.Node.Meters);
 
     /// <summary>Null when this node does not lead the partition.</summary>
     public LedPartition? DescribeLed(PartitionId group) => new LedPartitions(_parts.Partitions).Describe(group);

@@ -121,8 +121,8 @@ internal sealed class NodeParts : IDisposable
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
         LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, calls.AskAsync);
-        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new MoveRouter(Node, Partitions, leaders), Node.Time);
-        Node.SendMove = Schedules.Moves.SendAsync;
+        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new DeliveryRouter(Node, Partitions, leaders), Node.Time);
+        Node.SendDelivery = Schedules.Moves.SendAsync;
         _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,

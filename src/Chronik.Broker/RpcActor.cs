@@ -27,7 +27,7 @@ namespace Chronik.Broker;
 ///   another node's coordinator - ShareStateRequest -----> rpc -- CoordinatorOrder -> replicas that lead here, which answer
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's registry - ReadSchemas, AppendSchemas -> rpc -- the replica of _schemas that leads here
-///   another node's replica - AppendMove ----------------> rpc -- appended to the partition that is led here
+///   another node's replica - AppendDelivery ----------------> rpc -- appended to the partition that is led here
 ///   another node's gateway - FindWaiting ---------------> rpc -- FindIds ---------> replicas that lead here, which answer
 ///   another node's backup -- DescribeCopies ------------> rpc, which answers
 ///   the controller's backup - PointRequest -------------> rpc, which answers
@@ -54,7 +54,7 @@ internal sealed class RpcActor : ReceiveActor
         if (shares is not null) Receive<ShareStateRequest>(order => shares.ApplyHereAsync(order).PipeTo(Sender));
         if (schemas is not null) Receive<ReadSchemas>(read => schemas.ReadHereAsync(read).PipeTo(Sender));
         if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
-        if (schedules is not null) Receive<AppendMove>(append => schedules.Moves.AppendHereAsync(append).PipeTo(Sender));
+        if (schedules is not null) Receive<AppendDelivery>(append => schedules.Moves.AppendHereAsync(append).PipeTo(Sender));
         if (schedules is not null) Receive<FindWaiting>(question => schedules.Search.FindHereAsync(question).PipeTo(Sender));
         if (backups is not null) Receive<DescribeCopies>(request => Sender.Tell(backups.Answer(request)));
         if (backups is not null) Receive<PointRequest>(request => Sender.Tell(backups.Points.Answer(request)));

@@ -90,8 +90,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(CopiesDescribed))]
 [JsonSerializable(typeof(FindWaiting))]
 [JsonSerializable(typeof(WaitingFound))]
-[JsonSerializable(typeof(AppendMove))]
-[JsonSerializable(typeof(MoveAppended))]
+[JsonSerializable(typeof(AppendDelivery))]
+[JsonSerializable(typeof(DeliveryAppended))]
 [JsonSerializable(typeof(AppendSchemas))]
 [JsonSerializable(typeof(SchemasAppended))]
 internal sealed partial class RpcJson : JsonSerializerContext

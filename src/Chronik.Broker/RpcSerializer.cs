@@ -60,8 +60,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["point-answer-1"] = typeof(PointAnswer),
         ["find-waiting-1"] = typeof(FindWaiting),
         ["waiting-found-1"] = typeof(WaitingFound),
-        ["append-move-1"] = typeof(AppendMove),
-        ["move-appended-1"] = typeof(MoveAppended),
+        ["append-move-1"] = typeof(AppendDelivery),
+        ["move-appended-1"] = typeof(DeliveryAppended),
         ["append-schemas-1"] = typeof(AppendSchemas),
         ["schemas-appended-1"] = typeof(SchemasAppended),
     };

@@ -19,7 +19,7 @@ internal enum ReplicaTask
     RenewLease, // A request has found the leader asleep without a lease.
     IndexKeys,
     IndexHeader,
-    MoveRecords,
+    DeliverRecords,
 }
 
 /// <summary>
@@ -70,8 +70,8 @@ internal interface IReplicaEffects
     /// <summary>Sends a message without a payload that belongs to no transfer on this node.</summary>
     void Send(NodeId to, SnapshotMessage message);
 
-    /// <summary>Sends a batch to the leader of another partition. Always answered with <see cref="Replica.MoveSent"/>.</summary>
-    void Send(RecordMove move);
+    /// <summary>Sends a batch to the leader of another partition. Always answered with <see cref="Replica.DeliverySent"/>.</summary>
+    void Send(Delivery move);
 
     void Report(ReplicaReport report);
 

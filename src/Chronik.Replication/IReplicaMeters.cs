@@ -77,7 +77,7 @@ internal interface IReplicaMeters
     {
     }
 
-    void BacklogChanged(MoveBacklog before, MoveBacklog after)
+    void BacklogChanged(DeliveryBacklog before, DeliveryBacklog after)
     {
     }
 }

@@ -87,5 +87,5 @@ public sealed record PartitionLimits
     public TimeSpan RetentionCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The largest batch that the broker moves to another partition. Key: chronik.gateway.max-request-bytes.</summary>
-    internal int MoveBytes { get; init; } = 100 << 20;
+    internal int DeliveryBytes { get; init; } = 100 << 20;
 }

@@ -33,10 +33,10 @@ internal enum ReplicaFault
     ReadBeforeIndexed, // A read by key is answered before the index has the committed records.
     KeepStaleKeys, // An index reads on, although compaction has removed tombstones that it has not seen.
     IndexAborted, // The index has the records of aborted transactions.
-    MoveBeforeCommit, // A mover sends a batch whose entry is not committed.
-    RenumberMove, // A new leader repeats the open move with a new producer id.
-    ForgetOpenMove, // A new leader does not repeat the open move.
-    DropRefusedMove, // A move counts as done although its target has refused it.
+    DeliverBeforeCommit, // A mover sends a batch whose entry is not committed.
+    RenumberDelivery, // A new leader repeats the open move with a new producer id.
+    ForgetOpenDelivery, // A new leader does not repeat the open move.
+    DropRefusedDelivery, // A move counts as done although its target has refused it.
     DeliverEarly, // A move also takes the records that will soon be due.
     DeliverBeforeRead, // A schedule delivers before it has read all cancellations.
     DeliverAborted, // A schedule delivers the records of aborted transactions.

@@ -28,7 +28,7 @@ internal sealed record ReplicaServices(
     /// <summary>Bytes of its own log that a replica reads in one step, unless a single batch is larger.</summary>
     public int ScanBytes { get; init; } = 1 << 20;
 
-    public IMoveTargets Targets { get; init; } = new NoMoveTargets();
+    public IDeliveryTargets Targets { get; init; } = new NoDeliveryTargets();
 
     /// <summary>The hash decides how much memory an index needs, so the simulator takes its secret from the seed.</summary>
     public Func<KeyHash> NewKeyHash { get; init; } = KeyHash.New;

@@ -144,9 +144,9 @@ public sealed class ChronikHost : IAsyncDisposable
         DataFolder.RequireReadable(options.Storage.DataDirectory);
         files.Require(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
-        int moveBytes = Math.Min(options.Gateway.Limits.MaxRequestBytes, MoveRouter.BatchBytesMax);
-        int frameBytes = Math.Max(options.Gateway.Limits.MaxRequestBytes, MoveRouter.CallBytes(moveBytes)) + (1 << 20);
-        fitting = fitting with { Partitions = fitting.Partitions with { MoveBytes = moveBytes } };
+        int deliveryBytes = Math.Min(options.Gateway.Limits.MaxRequestBytes, DeliveryRouter.BatchBytesMax);
+        int frameBytes = Math.Max(options.Gateway.Limits.MaxRequestBytes, DeliveryRouter.CallBytes(deliveryBytes)) + (1 << 20);
+        fitting = fitting with { Partitions = fitting.Partitions with { DeliveryBytes = deliveryBytes } };
         ChronikHost host = new(fitting, progress, parts, files, frameBytes);
         if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
         foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);

@@ -180,7 +180,7 @@ public sealed class NodeStorage : IDisposable
     public long RoomToFollow => _space.RoomToFollow;
 
     /// <summary>Scheduled records and dead letters may use 3/8 of the reserve, because retention waits for their delivery.</summary>
-    internal bool HasRoomToMove => RoomToFollow > _options.ReserveBytes / 8;
+    internal bool HasRoomToDeliver => RoomToFollow > _options.ReserveBytes / 8;
 
     /// <summary>Cancellations may use a quarter of the reserve, so that they leave room for deliveries.</summary>
     internal bool HasRoomToCancel => RoomToFollow > _options.ReserveBytes / 4;

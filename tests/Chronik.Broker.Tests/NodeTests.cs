@@ -139,7 +139,7 @@ public sealed class NodeTests
         Task[] questions =
         [
             unanswered, partition.DeleteRecordsAsync(KafkaOffset.Unknown), partition.DescribeProducersAsync(),
-            partition.DescribeMovesAsync(maxRecords: 1), partition.DescribeQuorumAsync(),
+            partition.DescribeSendersAsync(maxRecords: 1), partition.DescribeQuorumAsync(),
             Task.Run(() => calls.ChangeRemoteLog(partition, change, default)),
         ];
         foreach (Task question in questions)

@@ -14,7 +14,7 @@ public sealed class DescribeWaitingTests
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         host.Node.CreateTopic("t", partitions: 2);
-        host.Node.Moves = limit => [new MoverStatus("workers", Waiting: limit, "no target", [new WaitingRecord(DueMs: 9, Offset: 4)])];
+        host.Node.Moves = limit => [new SenderStatus("workers", Waiting: limit, "no target", [new WaitingRecord(DueMs: 9, Offset: 4)])];
         using KafkaClient client = await host.ConnectAsync();
 
         DescribeWaitingResponse answer =

@@ -72,7 +72,7 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     public Action<ShareInput> Shares { get; set; } = input => input.Refuse(KafkaError.NotLeaderOrFollower);
 
     /// <summary>What waits at the replicas, for a limit of records; null if they do not lead.</summary>
-    public Func<int, IReadOnlyList<MoverStatus>?> Moves { get; set; } = _ => [];
+    public Func<int, IReadOnlyList<SenderStatus>?> Moves { get; set; } = _ => [];
 
     /// <summary>Reports of damage to the replicas.</summary>
     public int Damages;
@@ -335,8 +335,8 @@ internal sealed class FakeReplica(FakeNode node) : UntypedActor
             case DescribeProducers:
                 Sender.Tell(Array.Empty<ProducerSummary>(), Self);
                 break;
-            case DescribeMoves describe:
-                Sender.Tell(new MovesDescribed(node.Moves(describe.MaxRecords)), Self);
+            case DescribeSenders describe:
+                Sender.Tell(new SendersDescribed(node.Moves(describe.MaxRecords)), Self);
                 break;
             default:
                 _holds = message == Hold;

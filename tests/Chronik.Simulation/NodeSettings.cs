@@ -49,7 +49,7 @@ internal static class NodeSettings
         SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
         KeyIndexMemory = 64 << 20,
         ScheduleMemory = 1 << 20,
-        MoveBytes = Parameters.MoveBytes,
+        DeliveryBytes = Parameters.DeliveryBytes,
     };
 
     public static ReplicaServices ContextOf(Simulation sim, Node node, NodeContext context)
@@ -66,7 +66,7 @@ internal static class NodeSettings
             Snapshots = context.Snapshots,
             SnapshotChunkBytes = parameters.ChunkBytes,
             ScanBytes = 256,
-            Targets = new NodeMoveTargets(context),
+            Targets = new NodeDeliveryTargets(context),
             NewKeyHash = () => new KeyHash(parameters.Seed, (ulong)node.Id),
         };
     }

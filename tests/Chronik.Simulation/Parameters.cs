@@ -13,7 +13,7 @@ internal sealed record Parameters
     public const int MaxMessageBytes = 8_000;
 
     /// <summary>The largest move. Calls between nodes have just enough room for it.</summary>
-    public const int MoveBytes = MaxMessageBytes - 200;
+    public const int DeliveryBytes = MaxMessageBytes - 200;
 
     public required ulong Seed { get; init; }
 

@@ -159,7 +159,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell == ShellFault.SkipReadIndex ? RunKind.Versions
         : Replica == ReplicaFault.ForgetAborted ? RunKind.Both
         : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
-        : Replica is >= ReplicaFault.MoveBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
+        : Replica is >= ReplicaFault.DeliverBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
         : RunKind.Plain;
 

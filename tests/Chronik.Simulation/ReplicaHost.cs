@@ -258,7 +258,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => Snapshots.Send(to, message);
 
-    void IReplicaEffects.Send(RecordMove move) => _sim.Moves.Send(this, move);
+    void IReplicaEffects.Send(Delivery move) => _sim.Moves.Send(this, move);
 
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {

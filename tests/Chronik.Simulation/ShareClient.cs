@@ -3,7 +3,7 @@ using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
-using Chronik.Simulation.Moves;
+using Chronik.Simulation.Deliveries;
 using Chronik.Simulation.World;
 using Chronik.Storage;
 

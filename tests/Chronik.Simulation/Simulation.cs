@@ -5,7 +5,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Members;
-using Chronik.Simulation.Moves;
+using Chronik.Simulation.Deliveries;
 using Chronik.Simulation.Restarts;
 using Chronik.Simulation.Services;
 using Chronik.Simulation.Store;

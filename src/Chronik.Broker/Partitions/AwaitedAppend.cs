@@ -15,7 +15,7 @@ internal sealed class AwaitedAppend : IAppendSink
         Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null, bool isMove = false)
     {
         AwaitedAppend awaited = new();
-        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset, IsMove = isMove });
+        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset, IsDelivery = isMove });
         batch.Release();
         return awaited.Result;
     }

@@ -52,7 +52,7 @@ internal sealed record NodeContext(
         Level = () => Level,
         ExpiryClock = () => ExpiryMs,
         IsClockDisputed = () => IsClockDisputed,
-        Targets = new NodeMoveTargets(this),
+        Targets = new NodeDeliveryTargets(this),
         Recorded = partitionId => Metadata.Image.Find(partitionId)?.ToRecorded(),
     };
 
@@ -65,7 +65,7 @@ internal sealed record NodeContext(
     public Authorizer? Authorizer { get; init; }
 
     /// <summary>Brings a batch to the leader of another partition. Set before a replica starts.</summary>
-    public Func<RecordMove, Task<MoveSent>>? SendMove { get; set; }
+    public Func<Delivery, Task<DeliverySent>>? SendDelivery { get; set; }
 
     /// <summary>The progress of a standby's copy of the cluster; null on other nodes.</summary>
     public StandbyCopy? Copy { get; set; }

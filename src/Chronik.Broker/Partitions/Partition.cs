@@ -141,8 +141,8 @@ public sealed class Partition
         AskAsync<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance);
 
     /// <summary>The scheduled records and dead letters that wait here; null unless this replica leads.</summary>
-    internal async Task<IReadOnlyList<MoverStatus>?> DescribeMovesAsync(int maxRecords) =>
-        (await AskAsync<MovesDescribed>(new DescribeMoves(maxRecords)).ConfigureAwait(false)).Moves;
+    internal async Task<IReadOnlyList<SenderStatus>?> DescribeSendersAsync(int maxRecords) =>
+        (await AskAsync<SendersDescribed>(new DescribeSenders(maxRecords)).ConfigureAwait(false)).Moves;
 
     internal Task<FoundIds> FindIdsAsync(KeyId[] ids)
     {

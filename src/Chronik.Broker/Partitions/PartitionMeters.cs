@@ -41,7 +41,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     private readonly Histogram<double> _readIndexTime;
     private readonly CounterSeries _readRounds;
     private readonly CounterSeries _readTimeouts;
-    private readonly MoveMeters _moves;
+    private readonly DeliveryMeters _moves;
     private long _producers;
     private long _elections;
     private Totals _totals = new();
@@ -50,7 +50,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     {
         _meter = node.Create(MeterName);
         _partitions = partitions;
-        _moves = new MoveMeters(_meter);
+        _moves = new DeliveryMeters(_meter);
         _batchesCommitted = CounterFamily.Single(
             _meter, "chronik.partition.appended.batches", "{batch}", "Record batches committed in partitions that this node leads.");
         _bytesCommitted = CounterFamily.Single(
@@ -141,9 +141,9 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
 
     public void DeliveredLate(TimeSpan time) => _moves.DeliveredLate(time);
 
-    public bool HasBlockedMoves => _moves.HasBlocked;
+    public bool HasBlockedSenders => _moves.HasBlocked;
 
-    public void BacklogChanged(MoveBacklog before, MoveBacklog after) => _moves.BacklogChanged(before, after);
+    public void BacklogChanged(DeliveryBacklog before, DeliveryBacklog after) => _moves.BacklogChanged(before, after);
 
     public void Duplicate() => _duplicates.Add();
 

@@ -15,7 +15,7 @@ namespace Chronik.Broker.Partitions;
 /// <code>
 ///   gateway ------ AppendRequest,        |       |-- WalWrite ------------> WAL thread
 ///                  ShareRequest -------->|       |&lt;- WriteEnded -----------|
-///   coordinators, controller ----------->|       |-- RecordMove ----------> the leader of its target, answered by MoveSent
+///   coordinators, controller ----------->|       |-- Delivery ----------> the leader of its target, answered by DeliverySent
 ///   hub ---------- PeerMessage,          |       |-- RaftMessage ---------> hub, to the other members
 ///                  PeerStatus,           |       |-- Checkpoint ----------> storage
 ///                  LeaderGone,           |       |&lt;- CheckpointEnded ------|
@@ -158,14 +158,14 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ShareRequest shared:
                 _replica.Share(shared.Input);
                 break;
-            case MoveSent sent:
-                _replica.MoveSent(sent.Move, sent.Error, sent.Message);
+            case DeliverySent sent:
+                _replica.DeliverySent(sent.Move, sent.Error, sent.Message);
                 break;
             case FindIds question:
                 question.AnswerFrom(_replica);
                 break;
-            case DescribeMoves describe:
-                Sender.Tell(new MovesDescribed(_replica.DescribeMoves(describe.MaxRecords)));
+            case DescribeSenders describe:
+                Sender.Tell(new SendersDescribed(_replica.DescribeSenders(describe.MaxRecords)));
                 break;
             case DescribeProducers:
                 Sender.Tell(_replica.DescribeProducers());

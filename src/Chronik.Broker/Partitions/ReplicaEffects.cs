@@ -127,8 +127,8 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => node.Peers.Send(to, PeerLane.Control, new PeerSnapshot(message));
 
-    void IReplicaEffects.Send(RecordMove move) =>
-        node.SendMove!(move).PipeTo(_self, failure: failure => new MoveSent(move, KafkaError.UnknownServerError, failure.Message));
+    void IReplicaEffects.Send(Delivery move) =>
+        node.SendDelivery!(move).PipeTo(_self, failure: failure => new DeliverySent(move, KafkaError.UnknownServerError, failure.Message));
 
     void IReplicaEffects.Report(ReplicaReport report)
     {

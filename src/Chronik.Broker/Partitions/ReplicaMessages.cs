@@ -143,10 +143,10 @@ internal sealed class ReadsIdle : IDeadLetterSuppression
 internal sealed record ConfirmRead(IReadSink Reader, long AskedAt) : IDeadLetterSuppression;
 
 /// <summary>What the target of a move has answered.</summary>
-internal sealed record MoveSent(RecordMove Move, KafkaError Error, string? Message) : IDeadLetterSuppression;
+internal sealed record DeliverySent(Delivery Move, KafkaError Error, string? Message) : IDeadLetterSuppression;
 
-/// <summary>Answered with <see cref="MovesDescribed"/>.</summary>
-internal sealed record DescribeMoves(int MaxRecords);
+/// <summary>Answered with <see cref="SendersDescribed"/>.</summary>
+internal sealed record DescribeSenders(int MaxRecords);
 
 /// <summary>Asks a schedule's leader for the waiting records with some ids. When the replica has ended, /user/chronik answers.</summary>
 internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answer) : IDeadLetterSuppression
@@ -167,4 +167,4 @@ internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answe
 }
 
 /// <param name="Moves">Null unless the replica leads.</param>
-internal sealed record MovesDescribed(IReadOnlyList<MoverStatus>? Moves);
+internal sealed record SendersDescribed(IReadOnlyList<SenderStatus>? Moves);

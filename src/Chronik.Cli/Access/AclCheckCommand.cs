@@ -49,8 +49,8 @@ internal static class AclCheckCommand
         AclSettings settings = await AclSettings.ReadAsync(cluster);
         Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
-        MoveLinks links = await MoveLinks.ReadAsync(cluster, MoveCheck.SourcesOf(needs), MoveCheck.CreatedBy(needs));
-        MoveCheck moves = new(check, links.Targets);
+        DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
+        DeliveryCheck moves = new(check, links.Targets);
         needs = moves.Complete(needs);
         AclNeed[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
         List<string> notes = [.. check.Caveats(needs), .. moves.Notes(needs)];

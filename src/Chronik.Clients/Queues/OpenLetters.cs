@@ -44,7 +44,7 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
     public static async Task<string?> DescribeAsync(KafkaCluster cluster, GroupDetails group)
     {
         if (group.Kind != GroupRoster.Share) return null;
-        MoveLinks links = await MoveLinks.ReadAsync(cluster, [ConfigResource.OfGroup(group.Group)], created: []);
+        DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, [ConfigResource.OfGroup(group.Group)], created: []);
         if (links.Targets.Values.FirstOrDefault() is not { } topic) return null;
         try
         {

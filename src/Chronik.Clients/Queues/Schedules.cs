@@ -19,7 +19,7 @@ internal static class Schedules
     {
         await cluster.TopicAsync(topic);
         if (await Backlogs.AreKnownAsync(cluster) && await HasTargetAsync(cluster, topic)) return;
-        string[] schedules = [.. (await MoveLinks.ReadAllAsync(cluster)).Targets
+        string[] schedules = [.. (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => link.Value == topic && link.Key.Kind == ConfigResourceKind.Topic).Select(link => link.Key.Name)];
         string advice = schedules.Length > 0
             ? $"Its records wait in {Words.Some(schedules)}."

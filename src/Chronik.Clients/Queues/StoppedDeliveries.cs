@@ -12,7 +12,7 @@ internal static class StoppedDeliveries
     public static async Task<IEnumerable<string>> WarningsAsync(KafkaCluster cluster, IEnumerable<string> topics)
     {
         HashSet<string> deleted = [.. topics];
-        return (await MoveLinks.ReadAllAsync(cluster)).Targets
+        return (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => deleted.Contains(link.Value) && !(link.Key.Kind == ConfigResourceKind.Topic && deleted.Contains(link.Key.Name)))
             .GroupBy(link => (Topic: link.Value, link.Key.Kind), link => link.Key.Name)
             .Select(same => Warning(same.Key.Topic, same.Key.Kind, [.. same]));
@@ -22,7 +22,7 @@ internal static class StoppedDeliveries
     /// <param name="sees">Whether the caller may know the name of a schedule or a group.</param>
     public static IEnumerable<string> Warnings(MetadataImage image, string topic, Func<ConfigResource, bool> sees)
     {
-        ILookup<bool, ConfigResource> sources = MoveTargets.SourcesByTarget(image)[topic].ToLookup(sees);
+        ILookup<bool, ConfigResource> sources = DeliveryTargets.SourcesByTarget(image)[topic].ToLookup(sees);
         foreach (IGrouping<ConfigResourceKind, string> same in sources[true].GroupBy(one => one.Kind, one => one.Name))
             yield return Warning(topic, same.Key, [.. same]);
         if (sources[false].Any()) yield return $"Without {topic}, schedules or groups that you may not see cannot deliver.";
@@ -34,7 +34,7 @@ internal static class StoppedDeliveries
     {
         (ConfigResourceKind Kind, string Effect)[] effects = [.. changes.Select(EffectOf).OfType<(ConfigResourceKind, string)>()];
         if (effects.Length == 0) return [];
-        ILookup<ConfigResourceKind, string> sources = (await MoveLinks.ReadAllAsync(cluster)).Targets
+        ILookup<ConfigResourceKind, string> sources = (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => link.Value == topic).ToLookup(link => link.Key.Kind, link => link.Key.Name);
         return
         [

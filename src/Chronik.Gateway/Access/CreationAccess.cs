@@ -7,7 +7,7 @@ namespace Chronik.Gateway.Access;
 /// <summary>What the new topics of one request need besides Create, if the broker will move records from or to them.</summary>
 internal sealed class CreationAccess(AccessControl control, MetadataImage image, Client client)
 {
-    private ILookup<string?, ConfigResource> Sources => field ??= MoveTargets.SourcesByTarget(image);
+    private ILookup<string?, ConfigResource> Sources => field ??= DeliveryTargets.SourcesByTarget(image);
 
     /// <summary>Null if the client may create the topic.</summary>
     public ItemResult? Refusal(NewTopic topic)

@@ -33,7 +33,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
         {
             (Partition? partition, KafkaError error) = Services.Node.FindHere(body.Topic, number);
             if (partition is null) return Failure(body, request, error);
-            if (await partition.DescribeMovesAsync(Math.Clamp(body.MaxRecords, 0, RecordsMax)).ConfigureAwait(false) is not { } movers)
+            if (await partition.DescribeSendersAsync(Math.Clamp(body.MaxRecords, 0, RecordsMax)).ConfigureAwait(false) is not { } movers)
                 return Failure(body, request, KafkaError.NotLeaderOrFollower);
             answer.Backlogs.AddRange(movers.Select(mover => new DescribeWaitingResponse.Backlog
             {

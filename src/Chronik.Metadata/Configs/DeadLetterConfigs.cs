@@ -42,7 +42,7 @@ internal static class DeadLetterConfigs
     }
 
     public static string? RefuseTarget(Draft draft, string name, string value) =>
-        name == Topic && value.Length > 0 && MoveTargets.RefuseName(MoveTargets.Of(draft).ForLetters(value)) is { } problem
+        name == Topic && value.Length > 0 && DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForLetters(value)) is { } problem
             ? $"Invalid value for configuration {Topic}: {problem}."
             : null;
 

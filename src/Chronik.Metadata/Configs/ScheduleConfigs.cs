@@ -92,7 +92,7 @@ internal static class ScheduleConfigs
         if (TargetOf(change.Configs) is not { } target) return null;
         string? problem = target == change.Name
             ? "a topic cannot deliver to itself"
-            : MoveTargets.RefuseName(MoveTargets.Of(change.Draft).ForSchedule(target));
+            : DeliveryTargets.RefuseName(DeliveryTargets.Of(change.Draft).ForSchedule(target));
         return problem is null ? null : $"Invalid value for configuration {Target}: {problem}.";
     }
 

@@ -13,7 +13,7 @@ internal sealed class AppendValidator(
     private readonly DeferredProducers _deferred = new();
 
     /// <summary>Why the partition would refuse a cancellation for some time; null if it takes one.</summary>
-    public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToMove ? null : NoRoom);
+    public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToDeliver ? null : NoRoom);
 
     private string? WhyTooFewInSync => followers.HasEnoughInSync
         ? null
@@ -103,7 +103,7 @@ internal sealed class AppendValidator(
             return machine.Producers.ValidateMarker(producer, request.IsRaised, request.Decision);
         }
 
-        if (request.IsMove && machine.Producers.HasFirstSequence(producer, out original)) return SequenceVerdict.Duplicate;
+        if (request.IsDelivery && machine.Producers.HasFirstSequence(producer, out original)) return SequenceVerdict.Duplicate;
         SequenceVerdict verdict = machine.Producers.ValidateSequence(producer, out original);
         return verdict == SequenceVerdict.Append ? machine.Producers.ValidateTransaction(producer, request.ConfirmedAt) : verdict;
     }
@@ -165,7 +165,7 @@ internal sealed class AppendValidator(
     private bool HasRoomFor(BatchAppend request)
     {
         if (group.Node.Storage.HasRoom || group.IsMetadata) return true;
-        if (request.IsMove && group.Node.Storage.HasRoomToMove) return true;
+        if (request.IsDelivery && group.Node.Storage.HasRoomToDeliver) return true;
         return group.Node.Storage.HasRoomToCancel && ScheduleRules.OnlyCancels(group, new RecordBatchView(request.Batch.Span));
     }
 

@@ -58,7 +58,7 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     internal bool MayRead { get; init; }
 
     /// <summary>True for a batch that a broker has made. Its repetition may lack cancelled records.</summary>
-    internal bool IsMove { get; init; }
+    internal bool IsDelivery { get; init; }
 
     /// <summary>With LogAppendTime, the earliest timestamp. It orders the batch after records of other partitions.</summary>
     internal long NotBeforeMs { get; init; }

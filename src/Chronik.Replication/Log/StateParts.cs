@@ -11,11 +11,11 @@ namespace Chronik.Replication;
 /// To add a part, add a parameter. Then <see cref="Read"/> does not compile until the part is declared. <see cref="StateMachine"/> applies
 /// the entries, because one entry may change several parts and the log.
 /// </remarks>
-internal readonly record struct StateParts(MoveStates Moves, ShareStates Shares, RemoteLog Remote)
+internal readonly record struct StateParts(DeliveryStates Moves, ShareStates Shares, RemoteLog Remote)
 {
-    private static readonly StatePart<MoveStates> MovesPart = new(
-        Format: 6, EntryKind.Move, parts => parts.Moves, MoveStates.Empty, moves => moves.IsEmpty,
-        MoveStates.ReadFrom, (moves, writer) => moves.WriteTo(writer));
+    private static readonly StatePart<DeliveryStates> DeliveriesPart = new(
+        Format: 6, EntryKind.Move, parts => parts.Moves, DeliveryStates.Empty, moves => moves.IsEmpty,
+        DeliveryStates.ReadFrom, (moves, writer) => moves.WriteTo(writer));
 
     private static readonly StatePart<ShareStates> SharesPart = new(
         Format: 5, EntryKind.Share, parts => parts.Shares, ShareStates.Empty, shares => shares.Groups.IsEmpty,
@@ -32,7 +32,7 @@ internal readonly record struct StateParts(MoveStates Moves, ShareStates Shares,
 
     /// <param name="find">Returns the bytes of a part; null if it is empty.</param>
     public static StateParts Read(Func<StatePart, BinaryReader?> find) =>
-        new(MovesPart.ReadOrEmpty(find), SharesPart.ReadOrEmpty(find), RemotePart.ReadOrEmpty(find));
+        new(DeliveriesPart.ReadOrEmpty(find), SharesPart.ReadOrEmpty(find), RemotePart.ReadOrEmpty(find));
 
     /// <summary>Notes which parts <see cref="Read"/> asks for. A second list could lack a part, and still compile.</summary>
     private static ImmutableArray<StatePart> ListParts()

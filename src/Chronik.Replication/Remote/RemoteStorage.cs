@@ -35,7 +35,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
         if (change.LogStart > KafkaOffset.Zero) Add(EntryKind.LogStart, LogStartEntry.ToBytes(change.LogStart));
         foreach ((string id, KafkaOffset start) in change.ShareStarts)
             Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start }.ToBytes());
-        if (change.Cursor is { } cursor) Add(EntryKind.Move, new MoveChange(MoveChange.Schedule, null) { Cursor = cursor }.ToBytes());
+        if (change.Cursor is { } cursor) Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
         Add(EntryKind.Remote, change.ToBytes());
         bool accepted = raft.Step(RaftInput.Propose(entries));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();

@@ -89,8 +89,8 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
             Count(-run.Bytes);
         }
 
-        if (_copies.Capacity > (4L * _copies.Count) + MoveBatch.RecordsMax) _copies.TrimExcess();
-        if (_runs.Count == 0 && _candidates.Capacity > MoveBatch.RecordsMax) _candidates.TrimExcess();
+        if (_copies.Capacity > (4L * _copies.Count) + DeliveryBatch.RecordsMax) _copies.TrimExcess();
+        if (_runs.Count == 0 && _candidates.Capacity > DeliveryBatch.RecordsMax) _candidates.TrimExcess();
     }
 
     private void Count(long bytes)
@@ -111,7 +111,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
                 ListCandidates(batch, first);
                 int count = CountRun(nowMs + FarthestMs);
                 if (count > 0) Copy(batch, count);
-                int next = count > 0 || IsOnlyDistant(nowMs) ? count : MoveBatch.RecordsMax; // Their moves read the records without room.
+                int next = count > 0 || IsOnlyDistant(nowMs) ? count : DeliveryBatch.RecordsMax; // Their moves read the records without room.
                 if (next < _candidates.Count) _batches.Enqueue(default, _candidates[next].Place);
             }
             catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))

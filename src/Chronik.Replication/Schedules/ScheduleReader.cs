@@ -24,7 +24,7 @@ internal sealed class ScheduleReader
     {
         (_group, _machine, _hash) = (group, machine, Instruction.HashOf(group.Id.Topic));
         _scanner = new LogScanner(group, machine, Read);
-        _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.MoveRecords));
+        _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.DeliverRecords));
         Tail = new UnstableTail(group, machine, later => Obey(later));
         Copies = new ReadyCopies(group, machine, Waiting, marksSpent: false);
     }
@@ -36,7 +36,7 @@ internal sealed class ScheduleReader
     public UnstableTail Tail { get; private set; }
 
     /// <summary>Null without an open move.</summary>
-    public MovingRecords? Moving { get; set; }
+    public InFlightRecords? Moving { get; set; }
 
     /// <summary>With the proposed moves. Null until the first read.</summary>
     public ScheduleCursor? Cursor { get; private set; }
@@ -97,10 +97,10 @@ internal sealed class ScheduleReader
     }
 
     /// <summary>Takes the next records out for their move. Returns the cursor to store with it.</summary>
-    public ScheduleCursor Take(List<WaitingRecord> records, RecordMove move)
+    public ScheduleCursor Take(List<WaitingRecord> records, Delivery move)
     {
         foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
-        Moving = new MovingRecords(move, _hash, _read.Value);
+        Moving = new InFlightRecords(move, _hash, _read.Value);
         WaitingRecord last = IsBehind(records[^1]) ? Cursor!.Last : records[^1];
         Cursor = Cursor!.Advance(Oldest, Waiting.FindBehind() ?? _read.Value, last);
         return _isExtended ? Cursor : Cursor with { ResumeVersion = 0, RepeatsTo = 0 };
@@ -117,7 +117,7 @@ internal sealed class ScheduleReader
     {
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
         ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Moves.Cursor ?? ScheduleCursor.Start;
-        if (_machine.Moves.Open.TryGetValue(MoveChange.Schedule, out RecordMove? open)) Moving = new(open, _hash, cursor.Mark);
+        if (_machine.Moves.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) Moving = new(open, _hash, cursor.Mark);
         _isExtended = cursor.IsExtended; // This node may hear of the level late.
         ReadAgain(cursor);
     }

@@ -33,8 +33,8 @@ internal static class ScheduleRules
         if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
-        int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
-        MoveLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.MoveBytes);
+        int added = DeliveryBatch.Overhead + SourceBytes + group.Name.Topic.Length;
+        DeliverySizeLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.DeliveryBytes);
         (int level, bool isClockDisputed) = (group.Node.Level(), group.Node.IsClockDisputed());
         long room = ExpandedMax(group.Config);
         (int number, long memory) = (-1, 0);

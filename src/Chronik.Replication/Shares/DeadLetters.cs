@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>Makes a letter for each dead record of one share group (KIP-1191).</summary>
-internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IMoveSource
+internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IDeliverySource
 {
     /// <summary>A new leader's metadata may not have the group's setting yet.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -24,9 +24,9 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
     public TimeSpan? DueIn() => shares.DeadOf(groupId).Any() ? TimeSpan.Zero : null;
 
-    public MoveTarget Find(string topic) => group.Node.Targets.ForLetters(topic);
+    public DeliveryTarget Find(string topic) => group.Node.Targets.ForLetters(topic);
 
-    public (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch)
+    public (DeliveryChange? Change, string? Problem) Take(Func<DeliveryTarget, DeliveryBatch> newBatch)
     {
         if (ConfigOf(group, groupId) is not { } config)
         {
@@ -36,15 +36,15 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
             return default;
         }
 
-        MoveTarget target = Find(config.Topic);
+        DeliveryTarget target = Find(config.Topic);
         if (target.Config is null) return (null, target.Problem);
-        ShareRange[] dead = [.. shares.DeadOf(groupId).SelectMany(OneByOne).Take(MoveBatch.RecordsMax)];
-        MoveBatch batch = newBatch(target);
+        ShareRange[] dead = [.. shares.DeadOf(groupId).SelectMany(OneByOne).Take(DeliveryBatch.RecordsMax)];
+        DeliveryBatch batch = newBatch(target);
         Fill(batch, dead, config);
         if (batch.Count == 0) return (null, $"not even the headers of a letter fit: {batch.Limit}");
         ShareRange[] finished = [.. dead[..batch.Count].Select(one => new ShareRange(one.First, one.Next, 0, IsFinished: true))];
         shares.FinishDead(groupId, finished);
-        return (new MoveChange(groupId, batch.Build()) { Finished = group.Has(ReplicaFault.FinishDeadApart) ? [] : finished }, null);
+        return (new DeliveryChange(groupId, batch.Build()) { Finished = group.Has(ReplicaFault.FinishDeadApart) ? [] : finished }, null);
     }
 
     private static IEnumerable<ShareRange> OneByOne(ShareRange range)
@@ -52,7 +52,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         for (KafkaOffset at = range.First; at < range.Next; at += 1) yield return range with { First = at, Next = at + 1 };
     }
 
-    private void Fill(MoveBatch batch, ShareRange[] dead, DeadLetterConfig config)
+    private void Fill(DeliveryBatch batch, ShareRange[] dead, DeadLetterConfig config)
     {
         bool copiesRecords = config.CopiesRecords && group.Node.Targets.MayCopy(config, group.Name.Topic);
         string? whyNoCopy = copiesRecords ? "The record is no longer on the broker."

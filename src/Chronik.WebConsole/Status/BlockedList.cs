@@ -8,7 +8,7 @@ internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsI
 {
     public static async Task<BlockedList> OfNodeAsync(ChronikNode node)
     {
-        BlockedDelivery[] all = Merge((await node.FindBlockedMovesAsync().ConfigureAwait(false))
+        BlockedDelivery[] all = Merge((await node.FindBlockedSendersAsync().ConfigureAwait(false))
             .Select(move => new BlockedDelivery(move.Topic, move.Group, move.Waiting, move.Cause)));
         return new([.. all.Take(NodeAnswer.RowsMax)], IsIncomplete: all.Length > NodeAnswer.RowsMax);
     }

@@ -140,7 +140,7 @@ public sealed class ObjectStoreTests
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         Partition restored = await ServedAsync(fresh, "orders");
         Partition target = await ServedAsync(fresh, "due");
-        Assert.Contains("schedule.resume.at", (await restored.DescribeMovesAsync(0))!.Single().Problem, StringComparison.Ordinal);
+        Assert.Contains("schedule.resume.at", (await restored.DescribeSendersAsync(0))!.Single().Problem, StringComparison.Ordinal);
         await ConfigureAsync(fresh, resume);
         await Eventually.TrueAsync(() => NodeFixture.Values(target) is ["tea"]);
     }

@@ -3,7 +3,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Simulation.Moves;
+using Chronik.Simulation.Deliveries;
 using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;

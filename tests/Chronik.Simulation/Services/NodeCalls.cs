@@ -35,7 +35,7 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
 
     private async Task<object> AnswerAsync(NodeServices services, object request) => request switch
     {
-        AppendMove move => await services.Moves.AppendHereAsync(move),
+        AppendDelivery move => await services.Moves.AppendHereAsync(move),
         FindWaiting question => await services.Schedules.Search.FindHereAsync(question),
         DescribeEndOffsets ends => LeaderEndOffsets.Of(services.Partitions, ends),
         DescribeSync => WithPlant(await services.Sync.AnswerAsync()),
@@ -55,8 +55,8 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
     private void Send(Node from, Node to, object message, Action<object> arrived)
     {
         byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(message, message.GetType(), RpcJson.Wire);
-        if (bytes.Length > MoveRouter.CallBytes(Parameters.MoveBytes)) return;
-        if (message is AppendMove or MoveAppended) sim.Moves.MayKill(random.Chance(0.5) ? from : to);
+        if (bytes.Length > DeliveryRouter.CallBytes(Parameters.DeliveryBytes)) return;
+        if (message is AppendDelivery or DeliveryAppended) sim.Moves.MayKill(random.Chance(0.5) ? from : to);
         bool hasArrived = false;
         from.Contacts.Send(new Envelope { From = from.Id, To = to.Id, Call = Arrive });
 

@@ -25,7 +25,7 @@ internal sealed class NodeServices : IDisposable
         Context = new NodeContext(node.Self, storage, sim.Buffers, time, null!, limits, null!, null!) { Settings = sim.Decisions.Settings };
         Tasks = new NodeTasks(node);
         LeaderCalls leaders = new(node.Self, id => sim.Calls.LeaderOf(node, id), (to, request) => sim.Calls.AskAsync(node, to, request));
-        Moves = new MoveRouter(Context, Partitions, leaders);
+        Moves = new DeliveryRouter(Context, Partitions, leaders);
         Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), Moves, time);
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
         RestartSetup restarts = new(Context, Partitions, node.Contacts, Announced, (to, request) => sim.Calls.AskAsync(node, to, request));
@@ -48,7 +48,7 @@ internal sealed class NodeServices : IDisposable
 
     public NodeTasks Tasks { get; }
 
-    public MoveRouter Moves { get; }
+    public DeliveryRouter Moves { get; }
 
     public ScheduleIds Schedules { get; }
 

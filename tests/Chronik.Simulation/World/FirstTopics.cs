@@ -1,7 +1,7 @@
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
-using Chronik.Simulation.Moves;
+using Chronik.Simulation.Deliveries;
 
 namespace Chronik.Simulation.World;
 

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication.Tests;
 
 /// <summary>The mover of a share group. A member holds three records, and rejects the second.</summary>
-public sealed class DeadLetterTests : MoveRig
+public sealed class DeadLetterTests : DeliveryRig
 {
     private static readonly ShareMember Member = new("m", Connection: 1);
 
@@ -44,11 +44,11 @@ public sealed class DeadLetterTests : MoveRig
     public void An_open_move_goes_to_the_topic_that_replaces_a_deleted_one()
     {
         Reject();
-        AnswerMove(KafkaError.UnknownTopicOrPartition);
+        AnswerDelivery(KafkaError.UnknownTopicOrPartition);
         _targets.Missing.Add(Target);
         _targets.Letters = new DeadLetterConfig("other", CopiesRecords: true);
         Pass(1);
-        RecordMove move = TakeMove();
+        Delivery move = TakeDelivery();
         Assert.Equal(("other", "bad"), (move.Target.Topic, Assert.Single(ValuesOf(move))));
     }
 
@@ -56,10 +56,10 @@ public sealed class DeadLetterTests : MoveRig
     public void An_open_move_leaves_a_topic_without_a_leader_for_the_new_one()
     {
         Reject();
-        AnswerMove(KafkaError.NotLeaderOrFollower);
+        AnswerDelivery(KafkaError.NotLeaderOrFollower);
         _targets.Letters = new DeadLetterConfig("other", CopiesRecords: true);
         Pass(1);
-        Assert.Equal("other", TakeMove().Target.Topic);
+        Assert.Equal("other", TakeDelivery().Target.Topic);
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication.Tests;
 
 /// <summary>The metadata of a replica under test. Every topic takes moved records, unless the test calls it missing.</summary>
-internal sealed class FakeTargets : IMoveTargets
+internal sealed class FakeTargets : IDeliveryTargets
 {
     public HashSet<string> Missing { get; } = [];
 
@@ -12,11 +12,11 @@ internal sealed class FakeTargets : IMoveTargets
     /// <summary>The setting of every share group.</summary>
     public DeadLetterConfig? Letters { get; set; }
 
-    public MoveTarget ForSchedule(string topic) => Missing.Contains(topic)
-        ? MoveTarget.Refusing(topic, "does not exist")
-        : new MoveTarget(topic, Partitions: 1, Config, null);
+    public DeliveryTarget ForSchedule(string topic) => Missing.Contains(topic)
+        ? DeliveryTarget.Refusing(topic, "does not exist")
+        : new DeliveryTarget(topic, Partitions: 1, Config, null);
 
-    public MoveTarget ForLetters(string topic) => ForSchedule(topic);
+    public DeliveryTarget ForLetters(string topic) => ForSchedule(topic);
 
     public DeadLetterConfig? LettersOf(string groupId) => Letters;
 

@@ -16,7 +16,7 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
 
     public List<ReplicaTask> Tasks { get; } = [];
 
-    public Queue<RecordMove> Moves { get; } = [];
+    public Queue<Delivery> Moves { get; } = [];
 
     public void Write(WalWrite write) => Writes.Add(write);
 
@@ -62,7 +62,7 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
-    public void Send(RecordMove move) => Moves.Enqueue(move);
+    public void Send(Delivery move) => Moves.Enqueue(move);
 
     public void Report(ReplicaReport report)
     {

@@ -6,7 +6,7 @@ namespace Chronik.Replication.Tests;
 /// <summary>The state in checkpoints and snapshots. Version 0.3.0 wrote the expected bytes.</summary>
 public sealed class ReplicaStateTests
 {
-    private const string MovesHex =
+    private const string DeliveriesHex =
         "064E000000020000000100000104000000000000000500000000000000060000000000000007000000000000000800000000"
         + "000000000000000101670105646C712E7401000000030000000102030000000000";
 
@@ -24,9 +24,9 @@ public sealed class ReplicaStateTests
     private static readonly Membership Members = new([new NodeId(1), new NodeId(2), new NodeId(3)]);
     private static readonly EpochHistory Epochs = EpochHistory.Empty.With(new LeaderEpoch(3), new KafkaOffset(2));
 
-    private static readonly MoveStates Moves = MoveStates.Empty
-        .With(new MoveChange("g", new RecordMove(new TopicPartition("dlq.t", 1), [1, 2, 3])))
-        .With(new MoveChange(MoveChange.Schedule, null) { Cursor = new ScheduleCursor(4, 5, new WaitingRecord(6, 7), 8) });
+    private static readonly DeliveryStates Moves = DeliveryStates.Empty
+        .With(new DeliveryChange("g", new Delivery(new TopicPartition("dlq.t", 1), [1, 2, 3])))
+        .With(new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = new ScheduleCursor(4, 5, new WaitingRecord(6, 7), 8) });
 
     private static readonly ShareStates Shares = ShareStates.Empty
         .With(new ShareChange(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(2), Start = new KafkaOffset(3) })
@@ -53,10 +53,10 @@ public sealed class ReplicaStateTests
     [InlineData(true, true, true, 5)]
     public void Each_set_of_parts_keeps_its_released_bytes(bool hasMoves, bool hasShares, bool hasRemote, int level)
     {
-        string hex = (hasMoves ? MovesHex : "") + (hasShares ? SharesHex : "") + (hasRemote ? RemoteHex : "") + RestHex;
+        string hex = (hasMoves ? DeliveriesHex : "") + (hasShares ? SharesHex : "") + (hasRemote ? RemoteHex : "") + RestHex;
         byte[] released = Convert.FromHexString(hex);
         StateParts parts = new(
-            hasMoves ? Moves : MoveStates.Empty, hasShares ? Shares : ShareStates.Empty, hasRemote ? Remote : RemoteLog.Empty);
+            hasMoves ? Moves : DeliveryStates.Empty, hasShares ? Shares : ShareStates.Empty, hasRemote ? Remote : RemoteLog.Empty);
         Assert.Equal(released, ReplicaState.Write(Members, Epochs, Producers(), parts));
         Assert.Equal(level, ReplicaState.LevelOfParts(released));
 
@@ -70,7 +70,7 @@ public sealed class ReplicaStateTests
     {
         byte[] state = ReplicaState.Write(Membership.Empty, EpochHistory.Empty, new ProducerStates(1), new(Moves, Shares, Remote));
         byte[] rewritten = ReplicaState.Rewrite(state, Members, Epochs, Producers());
-        Assert.Equal(MovesHex + SharesHex + RemoteHex + RestHex, Convert.ToHexString(rewritten));
+        Assert.Equal(DeliveriesHex + SharesHex + RemoteHex + RestHex, Convert.ToHexString(rewritten));
     }
 
     [Fact]

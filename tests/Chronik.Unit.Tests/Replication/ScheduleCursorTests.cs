@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication.Tests;
 
 /// <summary>A schedule knows what it has delivered, after a step of the clock, a resume and late metadata.</summary>
-public sealed class ScheduleCursorTests : MoveRig
+public sealed class ScheduleCursorTests : DeliveryRig
 {
     [Fact]
     public void A_clock_that_was_ahead_delays_no_later_record_and_repeats_none()
@@ -62,7 +62,7 @@ public sealed class ScheduleCursorTests : MoveRig
 
         ResumeAt(startMs, version: 1);
         Settle();
-        Assert.Equal(["monday"], ValuesOf(TakeMove()));
+        Assert.Equal(["monday"], ValuesOf(TakeDelivery()));
         Restart();
         Assert.Equal(["monday", "tuesday", "friday"], DeliverAfter(1));
     }

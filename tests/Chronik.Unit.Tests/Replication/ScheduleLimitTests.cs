@@ -6,7 +6,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication.Tests;
 
 /// <summary>A schedule stays within its node's memory, and its copies stay as small as the producer's batches.</summary>
-public sealed class ScheduleLimitTests : MoveRig
+public sealed class ScheduleLimitTests : DeliveryRig
 {
     private static readonly PartitionLimits ForTenRecords = new() { ScheduleMemory = 10 * WaitingRecords.RecordBytes };
 
@@ -93,7 +93,7 @@ public sealed class ScheduleLimitTests : MoveRig
         RecordBatchBuilder batch = Record("key", new string('x', length));
         batch.Compression = CompressionType.Gzip;
         Produce(batch);
-        RecordMove move = TakeMove();
+        Delivery move = TakeDelivery();
         Assert.Equal((codec, length), (new RecordBatchView(move.Batch).Compression, Assert.Single(ValuesOf(move)).Length));
     }
 
@@ -117,7 +117,7 @@ public sealed class ScheduleLimitTests : MoveRig
         while (_outside.Moves.Count > 0)
         {
             Assert.InRange(Node.ScheduleMemory.Copies.Used, 0, Limits.ScheduleMemory / 4);
-            moves.Add(ValuesOf(AnswerMove(KafkaError.None)));
+            moves.Add(ValuesOf(AnswerDelivery(KafkaError.None)));
         }
 
         Assert.Equal(Enumerable.Range(0, Records).Select(due => $"{due}"), moves.SelectMany(values => values));

@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication.Tests;
 
 /// <summary>Which records a <see cref="Schedule"/> delivers, and when.</summary>
-public sealed class ScheduleTests : MoveRig
+public sealed class ScheduleTests : DeliveryRig
 {
     [Fact]
     public void Records_go_by_due_time_then_by_offset_and_never_early()

@@ -5,7 +5,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication.Tests;
 
 /// <summary>A consumer may pass all headers of a delivered record on to a schedule.</summary>
-public sealed class SpentHeaderTests : MoveRig
+public sealed class SpentHeaderTests : DeliveryRig
 {
     private const string Id = $"{ScheduleHeaders.Id}=x";
 
@@ -89,7 +89,7 @@ public sealed class SpentHeaderTests : MoveRig
     private string[] NextHeaders()
     {
         List<string> headers = [];
-        foreach (RecordView copy in new RecordBatchView(AnswerMove(KafkaError.None).Batch).Records())
+        foreach (RecordView copy in new RecordBatchView(AnswerDelivery(KafkaError.None).Batch).Records())
         {
             foreach (RecordHeaderView header in copy.Headers)
                 headers.Add($"{Encoding.ASCII.GetString(header.Key)}={Encoding.ASCII.GetString(header.Value)}");

@@ -19,7 +19,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     }
 
     /// <summary>True while one of these deliveries or dead letters may not have reached its target. Positions pass them earlier.</summary>
-    public static bool IsAnyOpen(IEnumerable<RecordMove> moves, PartitionView view) =>
+    public static bool IsAnyOpen(IEnumerable<Delivery> moves, PartitionView view) =>
         moves.Any(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
 
     /// <summary>True if both have the same groups, and either both or none has a schedule.</summary>
@@ -43,7 +43,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
         };
 
     /// <summary>A move keeps its time when it gets another producer id or target, or loses cancelled records.</summary>
-    private static bool IsSame(RecordMove one, RecordMove other) =>
+    private static bool IsSame(Delivery one, Delivery other) =>
         new RecordBatchView(one.Batch).MaxTimestamp == new RecordBatchView(other.Batch).MaxTimestamp;
 
     /// <summary>Null if a restore would lack the deliveries, or if the schedule still waits for its time after the last one.</summary>

@@ -59,7 +59,7 @@ internal readonly record struct PositionSources(PartitionPositions Positions, lo
 /// <summary>Positions that are written once the store has the deliveries and dead letters that they have passed.</summary>
 /// <param name="TakenAt">The timestamp at which the log had them.</param>
 /// <param name="Moves">The moves that they have passed, and that may not have reached their targets.</param>
-internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<RecordMove> Moves)
+internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<Delivery> Moves)
 {
     /// <summary>The barriers of these targets that are not reached yet; null until the moves have arrived.</summary>
     public List<BackupBarrier>? Barriers { get; set; }

@@ -13,7 +13,7 @@ internal sealed class PartitionNote
     private readonly DeletionPause _pause = new();
     private readonly KafkaOffset _copiedTo;
     private readonly bool _isCompactedAhead; // The copy then gets a rewrite that may pass the point, and no cut may go into a rewrite.
-    private List<RecordMove> _moves;
+    private List<Delivery> _moves;
 
     public PartitionNote(NodeContext node, Partition partition, PartitionView view)
     {

@@ -20,7 +20,7 @@ namespace Chronik.Broker.Remote;
 internal sealed class PointAttempt(BackupContext context, Partition metadata, PointId id, CancellationToken cancellation)
 {
     private const string NoLeader = "it has no leader that answers";
-    private const int LooksAtMoves = 10;
+    private const int DeliveryChecks = 10;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
 
@@ -74,8 +74,8 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
             _leaders = [.. answers.Where(answer => answer.Partitions.Count > 0).Select(answer => answer.Node)];
             if (Collect(request.Step, answers, NoLeader) is not { } noted) return false;
             _starts = noted;
-            if (look == LooksAtMoves || !noted.Values.Any(one => one.Point is { Positions: null })) return true;
-            context.Replicas.Pause(context.Options.CheckInterval / LooksAtMoves, cancellation);
+            if (look == DeliveryChecks || !noted.Values.Any(one => one.Point is { Positions: null })) return true;
+            context.Replicas.Pause(context.Options.CheckInterval / DeliveryChecks, cancellation);
         }
     }
 

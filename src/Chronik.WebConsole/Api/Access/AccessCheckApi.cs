@@ -29,8 +29,8 @@ internal static class AccessCheckApi
             return new AccessAnswer(true, $"Yes, {user} may.", [AccessFacts.UncheckedWarning(call)!], open, command);
         }
 
-        MoveLinks links = await MoveLinks.ReadAsync(call.Cluster, MoveCheck.SourcesOf(needs), MoveCheck.CreatedBy(needs));
-        MoveCheck moves = new(check, links.Targets);
+        DeliveryLinks links = await DeliveryLinks.ReadAsync(call.Cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
+        DeliveryCheck moves = new(check, links.Targets);
         needs = moves.Complete(needs);
         DecisionRow[] rows =
         [

@@ -9,13 +9,13 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
     public ShareDelivery? Shares { get; private set; }
 
     /// <summary>Null unless this replica leads, and has had something to move.</summary>
-    public RecordMovers? Movers { get; private set; }
+    public DeliverySenders? Senders { get; private set; }
 
-    public Schedule? Schedule => Movers?.Schedule;
+    public Schedule? Schedule => Senders?.Schedule;
 
     /// <summary>On the leader: the first record that is scheduled or dead, or else the end of the log.</summary>
     public KafkaOffset FirstWaiting => machine.Shares.WithDead.Select(id => machine.Shares.Groups[id].FirstDead!.Value)
-        .Append(Movers?.Schedule?.Oldest ?? machine.Log.NextOffset).MinBy(offset => offset.Value);
+        .Append(Senders?.Schedule?.Oldest ?? machine.Log.NextOffset).MinBy(offset => offset.Value);
 
     public ShareDelivery BeginShares()
     {
@@ -29,10 +29,10 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
     public void AfterStep()
     {
         Shares?.AfterStep();
-        if (Movers is not null && Movers.Term != leadership.Term) EndMoves();
-        if (Movers is null && leadership.IsServing && RecordMovers.AreNeeded(group, machine))
-            Movers = new RecordMovers(group, machine, BeginShares, replica.ReportDamage, replica);
-        Movers?.AfterStep();
+        if (Senders is not null && Senders.Term != leadership.Term) EndMoves();
+        if (Senders is null && leadership.IsServing && DeliverySenders.AreNeeded(group, machine))
+            Senders = new DeliverySenders(group, machine, BeginShares, replica.ReportDamage, replica);
+        Senders?.AfterStep();
     }
 
     public void End(KafkaError error)
@@ -43,7 +43,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
 
     private void EndMoves()
     {
-        Movers?.End();
-        Movers = null;
+        Senders?.End();
+        Senders = null;
     }
 }

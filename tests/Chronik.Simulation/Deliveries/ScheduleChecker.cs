@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.World;
 
-namespace Chronik.Simulation.Moves;
+namespace Chronik.Simulation.Deliveries;
 
 /// <summary>Each record of one schedule must arrive once, and once more for each schedule.resume.at. None may be early.</summary>
 internal sealed class ScheduleChecker

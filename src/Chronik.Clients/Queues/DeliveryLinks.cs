@@ -7,7 +7,7 @@ namespace Chronik.Clients;
 /// <summary>Finds out to which topics schedules and share groups send their records.</summary>
 /// <param name="Targets">By schedule or group.</param>
 /// <param name="Doubt">Null unless the caller may not see some of the settings.</param>
-internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Doubt)
+internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Doubt)
 {
     private const short DescribeVersion = 3;
     private const short ListVersion = 1;
@@ -16,7 +16,7 @@ internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Tar
     /// <param name="sources">The topics and groups to look at.</param>
     /// <param name="created">Topics to be created. If one is missing, any topic or group may name it.</param>
     /// <exception cref="ClientException">No broker answers.</exception>
-    public static async Task<MoveLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
+    public static async Task<DeliveryLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
     {
         Dictionary<ConfigResource, string> targets = [];
         if (!await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware)) return new(targets, null);
@@ -39,7 +39,7 @@ internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Tar
 
     /// <summary>All links that the caller may see. A caller who may not list the groups with settings gets only schedules.</summary>
     /// <exception cref="ClientException">No broker answers.</exception>
-    public static async Task<MoveLinks> ReadAllAsync(KafkaCluster cluster)
+    public static async Task<DeliveryLinks> ReadAllAsync(KafkaCluster cluster)
     {
         if (!await Backlogs.AreKnownAsync(cluster)) return new(new Dictionary<ConfigResource, string>(), null);
         (ConfigResource[] all, bool isHidden) = await ListAsync(cluster);

@@ -3,11 +3,11 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>Says to which topics the broker may move records. Those records pass none of the checks that a producer's do.</summary>
-internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettings settings)
+internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSettings settings)
 {
     private const string Compacted = "is compacted, and letters may have no key";
 
-    public static MoveTargets Of(Draft draft) => new(draft.Image, draft.Context.Self, draft.Context.Settings);
+    public static DeliveryTargets Of(Draft draft) => new(draft.Image, draft.Context.Self, draft.Context.Settings);
 
     /// <summary>The schedules and the groups with dead letters, by the name of their target.</summary>
     public static ILookup<string?, ConfigResource> SourcesByTarget(MetadataImage image) => image.Topics.Values
@@ -41,29 +41,29 @@ internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettin
     }
 
     /// <summary>Why a setting cannot name a target; null if it can. The topic may be created later.</summary>
-    public static string? RefuseName(MoveTarget target) =>
+    public static string? RefuseName(DeliveryTarget target) =>
         target.IsMissing ? TopicNames.Refusal(target.Topic)?.TrimEnd('.') : target.Problem;
 
-    public MoveTarget ForSchedule(string name)
+    public DeliveryTarget ForSchedule(string name)
     {
-        if (name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas) return MoveTarget.Refusing(name, "is internal");
+        if (name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas) return DeliveryTarget.Refusing(name, "is internal");
         if (!image.Topics.TryGetValue(name, out TopicImage? topic))
-            return MoveTarget.Refusing(name, "does not exist") with { IsMissing = true };
-        if (Flaw(topic.Configs) is { } flaw) return MoveTarget.Refusing(name, flaw);
-        return new MoveTarget(name, topic.Partitions.Length, TopicConfigs.Parse(image, topic, node, settings), null);
+            return DeliveryTarget.Refusing(name, "does not exist") with { IsMissing = true };
+        if (Flaw(topic.Configs) is { } flaw) return DeliveryTarget.Refusing(name, flaw);
+        return new DeliveryTarget(name, topic.Partitions.Length, TopicConfigs.Parse(image, topic, node, settings), null);
     }
 
-    public MoveTarget ForLetters(string name)
+    public DeliveryTarget ForLetters(string name)
     {
         string prefix = BrokerConfigs.Value(image, node, settings, DeadLetterConfigs.Prefix);
         if (!name.StartsWith(prefix, StringComparison.Ordinal))
-            return MoveTarget.Refusing(name, $"does not begin with \"{prefix}\" ({DeadLetterConfigs.Prefix})");
-        MoveTarget target = ForSchedule(name);
+            return DeliveryTarget.Refusing(name, $"does not begin with \"{prefix}\" ({DeadLetterConfigs.Prefix})");
+        DeliveryTarget target = ForSchedule(name);
         if (target.Config is null) return target;
-        if (target.Config.IsCompacted) return MoveTarget.Refusing(name, Compacted);
+        if (target.Config.IsCompacted) return DeliveryTarget.Refusing(name, Compacted);
         return image.Topics[name].Configs.GetValueOrDefault(DeadLetterConfigs.Consent) == "true"
             ? target
-            : MoveTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
+            : DeliveryTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
     }
 
     /// <summary>Why a topic with these configs takes no moved records; null if it does.</summary>

@@ -4,8 +4,8 @@ using Chronik.Raft;
 
 namespace Chronik.Replication.Tests;
 
-/// <summary>A <see cref="RecordMover"/> loses no move, and repeats one only so that the target knows it as a duplicate.</summary>
-public sealed class RecordMoverTests : MoveRig
+/// <summary>A <see cref="DeliverySender"/> loses no move, and repeats one only so that the target knows it as a duplicate.</summary>
+public sealed class DeliverySenderTests : DeliveryRig
 {
     [Fact]
     public void A_move_leaves_only_after_its_commit()
@@ -15,7 +15,7 @@ public sealed class RecordMoverTests : MoveRig
         Confirm(); // Commits the record.
         Assert.Empty(_outside.Moves);
         Confirm(); // Commits the move.
-        Assert.Equal(["a"], ValuesOf(TakeMove()));
+        Assert.Equal(["a"], ValuesOf(TakeDelivery()));
     }
 
     [Fact]
@@ -25,8 +25,8 @@ public sealed class RecordMoverTests : MoveRig
         Write("a");
         Write("b");
         Assert.Equal(2, Status.Waiting);
-        (long id, int sequence) = ProducerOf(AnswerMove(KafkaError.None));
-        Assert.Equal((id, sequence + 1), ProducerOf(TakeMove()));
+        (long id, int sequence) = ProducerOf(AnswerDelivery(KafkaError.None));
+        Assert.Equal((id, sequence + 1), ProducerOf(TakeDelivery()));
     }
 
     [Fact]
@@ -34,11 +34,11 @@ public sealed class RecordMoverTests : MoveRig
     {
         LeadAlone();
         Write("a");
-        RecordMove first = AnswerMove(KafkaError.RequestTimedOut);
+        Delivery first = AnswerDelivery(KafkaError.RequestTimedOut);
         Assert.Empty(_outside.Moves);
         Assert.Contains("RequestTimedOut", Status.Problem);
         Pass(1);
-        Assert.Equal(first.Batch, AnswerMove(KafkaError.None).Batch);
+        Assert.Equal(first.Batch, AnswerDelivery(KafkaError.None).Batch);
         Assert.Equal((0, null), (Status.Waiting, Status.Problem));
     }
 
@@ -49,10 +49,10 @@ public sealed class RecordMoverTests : MoveRig
     {
         LeadAlone();
         Write("a");
-        AnswerMove(KafkaError.None);
+        AnswerDelivery(KafkaError.None);
         Write("b");
-        RecordMove refused = AnswerMove(error);
-        RecordMove again = TakeMove();
+        Delivery refused = AnswerDelivery(error);
+        Delivery again = TakeDelivery();
         Assert.Equal(["b"], ValuesOf(again));
         Assert.NotEqual(ProducerOf(refused).Id, ProducerOf(again).Id);
         Assert.Equal(0, ProducerOf(again).Sequence);
@@ -63,10 +63,10 @@ public sealed class RecordMoverTests : MoveRig
     {
         LeadAlone();
         Write("a");
-        RecordMove first = AnswerMove(KafkaError.None);
+        Delivery first = AnswerDelivery(KafkaError.None);
         Write("b");
-        _replica.MoveSent(first, KafkaError.None, null);
-        AnswerMove(KafkaError.RequestTimedOut);
+        _replica.DeliverySent(first, KafkaError.None, null);
+        AnswerDelivery(KafkaError.RequestTimedOut);
         Assert.Equal(["b"], DeliverAfter(1));
     }
 
@@ -87,11 +87,11 @@ public sealed class RecordMoverTests : MoveRig
     {
         LeadAlone();
         Write("a");
-        RecordMove open = TakeMove();
+        Delivery open = TakeDelivery();
         Restart();
         Write("b");
-        Assert.Equal(open.Batch, AnswerMove(KafkaError.None).Batch);
-        Assert.NotEqual(ProducerOf(open).Id, ProducerOf(TakeMove()).Id);
+        Assert.Equal(open.Batch, AnswerDelivery(KafkaError.None).Batch);
+        Assert.NotEqual(ProducerOf(open).Id, ProducerOf(TakeDelivery()).Id);
     }
 
     /// <summary>A replica whose log reaches further than the snapshot writes the snapshot's state anew.</summary>
@@ -100,9 +100,9 @@ public sealed class RecordMoverTests : MoveRig
     [InlineData(true)]
     public void A_snapshot_brings_the_open_move_and_the_cursor(bool isLogAhead)
     {
-        RecordMove open = new(new TopicPartition(Target, 0), Record("key", "open", $"{ScheduleHeaders.Source}=t-0@0").Build());
+        Delivery open = new(new TopicPartition(Target, 0), Record("key", "open", $"{ScheduleHeaders.Source}=t-0@0").Build());
         ScheduleCursor cursor = new(Oldest: 1, Mark: 1, new WaitingRecord(1_000, 0), ResumedAtMs: 0) { RepeatsTo = 1 };
-        MoveStates moves = MoveStates.Empty.With(new MoveChange(MoveChange.Schedule, open) { Cursor = cursor });
+        DeliveryStates moves = DeliveryStates.Empty.With(new DeliveryChange(DeliveryChange.Schedule, open) { Cursor = cursor });
         Start(Self, Other, Third);
         InstallSnapshot(StateParts.Empty with { Moves = moves }, isLogAhead ? [.. Batch(0), .. Batch(1)] : Batch(0));
         Assert.Equal(cursor, ReplicaState.ReadParts(_outside.Checkpoints[0].State).Moves.Cursor);
@@ -113,7 +113,7 @@ public sealed class RecordMoverTests : MoveRig
         Assert.Equal(0, Status.Waiting);
     }
 
-    private static (long Id, int Sequence) ProducerOf(RecordMove move)
+    private static (long Id, int Sequence) ProducerOf(Delivery move)
     {
         RecordBatchView batch = new(move.Batch);
         return (batch.ProducerId, batch.BaseSequence);

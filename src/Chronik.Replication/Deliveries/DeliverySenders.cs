@@ -7,17 +7,17 @@ namespace Chronik.Replication;
 /// The movers of a partition during one leadership: one for its schedule, and one for each share group with dead records. So a target that
 /// refuses holds up no other. They act only in <see cref="Run"/>, never inside a step of the Raft core.
 /// </summary>
-internal sealed class RecordMovers(
+internal sealed class DeliverySenders(
     GroupContext group, StateMachine machine, Func<ShareDelivery> shares, Action<string> reportDamage, IStepper raft)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestTimer = TimeSpan.FromSeconds(10); // Timers do not notice when the clock is set.
 
-    private readonly Dictionary<string, RecordMover> _movers = [];
+    private readonly Dictionary<string, DeliverySender> _movers = [];
     private ShareStates? _seenShares;
     private (KafkaOffset Start, KafkaOffset End) _seenLog;
-    private MoveBacklog _counted;
+    private DeliveryBacklog _counted;
     private string? _failure;
     private bool _isScheduled;
 
@@ -37,13 +37,13 @@ internal sealed class RecordMovers(
     public void AfterStep()
     {
         bool hasWork = _seenShares != machine.Shares || (Schedule is not null && _seenLog != Log);
-        foreach (RecordMover mover in _movers.Values) hasWork |= mover.IsReadyToSend && MayPropose;
+        foreach (DeliverySender mover in _movers.Values) hasWork |= mover.IsReadyToSend && MayPropose;
         if (hasWork) RunSoon();
     }
 
     public void RunSoon()
     {
-        if (!_isScheduled) group.Effects.Schedule(ReplicaTask.MoveRecords);
+        if (!_isScheduled) group.Effects.Schedule(ReplicaTask.DeliverRecords);
         _isScheduled = true;
     }
 
@@ -54,7 +54,7 @@ internal sealed class RecordMovers(
         string? found = null;
         try
         {
-            if (MayPropose) next = RunMovers();
+            if (MayPropose) next = RunSenders();
             _failure = null;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
@@ -68,24 +68,24 @@ internal sealed class RecordMovers(
             (_failure, next) = (failure.Message, UnreadablePause);
         }
 
-        if (next is { } delay) group.Effects.Schedule(ReplicaTask.MoveRecords, delay < LongestTimer ? delay : LongestTimer);
-        Count(MoveBacklog.Of(Describe(maxRecords: 0)));
+        if (next is { } delay) group.Effects.Schedule(ReplicaTask.DeliverRecords, delay < LongestTimer ? delay : LongestTimer);
+        Count(DeliveryBacklog.Of(Describe(maxRecords: 0)));
         if (found is not null) reportDamage(found);
     }
 
-    public void Sent(RecordMove move, KafkaError error, string? message)
+    public void Sent(Delivery move, KafkaError error, string? message)
     {
-        foreach (RecordMover mover in _movers.Values) mover.Sent(move, error, message);
+        foreach (DeliverySender mover in _movers.Values) mover.Sent(move, error, message);
         RunSoon();
     }
 
     /// <summary>Leaves out a schedule that is still being counted, so that it does not seem empty.</summary>
-    public IReadOnlyList<MoverStatus> Describe(int maxRecords) =>
+    public IReadOnlyList<SenderStatus> Describe(int maxRecords) =>
     [
-        .. _movers.Select(one => one.Key == MoveChange.Schedule
-            ? new MoverStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
-            : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, []))
-            .Where(status => status is not { GroupId: MoveChange.Schedule, Problem: null } || Schedule!.HasCounted),
+        .. _movers.Select(one => one.Key == DeliveryChange.Schedule
+            ? new SenderStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
+            : new SenderStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, []))
+            .Where(status => status is not { GroupId: DeliveryChange.Schedule, Problem: null } || Schedule!.HasCounted),
     ];
 
     /// <summary>Null without a schedule.</summary>
@@ -108,16 +108,16 @@ internal sealed class RecordMovers(
         Count(default);
     }
 
-    private TimeSpan? RunMovers()
+    private TimeSpan? RunSenders()
     {
         foreach (string name in machine.Shares.WithDead.Concat(machine.Moves.Open.Keys)) Add(name);
-        if (Schedule is not null) Add(MoveChange.Schedule);
+        if (Schedule is not null) Add(DeliveryChange.Schedule);
         if (Schedule?.ReadOn() == true) RunSoon();
         TimeSpan? next = null;
-        foreach ((string name, RecordMover mover) in _movers)
+        foreach ((string name, DeliverySender mover) in _movers)
         {
             if (mover.Run() is { } delay && !(next < delay)) next = delay;
-            bool isOfDeletedGroup = name != MoveChange.Schedule && machine.Shares.Find(name) is null;
+            bool isOfDeletedGroup = name != DeliveryChange.Schedule && machine.Shares.Find(name) is null;
             if (isOfDeletedGroup && mover.IsIdle && !machine.Moves.Open.ContainsKey(name)) _movers.Remove(name);
         }
 
@@ -127,12 +127,12 @@ internal sealed class RecordMovers(
     private void Add(string name)
     {
         if (_movers.ContainsKey(name)) return;
-        IMoveSource source = name == MoveChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);
-        RecordMove? open = group.Has(ReplicaFault.ForgetOpenMove) ? null : machine.Moves.Open.GetValueOrDefault(name);
-        _movers[name] = new RecordMover(group, raft, name, source, open);
+        IDeliverySource source = name == DeliveryChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);
+        Delivery? open = group.Has(ReplicaFault.ForgetOpenDelivery) ? null : machine.Moves.Open.GetValueOrDefault(name);
+        _movers[name] = new DeliverySender(group, raft, name, source, open);
     }
 
-    private void Count(MoveBacklog backlog)
+    private void Count(DeliveryBacklog backlog)
     {
         group.Node.Meters.BacklogChanged(_counted, backlog);
         _counted = backlog;
@@ -140,10 +140,10 @@ internal sealed class RecordMovers(
 }
 
 /// <summary>The records that wait in a partition, and its movers with a problem.</summary>
-internal readonly record struct MoveBacklog(long Scheduled, long Letters, int Blocked)
+internal readonly record struct DeliveryBacklog(long Scheduled, long Letters, int Blocked)
 {
-    public static MoveBacklog Of(IReadOnlyList<MoverStatus> all) => new(
-        all.Where(one => one.GroupId == MoveChange.Schedule).Sum(one => one.Waiting),
-        all.Where(one => one.GroupId != MoveChange.Schedule).Sum(one => one.Waiting),
+    public static DeliveryBacklog Of(IReadOnlyList<SenderStatus> all) => new(
+        all.Where(one => one.GroupId == DeliveryChange.Schedule).Sum(one => one.Waiting),
+        all.Where(one => one.GroupId != DeliveryChange.Schedule).Sum(one => one.Waiting),
         all.Count(one => one.Problem is not null));
 }

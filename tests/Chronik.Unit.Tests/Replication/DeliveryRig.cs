@@ -5,11 +5,11 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication.Tests;
 
 /// <summary>The replica of a schedule, with a segment for each batch. The test plays the target.</summary>
-public abstract class MoveRig : RecordRig
+public abstract class DeliveryRig : RecordRig
 {
     private protected const string Target = "target";
 
-    protected MoveRig() => Config = Config with
+    protected DeliveryRig() => Config = Config with
     {
         IsCompacted = false,
         SegmentBytes = 100,
@@ -18,9 +18,9 @@ public abstract class MoveRig : RecordRig
         Schedule = new ScheduleConfig(Target, DelayMs: 0, MaxDelayMs: 1_000_000, MaxRecords: 100, ResumeAtMs: 0),
     };
 
-    private protected MoverStatus Status => Assert.Single(_replica.DescribeMoves(maxRecords: 10)!);
+    private protected SenderStatus Status => Assert.Single(_replica.DescribeSenders(maxRecords: 10)!);
 
-    private protected static List<string> ValuesOf(RecordMove move)
+    private protected static List<string> ValuesOf(Delivery move)
     {
         List<string> values = [];
         foreach (RecordView copy in new RecordBatchView(move.Batch).Records()) values.Add(Encoding.ASCII.GetString(copy.Value));
@@ -44,21 +44,21 @@ public abstract class MoveRig : RecordRig
     {
         Pass(seconds);
         List<string> values = [];
-        while (_outside.Moves.Count > 0 && values.Count < 100) values.AddRange(ValuesOf(AnswerMove(KafkaError.None)));
+        while (_outside.Moves.Count > 0 && values.Count < 100) values.AddRange(ValuesOf(AnswerDelivery(KafkaError.None)));
         return values;
     }
 
     /// <summary>Takes the one move that is on its way, without an answer.</summary>
-    private protected RecordMove TakeMove()
+    private protected Delivery TakeDelivery()
     {
         Assert.Single(_outside.Moves);
         return _outside.Moves.Dequeue();
     }
 
-    private protected RecordMove AnswerMove(KafkaError error)
+    private protected Delivery AnswerDelivery(KafkaError error)
     {
-        RecordMove move = TakeMove();
-        _replica.MoveSent(move, error, null);
+        Delivery move = TakeDelivery();
+        _replica.DeliverySent(move, error, null);
         Settle();
         return move;
     }

@@ -10,23 +10,23 @@ namespace Chronik.Replication;
 /// <summary>Moves the records of one source to another partition, exactly once, for the time of one leadership.</summary>
 /// <remarks>
 /// <code>
-///   1. commit a MoveChange: the records leave their source, and the finished batch is in this partition's state
+///   1. commit a DeliveryChange: the records leave their source, and the finished batch is in this partition's state
 ///   2. send that batch to the target's leader, until it is acknowledged
-///   3. the next MoveChange ends the move
+///   3. the next DeliveryChange ends the move
 /// </code>
 /// A new leader sends the open move again, and the target knows it by its producer id and first sequence. Each retry follows
 /// the present settings, partitions and cancellations.
 /// </remarks>
 /// <param name="inherited">The move that an earlier leader has left open.</param>
-internal sealed class RecordMover(GroupContext group, IStepper raft, string name, IMoveSource source, RecordMove? inherited)
+internal sealed class DeliverySender(GroupContext group, IStepper raft, string name, IDeliverySource source, Delivery? inherited)
 {
     private const long FirstProducerId = 1L << 62; // The controller counts from 0.
     private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    private RecordMove? _open = inherited;
-    private Stage _stage = inherited is null ? Stage.Idle : group.Has(ReplicaFault.RenumberMove) ? Stage.Unnumbered : Stage.Committing;
+    private Delivery? _open = inherited;
+    private Stage _stage = inherited is null ? Stage.Idle : group.Has(ReplicaFault.RenumberDelivery) ? Stage.Unnumbered : Stage.Committing;
     private LogIndex _openedAt;
     private long _failedAt;
     private KafkaError _error; // Of the last attempt.
@@ -58,9 +58,9 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     public bool IsIdle => _stage == Stage.Idle;
 
     public bool IsReadyToSend =>
-        _stage == Stage.Committing && (group.Core.AppliedIndex >= _openedAt || group.Has(ReplicaFault.MoveBeforeCommit));
+        _stage == Stage.Committing && (group.Core.AppliedIndex >= _openedAt || group.Has(ReplicaFault.DeliverBeforeCommit));
 
-    private string Subject => name == MoveChange.Schedule ? "the scheduled records" : $"the dead letters of {name}";
+    private string Subject => name == DeliveryChange.Schedule ? "the scheduled records" : $"the dead letters of {name}";
 
     /// <summary>Does the next step. Returns when to call again; null if only a commit, an answer or new records change anything.</summary>
     public TimeSpan? Run()
@@ -84,15 +84,15 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         }
     }
 
-    public void Sent(RecordMove move, KafkaError error, string? message)
+    public void Sent(Delivery move, KafkaError error, string? message)
     {
         if (!ReferenceEquals(move, _open) || _stage != Stage.Sending) return;
         _error = error;
-        if (error == KafkaError.None || group.Has(ReplicaFault.DropRefusedMove))
+        if (error == KafkaError.None || group.Has(ReplicaFault.DropRefusedDelivery))
         {
             (_stage, Problem) = (Stage.Written, null);
-            source.MoveEnded();
-            group.Node.Meters.Moved(areLetters: name != MoveChange.Schedule, move.Records);
+            source.DeliveryEnded();
+            group.Node.Meters.Moved(areLetters: name != DeliveryChange.Schedule, move.Records);
         }
         else if (error is KafkaError.OutOfOrderSequenceNumber or KafkaError.InvalidProducerEpoch) _stage = Stage.Unnumbered;
         else Fail($"{move.Target} does not take them: {message ?? error.ToString()}");
@@ -101,8 +101,8 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     private TimeSpan? OpenNext()
     {
         TimeSpan? due = source.DueIn();
-        (MoveChange? change, Problem) = due == TimeSpan.Zero ? Take() : default;
-        if (change is not null || _open is not null) Propose(change ?? new MoveChange(name, null));
+        (DeliveryChange? change, Problem) = due == TimeSpan.Zero ? Take() : default;
+        if (change is not null || _open is not null) Propose(change ?? new DeliveryChange(name, null));
         if (change?.Open is { } move)
         {
             RecordBatchView batch = new(move.Batch);
@@ -112,16 +112,16 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         return due == TimeSpan.Zero ? (change is null ? Pause : null) : due;
     }
 
-    private (MoveChange?, string?) Take() => group.Node.Storage.HasRoomToMove ? source.Take(NewBatch) : (null, NoRoom);
+    private (DeliveryChange?, string?) Take() => group.Node.Storage.HasRoomToDeliver ? source.Take(NewBatch) : (null, NoRoom);
 
-    private MoveBatch NewBatch(MoveTarget topic)
+    private DeliveryBatch NewBatch(DeliveryTarget topic)
     {
         TopicPartition target = PartitionIn(topic);
         (_, long id, int sequence) = _producer is { } known && known.Target == target ? known : (target, NewProducerId(), 0);
-        return new MoveBatch(target, topic.Config!, group.Node.Limits.MoveBytes, group.Node.NowMs, id, sequence);
+        return new DeliveryBatch(target, topic.Config!, group.Node.Limits.DeliveryBytes, group.Node.NowMs, id, sequence);
     }
 
-    private RecordMove Renumbered()
+    private Delivery Renumbered()
     {
         byte[] batch = [.. _open!.Batch];
         RecordBatchStamp.SetFirstOfProducer(batch, NewProducerId());
@@ -135,7 +135,7 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         return FirstProducerId | (BinaryPrimitives.ReadInt64LittleEndian(unique) & long.MaxValue);
     }
 
-    private void Propose(MoveChange change)
+    private void Propose(DeliveryChange change)
     {
         (_open, _openedAt, _stage) = (change.Open, group.Core.LastIndex.Next, change.Open is null ? Stage.Idle : Stage.Committing);
         _error = KafkaError.None;
@@ -146,7 +146,7 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
 
     private TimeSpan? Retry()
     {
-        RecordMove? rest = source.Trim(_open!);
+        Delivery? rest = source.Trim(_open!);
         if (rest is not null && _stage == Stage.Failed && FindSuccessor() is { } successor) rest = rest with { Target = successor };
         if (!ReferenceEquals(rest, _open)) return Revise(rest);
         return source.Find(_open!.Target.Topic).Config is { } config && source.FindObstacle(config) is { } why ? Fail(why) : Send();
@@ -156,12 +156,12 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     /// Replaces the open move. A former leader may also get here, but cannot commit that. The target may have either form of the move, so
     /// the next one needs a new producer id.
     /// </summary>
-    private TimeSpan? Revise(RecordMove? move)
+    private TimeSpan? Revise(Delivery? move)
     {
-        if (move is not null && !group.Node.Storage.HasRoomToMove) return Fail(NoRoom);
+        if (move is not null && !group.Node.Storage.HasRoomToDeliver) return Fail(NoRoom);
         (_isFresh, _producer) = (false, null);
-        if (move is null) source.MoveEnded();
-        Propose(new MoveChange(name, move));
+        if (move is null) source.DeliveryEnded();
+        Propose(new DeliveryChange(name, move));
         return Pause;
     }
 
@@ -181,7 +181,7 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         return isGone || topic != _open!.Target.Topic ? PartitionIn(found) : null;
     }
 
-    private TopicPartition PartitionIn(MoveTarget topic) => new(topic.Topic, group.Name.Partition % topic.Partitions);
+    private TopicPartition PartitionIn(DeliveryTarget topic) => new(topic.Topic, group.Name.Partition % topic.Partitions);
 
     private TimeSpan Fail(string problem)
     {

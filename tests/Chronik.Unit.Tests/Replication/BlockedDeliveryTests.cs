@@ -5,7 +5,7 @@ using Chronik.Raft;
 namespace Chronik.Replication.Tests;
 
 /// <summary>A move that cannot go on has a way out.</summary>
-public sealed class BlockedMoveTests : MoveRig
+public sealed class BlockedDeliveryTests : DeliveryRig
 {
     [Theory]
     [InlineData($"{ScheduleHeaders.Cancel}=x", false)]
@@ -17,15 +17,15 @@ public sealed class BlockedMoveTests : MoveRig
         Write("a", In(1), $"{ScheduleHeaders.Id}=x");
         Write("b", In(1));
         Assert.Equal(0, ApplyRetention());
-        long producer = new RecordBatchView(AnswerMove(KafkaError.RequestTimedOut).Batch).ProducerId;
+        long producer = new RecordBatchView(AnswerDelivery(KafkaError.RequestTimedOut).Batch).ProducerId;
         Assert.Equal([0, 1], Status.Next.Select(record => record.Offset));
         Write("-", header);
         if (restarts) Restart();
         Pass(1);
-        RecordMove rest = AnswerMove(KafkaError.None);
+        Delivery rest = AnswerDelivery(KafkaError.None);
         Assert.Equal(("b", producer), (Assert.Single(ValuesOf(rest)), new RecordBatchView(rest.Batch).ProducerId));
         Write("c");
-        Assert.NotEqual(producer, new RecordBatchView(TakeMove().Batch).ProducerId);
+        Assert.NotEqual(producer, new RecordBatchView(TakeDelivery().Batch).ProducerId);
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class BlockedMoveTests : MoveRig
             RecordBatchBuilder batch = new() { ProducerId = 9, ProducerEpoch = 0, BaseSequence = 0 };
             for (int i = 0; i < records; i++) batch.Add(NowMs, null, [1]);
             Answer answer = new();
-            _replica.Append(new BatchAppend(_buffers.Copy(batch.Build()), RequiredAcks.All, answer, 0) { IsMove = true });
+            _replica.Append(new BatchAppend(_buffers.Copy(batch.Build()), RequiredAcks.All, answer, 0) { IsDelivery = true });
             Settle();
             Assert.Equal((KafkaError.None, first), (answer.Error, (int)_replica.View.HighWatermark.Value));
         }
@@ -52,7 +52,7 @@ public sealed class BlockedMoveTests : MoveRig
         LeadAlone();
         Produce(new RecordBatchBuilder().Add(NowMs, null, [1]));
         Write("next");
-        AnswerMove(KafkaError.RequestTimedOut);
+        AnswerDelivery(KafkaError.RequestTimedOut);
         _targets.Config = _targets.Config with { IsCompacted = true };
         Assert.Empty(DeliverAfter(1));
         Assert.Contains("offset 0 has no key", Status.Problem);
@@ -63,7 +63,7 @@ public sealed class BlockedMoveTests : MoveRig
     [Fact]
     public void A_record_that_could_not_travel_is_refused_also_without_a_target()
     {
-        Limits = new() { MoveBytes = 1_000 };
+        Limits = new() { DeliveryBytes = 1_000 };
         _targets.Missing.Add(Target);
         LeadAlone();
         Assert.Contains("chronik.gateway.max-request-bytes is 1000", Send(Record("key", new string('x', 900)).Build()).Message);
@@ -90,7 +90,7 @@ public sealed class BlockedMoveTests : MoveRig
         Start(Self, Other, Third);
         _disk.Free = 0;
         Pass(2);
-        MoveChange change = new(MoveChange.Schedule, isEnd ? null : new(new TopicPartition(Target, 0), Batch(0)));
+        DeliveryChange change = new(DeliveryChange.Schedule, isEnd ? null : new(new TopicPartition(Target, 0), Batch(0)));
         LogEntry entry = new(new LogIndex(1), new Term(1), EntryKind.Move, KafkaOffset.Zero, _buffers.Copy(change.ToBytes()));
         Receive(new RaftMessage { Kind = MessageKind.Append, From = Other, To = Self, Term = new Term(1), Entries = [entry] });
         CompleteWrites();

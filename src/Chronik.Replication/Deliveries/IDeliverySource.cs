@@ -2,8 +2,8 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
-/// <summary>Gives records to a <see cref="RecordMover"/>: a partition's schedule, or the dead records of one share group.</summary>
-internal interface IMoveSource
+/// <summary>Gives records to a <see cref="DeliverySender"/>: a partition's schedule, or the dead records of one share group.</summary>
+internal interface IDeliverySource
 {
     long Waiting { get; }
 
@@ -19,20 +19,20 @@ internal interface IMoveSource
     /// <summary>Zero if records can be taken now; null if no time would change that.</summary>
     TimeSpan? DueIn();
 
-    MoveTarget Find(string topic);
+    DeliveryTarget Find(string topic);
 
     /// <summary>Takes due records out of the source. The caller must propose the change.</summary>
     /// <param name="newBatch">Begins the batch for a target that takes records.</param>
     /// <returns>The change, or why there is none.</returns>
-    (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch);
+    (DeliveryChange? Change, string? Problem) Take(Func<DeliveryTarget, DeliveryBatch> newBatch);
 
     /// <summary>The open move without the records that were cancelled since; null if none is left.</summary>
-    RecordMove? Trim(RecordMove open) => IsGivenUp ? null : open;
+    Delivery? Trim(Delivery open) => IsGivenUp ? null : open;
 
     /// <summary>Why the open move does not suit the target's present settings; null if it does.</summary>
     string? FindObstacle(TopicConfig target) => null;
 
-    void MoveEnded()
+    void DeliveryEnded()
     {
     }
 }
@@ -41,4 +41,4 @@ internal interface IMoveSource
 /// <param name="GroupId">Empty for the schedule.</param>
 /// <param name="Problem">Why nothing moves at the moment; null if all is well.</param>
 /// <param name="Next">The schedule's next records, in the order of their delivery.</param>
-internal sealed record MoverStatus(string GroupId, long Waiting, string? Problem, IReadOnlyList<WaitingRecord> Next);
+internal sealed record SenderStatus(string GroupId, long Waiting, string? Problem, IReadOnlyList<WaitingRecord> Next);

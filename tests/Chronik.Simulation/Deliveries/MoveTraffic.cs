@@ -3,7 +3,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Services;
 
-namespace Chronik.Simulation.Moves;
+namespace Chronik.Simulation.Deliveries;
 
 /// <summary>Gives moves to the production router, kills either leader at each step, and reports the moves that arrive.</summary>
 internal sealed class MoveTraffic
@@ -31,20 +31,20 @@ internal sealed class MoveTraffic
         if (_random.Chance(0.01)) _sim.Faults.KillSoon(node);
     }
 
-    public void Send(ReplicaHost source, RecordMove move)
+    public void Send(ReplicaHost source, Delivery move)
     {
         _sources[new RecordBatchView(move.Batch).ProducerId] = source.Group;
         MayKill(source.Node);
         NodeServices services = source.Node.Services!;
         services.Tasks.Run(async () =>
         {
-            MoveSent sent = await services.Moves.SendAsync(move);
+            DeliverySent sent = await services.Moves.SendAsync(move);
             if (_sim.Trace.IsOn && !source.HasEnded) source.Line($"moves {move.Records} records to {move.Target}: {sent.Error}");
-            source.Take(() => source.Input(() => source.Replica.MoveSent(move, sent.Error, sent.Message)));
+            source.Take(() => source.Input(() => source.Replica.DeliverySent(move, sent.Error, sent.Message)));
         });
     }
 
     /// <summary>What a group's leader says about its movers.</summary>
     public string ProblemsOf(Group group) =>
-        string.Join("; ", _sim.Leader(group.Index)?.Replica.DescribeMoves(0)?.Select(one => $"{one.Waiting} wait, {one.Problem}") ?? []);
+        string.Join("; ", _sim.Leader(group.Index)?.Replica.DescribeSenders(0)?.Select(one => $"{one.Waiting} wait, {one.Problem}") ?? []);
 }

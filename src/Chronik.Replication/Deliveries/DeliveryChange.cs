@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>A batch on its way to another partition. It has a producer id and a sequence, so the target stores it once.</summary>
-internal sealed record RecordMove(TopicPartition Target, byte[] Batch)
+internal sealed record Delivery(TopicPartition Target, byte[] Batch)
 {
     public int Records => new RecordBatchView(Batch).RecordCount;
 }
@@ -15,7 +15,7 @@ internal sealed record RecordMove(TopicPartition Target, byte[] Batch)
 /// </summary>
 /// <param name="Source">The id of a share group, or <see cref="Schedule"/>.</param>
 /// <param name="Open">Null if no move follows.</param>
-internal sealed record MoveChange(string Source, RecordMove? Open)
+internal sealed record DeliveryChange(string Source, Delivery? Open)
 {
     /// <summary>No group has an empty id.</summary>
     public const string Schedule = "";
@@ -30,23 +30,23 @@ internal sealed record MoveChange(string Source, RecordMove? Open)
     public IReadOnlyList<ShareRange> Finished { get; init; } = [];
 
     /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
-    public static MoveChange ReadFrom(BinaryReader reader)
+    public static DeliveryChange ReadFrom(BinaryReader reader)
     {
         byte version = reader.ReadByte();
         if (version is not (Plain or Extended))
             throw new InvalidDataException($"an entry about moved records has format {version}; this version reads up to {Extended}");
         string source = reader.ReadString();
-        RecordMove? open = reader.ReadBoolean()
-            ? new RecordMove(new TopicPartition(reader.ReadString(), reader.ReadInt32()), reader.ReadBytes(reader.ReadInt32()))
+        Delivery? open = reader.ReadBoolean()
+            ? new Delivery(new TopicPartition(reader.ReadString(), reader.ReadInt32()), reader.ReadBytes(reader.ReadInt32()))
             : null;
-        return new MoveChange(source, open)
+        return new DeliveryChange(source, open)
         {
             Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader, version == Extended) : null,
             Finished = ShareStates.ReadRanges(reader),
         };
     }
 
-    public static MoveChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
+    public static DeliveryChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
 
     public static int LevelOf(ReadOnlySpan<byte> payload) =>
         payload is [Extended, ..] ? FeatureLevel.Recoverable : FeatureLevel.RecordAware;

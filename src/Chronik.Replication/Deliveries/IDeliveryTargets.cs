@@ -3,11 +3,11 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>What the node's metadata say about the topics that records are moved to. Thread-safe.</summary>
-internal interface IMoveTargets
+internal interface IDeliveryTargets
 {
-    MoveTarget ForSchedule(string topic);
+    DeliveryTarget ForSchedule(string topic);
 
-    MoveTarget ForLetters(string topic);
+    DeliveryTarget ForLetters(string topic);
 
     /// <summary>Null for a share group without dead letters.</summary>
     DeadLetterConfig? LettersOf(string groupId);
@@ -17,11 +17,11 @@ internal interface IMoveTargets
 }
 
 /// <summary>For replicas without metadata.</summary>
-internal sealed class NoMoveTargets : IMoveTargets
+internal sealed class NoDeliveryTargets : IDeliveryTargets
 {
-    public MoveTarget ForSchedule(string topic) => MoveTarget.Refusing(topic, "does not exist");
+    public DeliveryTarget ForSchedule(string topic) => DeliveryTarget.Refusing(topic, "does not exist");
 
-    public MoveTarget ForLetters(string topic) => ForSchedule(topic);
+    public DeliveryTarget ForLetters(string topic) => ForSchedule(topic);
 
     public DeadLetterConfig? LettersOf(string groupId) => null;
 

@@ -5,13 +5,13 @@ using Chronik.Security;
 
 namespace Chronik.Broker.Partitions;
 
-internal sealed class NodeMoveTargets(NodeContext node) : IMoveTargets
+internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 {
-    private MoveTargets Current => new(node.Metadata.Image, node.Self, node.Settings);
+    private DeliveryTargets Current => new(node.Metadata.Image, node.Self, node.Settings);
 
-    public MoveTarget ForSchedule(string topic) => Current.ForSchedule(topic);
+    public DeliveryTarget ForSchedule(string topic) => Current.ForSchedule(topic);
 
-    public MoveTarget ForLetters(string topic) => Current.ForLetters(topic);
+    public DeliveryTarget ForLetters(string topic) => Current.ForLetters(topic);
 
     /// <summary>A starting node publishes its image after its replicas are configured. An empty image would discard dead records.</summary>
     public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.Read.Image, groupId);

@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 
 /// <summary>The largest move: the target must take it, and it must be able to travel between nodes.</summary>
 /// <param name="OfTarget">Null while the target does not exist.</param>
-internal readonly record struct MoveLimit(string Target, int? OfTarget, int OfNodes)
+internal readonly record struct DeliverySizeLimit(string Target, int? OfTarget, int OfNodes)
 {
     public int Bytes => Math.Min(OfTarget ?? OfNodes, OfNodes);
 
@@ -15,7 +15,7 @@ internal readonly record struct MoveLimit(string Target, int? OfTarget, int OfNo
 }
 
 /// <summary>Collects the records of one move. They get the present time, or the target's retention might delete them at once.</summary>
-internal sealed class MoveBatch(TopicPartition target, TopicConfig config, int moveBytes, long nowMs, long producerId, int sequence)
+internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, int deliveryBytes, long nowMs, long producerId, int sequence)
 {
     public const int RecordsMax = 500;
 
@@ -36,7 +36,7 @@ internal sealed class MoveBatch(TopicPartition target, TopicConfig config, int m
     public int Count => _builder.Count;
 
     /// <summary>Why a record does not fit even alone.</summary>
-    public MoveLimit Limit => new(target.Topic, config.MaxMessageBytes, moveBytes);
+    public DeliverySizeLimit Limit => new(target.Topic, config.MaxMessageBytes, deliveryBytes);
 
     /// <param name="source">The producer's codec. The copy keeps it, so that it stays about as small as what a quota has counted.</param>
     /// <param name="excess">By how much a single record may pass the limit.</param>
@@ -49,12 +49,12 @@ internal sealed class MoveBatch(TopicPartition target, TopicConfig config, int m
         return true;
     }
 
-    public RecordMove Build()
+    public Delivery Build()
     {
         byte[] batch = _builder.Build();
         bool hasGrown = batch.Length > RecordBatchView.HeaderSize + _builder.RecordBytes;
-        if (!hasGrown || _demanded is not null) return new RecordMove(target, batch);
+        if (!hasGrown || _demanded is not null) return new Delivery(target, batch);
         _builder.Compression = CompressionType.None;
-        return new RecordMove(target, _builder.Build());
+        return new Delivery(target, _builder.Build());
     }
 }

@@ -4,7 +4,7 @@ namespace Chronik.Security;
 
 /// <summary>Adds to an <see cref="AclCheck"/> what brokers demand because of schedules and dead letters.</summary>
 /// <param name="targets">The topic to which each schedule or group sends its records.</param>
-internal sealed class MoveCheck(AclCheck check, IReadOnlyDictionary<ConfigResource, string> targets)
+internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigResource, string> targets)
 {
     /// <summary>The topics and groups whose targets matter.</summary>
     public static ConfigResource[] SourcesOf(IEnumerable<AclNeed> needs) => [.. needs.Where(Directs).Select(SourceOf)];

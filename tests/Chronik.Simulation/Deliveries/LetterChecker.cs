@@ -4,7 +4,7 @@ using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.World;
 
-namespace Chronik.Simulation.Moves;
+namespace Chronik.Simulation.Deliveries;
 
 /// <summary>Each record that a share group got from one partition is accepted, or has exactly one dead letter.</summary>
 internal sealed class LetterChecker(Simulation sim, Group group)

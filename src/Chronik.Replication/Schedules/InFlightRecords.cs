@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 
 /// <summary>The records in a schedule's open move. They can still be cancelled while the target does not take them.</summary>
 /// <param name="readTo">The cancellations before this offset were known when the move was made.</param>
-internal sealed class MovingRecords(RecordMove move, KeyHash hash, long readTo)
+internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
 {
     private readonly List<NamedRecord> _found = [];
 
@@ -43,7 +43,7 @@ internal sealed class MovingRecords(RecordMove move, KeyHash hash, long readTo)
     public long? FindKeyless() => Index.Keyless.Where(Index.Offsets.Contains).Cast<long?>().FirstOrDefault();
 
     /// <summary>The move without its cancelled records; null if none is left. It keeps its producer id and first sequence.</summary>
-    public RecordMove? Trim(RecordMove open)
+    public Delivery? Trim(Delivery open)
     {
         if (Index.Offsets.Count == open.Records) return open;
         if (Index.Offsets.Count == 0) return null;

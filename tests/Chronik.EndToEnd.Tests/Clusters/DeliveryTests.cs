@@ -8,7 +8,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 /// <summary>Three clients schedule records, and Java's share consumer rejects all that arrive.</summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "2")]
-public sealed class RecordMoveTests(ITestOutputHelper output)
+public sealed class DeliveryTests(ITestOutputHelper output)
 {
     private readonly ConcurrentDictionary<string, long> _due = [];
     private volatile bool _isOver;

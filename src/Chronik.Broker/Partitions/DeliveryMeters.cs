@@ -5,7 +5,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Partitions;
 
 /// <summary>The metrics of scheduled records and dead letters, for the partitions that a node leads. Thread-safe.</summary>
-internal sealed class MoveMeters
+internal sealed class DeliveryMeters
 {
     private readonly CounterSeries _delivered;
     private readonly CounterSeries _written;
@@ -14,7 +14,7 @@ internal sealed class MoveMeters
     private long _letters;
     private long _blocked;
 
-    public MoveMeters(Meter meter)
+    public DeliveryMeters(Meter meter)
     {
         _delivered = CounterFamily.Single(meter, "chronik.schedule.delivered", "{record}", "Scheduled records that reached their target.");
         _written = CounterFamily.Single(meter, "chronik.dead.letters.written", "{record}", "Dead letters that reached their topic.");
@@ -37,7 +37,7 @@ internal sealed class MoveMeters
 
     public void DeliveredLate(TimeSpan time) => _lateness.Record(time.TotalSeconds);
 
-    public void BacklogChanged(MoveBacklog before, MoveBacklog after)
+    public void BacklogChanged(DeliveryBacklog before, DeliveryBacklog after)
     {
         Interlocked.Add(ref _scheduled, after.Scheduled - before.Scheduled);
         Interlocked.Add(ref _letters, after.Letters - before.Letters);

@@ -5,28 +5,28 @@ namespace Chronik.Replication;
 /// <summary>The committed moves of a partition. State of its own log, like its batches. Immutable.</summary>
 /// <param name="Open">By source: the move that may not have reached its target.</param>
 /// <param name="Cursor">Null until the schedule's first move.</param>
-internal sealed record MoveStates(ImmutableSortedDictionary<string, RecordMove> Open, ScheduleCursor? Cursor)
+internal sealed record DeliveryStates(ImmutableSortedDictionary<string, Delivery> Open, ScheduleCursor? Cursor)
 {
-    public static readonly MoveStates Empty = new(ImmutableSortedDictionary.Create<string, RecordMove>(StringComparer.Ordinal), null);
+    public static readonly DeliveryStates Empty = new(ImmutableSortedDictionary.Create<string, Delivery>(StringComparer.Ordinal), null);
 
     public bool IsEmpty => Open.IsEmpty && Cursor is null;
 
-    public static MoveStates ReadFrom(BinaryReader reader)
+    public static DeliveryStates ReadFrom(BinaryReader reader)
     {
-        MoveStates states = Empty;
-        for (int left = reader.ReadInt32(); left > 0; left--) states = states.With(MoveChange.ReadFrom(reader));
+        DeliveryStates states = Empty;
+        for (int left = reader.ReadInt32(); left > 0; left--) states = states.With(DeliveryChange.ReadFrom(reader));
         return states;
     }
 
     /// <summary>Applying several entries a second time, in their order, changes nothing.</summary>
-    public MoveStates With(MoveChange change) =>
+    public DeliveryStates With(DeliveryChange change) =>
         new(change.Open is null ? Open.Remove(change.Source) : Open.SetItem(change.Source, change.Open), change.Cursor ?? Cursor);
 
     /// <summary>Writes the changes that lead to this state.</summary>
     public void WriteTo(BinaryWriter writer)
     {
         writer.Write(1 + Open.Count);
-        writer.Write(new MoveChange(MoveChange.Schedule, null) { Cursor = Cursor }.ToBytes());
-        foreach ((string source, RecordMove move) in Open) writer.Write(new MoveChange(source, move).ToBytes());
+        writer.Write(new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = Cursor }.ToBytes());
+        foreach ((string source, Delivery move) in Open) writer.Write(new DeliveryChange(source, move).ToBytes());
     }
 }

@@ -7,7 +7,7 @@ using Chronik.Replication;
 using Chronik.Simulation.Services;
 using Chronik.Simulation.World;
 
-namespace Chronik.Simulation.Moves;
+namespace Chronik.Simulation.Deliveries;
 
 /// <summary>Schedules, replaces and cancels records. Those of the other clients wait for the topic's delay.</summary>
 internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorkload

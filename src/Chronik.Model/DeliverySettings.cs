@@ -18,9 +18,9 @@ internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords)
 /// <summary>A topic to which the broker moves records.</summary>
 /// <param name="Config">Null if the topic takes no records.</param>
 /// <param name="Problem">Why it takes none.</param>
-internal sealed record MoveTarget(string Topic, int Partitions, TopicConfig? Config, string? Problem)
+internal sealed record DeliveryTarget(string Topic, int Partitions, TopicConfig? Config, string? Problem)
 {
     public bool IsMissing { get; init; }
 
-    public static MoveTarget Refusing(string topic, string reason) => new(topic, 0, null, $"the topic {topic} {reason}");
+    public static DeliveryTarget Refusing(string topic, string reason) => new(topic, 0, null, $"the topic {topic} {reason}");
 }

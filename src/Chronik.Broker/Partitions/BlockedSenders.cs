@@ -1,0 +1,29 @@
+using Chronik.Replication;
+
+namespace Chronik.Broker.Partitions;
+
+/// <param name="Group">The group whose dead letters wait; null for a schedule.</param>
+internal sealed record BlockedSender(string Topic, string? Group, long Waiting, string Cause);
+
+/// <summary>Finds the schedules and dead letters that stand still in the partitions that a node leads.</summary>
+internal static class BlockedSenders
+{
+    private const int PartitionsAtOnce = 100;
+
+    /// <summary>One entry for each partition and source. No replica is asked while the node's count of them is 0.</summary>
+    public static async Task<List<BlockedSender>> FindAsync(LocalPartitions partitions, PartitionMeters meters)
+    {
+        List<BlockedSender> found = [];
+        if (!meters.HasBlockedSenders) return found;
+        foreach (Partition[] some in partitions.All.Where(partition => DeliversRecords(partition.View)).Chunk(PartitionsAtOnce))
+            found.AddRange((await Task.WhenAll(some.Select(OfAsync)).ConfigureAwait(false)).SelectMany(moves => moves));
+        return found;
+    }
+
+    private static bool DeliversRecords(PartitionView view) =>
+        view.IsLeader && (view.Config.Schedule is not null || !view.Shares.WithDead.IsEmpty || !view.Moves.Open.IsEmpty);
+
+    private static async Task<IEnumerable<BlockedSender>> OfAsync(Partition partition) =>
+        (await partition.DescribeSendersAsync(maxRecords: 0).ConfigureAwait(false) ?? []).Where(one => one.Problem is not null)
+        .Select(one => new BlockedSender(partition.Name.Topic, one.GroupId is "" ? null : one.GroupId, one.Waiting, one.Problem!));
+}
