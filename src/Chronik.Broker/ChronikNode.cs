@@ -256,7 +256,7 @@ public sealed class ChronikNode : IBrokerNode
         if (!_parts.Actors.IsCompletedSuccessfully) return;
         _parts.Actors.Result.Partitions.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
         foreach ((int _, IActorRef coordinator) in _parts.GroupCoordinators.All.Concat(_parts.TransactionCoordinators.All))
-            coordinator.Tell(ClockMoved.Instance, ActorRefs.NoSender);
+            coordinator.Tell(ClockAdvanced.Instance, ActorRefs.NoSender);
     }
 
     public Task<(KafkaError Error, NodeId Coordinator)> FindGroupCoordinatorAsync(string groupId) =>

@@ -107,7 +107,7 @@ internal sealed class NodeParts : IDisposable
             Predecessor = identity.Predecessor,
             Workers = Node.Workers,
         };
-        Mover = new LeaderMover(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
+        Mover = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeRpcClient calls = new(Node, _others);
         Backup = new NodeBackup(Node, Partitions, calls, Restore);
@@ -167,7 +167,7 @@ internal sealed class NodeParts : IDisposable
 
     public NodeBackup Backup { get; }
 
-    public LeaderMover Mover { get; }
+    public LeaderTransferClient Mover { get; }
 
     public MarkerWriter Markers { get; }
 

@@ -18,7 +18,7 @@ namespace Chronik.Broker;
 /// <code>
 ///   another node's router -- Submit --------------------> rpc -- Submit ----------> controller, which answers
 ///   another node's router -- DescribeMetadataQuorum ----> rpc -- DescribeQuorum --> replica of __cluster_metadata, which answers
-///   another node's mover --- MoveLeaders ---------------> rpc -- MoveLeaders -----> leaderships, which answers
+///   another node's mover --- TransferLeaders ---------------> rpc -- TransferLeaders -----> leaderships, which answers
 ///   another node's leaderships -- NodeStopping ---------> rpc -- noted by the hub
 ///   standbys, gateways ----- DescribeEndOffsets --------> rpc, which answers
 ///   operators, balancers --- IAdminMessage -------------> rpc -- the same --------> controller -- the same --> balancer, which answers
@@ -45,7 +45,7 @@ internal sealed class RpcActor : ReceiveActor
         PartitionBackups? backups, SyncCheck? sync)
     {
         Receive<Submit>(controller.Forward);
-        Receive<MoveLeaders>(leaderships.Forward);
+        Receive<TransferLeaders>(leaderships.Forward);
         Receive<NodeStopping>(stopping => peers.Stops(stopping.Node));
         Receive<DescribeEndOffsets>(request => Task.Run(() => LeaderEndOffsets.Of(partitions, request)).PipeTo(Sender));
         Receive<IAdminMessage>(controller.Forward);

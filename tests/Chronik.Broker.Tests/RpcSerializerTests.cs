@@ -47,8 +47,8 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         DescribeMetadataQuorum.Instance,
         new QuorumDescribed(new QuorumState(
             new NodeId(1), new LeaderEpoch(4), new KafkaOffset(9), [new QuorumReplica(new NodeId(1), new KafkaOffset(9), 5, 6)], [])),
-        new MoveLeaders([new LeaderMove(Topic, 3, new NodeId(2)), new LeaderMove(Topic, 4, NodeId.None)], TimeSpan.FromSeconds(2)),
-        new LeadersMoved([new ItemResult(KafkaError.PreferredLeaderNotAvailable, "why")]),
+        new TransferLeaders([new LeaderMove(Topic, 3, new NodeId(2)), new LeaderMove(Topic, 4, NodeId.None)], TimeSpan.FromSeconds(2)),
+        new LeadersTransferred([new ItemResult(KafkaError.PreferredLeaderNotAvailable, "why")]),
         new NodeStopping(new NodeId(2)),
         DescribeNode.Instance,
         new NodeDescribed(

@@ -112,7 +112,7 @@ internal sealed class CoordinatorLog(
         {
             case BatchAppended appended: Settle(appended); return true;
             case Flush: WriteGathered(); return true;
-            case ClockMoved:
+            case ClockAdvanced:
                 Clock.Read();
                 WhenFree(Tick);
                 return true;

@@ -64,7 +64,7 @@ internal sealed record TransactionRequest(IRequestMessage Request, short Version
 }
 
 /// <summary>To a coordinator: the clock was set ahead, so check the timeouts.</summary>
-internal sealed class ClockMoved
+internal sealed class ClockAdvanced
 {
-    public static readonly ClockMoved Instance = new();
+    public static readonly ClockAdvanced Instance = new();
 }

@@ -7,14 +7,14 @@ namespace Chronik.Broker.Leadership;
 
 /// <summary>
 /// To /leaderships of a node that leads partitions: transfer the leadership. From other nodes through /user/chronik/rpc. Answered with
-/// <see cref="LeadersMoved"/> when each transfer has ended, or at the timeout.
+/// <see cref="LeadersTransferred"/> when each transfer has ended, or at the timeout.
 /// </summary>
 /// <param name="Moves">The partitions, with their new leaders.</param>
 /// <param name="Timeout">The time limit.</param>
-internal sealed record MoveLeaders(IReadOnlyList<LeaderMove> Moves, TimeSpan Timeout) : IRpcMessage;
+internal sealed record TransferLeaders(IReadOnlyList<LeaderMove> Moves, TimeSpan Timeout) : IRpcMessage;
 
-/// <summary>Answers <see cref="MoveLeaders"/>, with one result for each move.</summary>
-internal sealed record LeadersMoved(IReadOnlyList<ItemResult> Results) : IRpcMessage;
+/// <summary>Answers <see cref="TransferLeaders"/>, with one result for each move.</summary>
+internal sealed record LeadersTransferred(IReadOnlyList<ItemResult> Results) : IRpcMessage;
 
 /// <summary>
 /// To /user/chronik/rpc of every other node: the sender is about to stop, so give it no leaderships. Repeated until the node stops;

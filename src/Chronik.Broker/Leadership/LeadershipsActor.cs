@@ -14,8 +14,8 @@ namespace Chronik.Broker.Leadership;
 /// <remarks>
 /// <code>
 ///   the host ---------- TransferAll -------->|             |-- TransferLeadership --> replicas
-///   a mover, rpc ------ MoveLeaders -------->| leaderships |-- NodeStopping --------> rpc of every other node
-///   replicas ---------- TransferAnswer ----->|             |-- TransferReport, LeadersMoved --> the asker
+///   a mover, rpc ------ TransferLeaders -------->| leaderships |-- NodeStopping --------> rpc of every other node
+///   replicas ---------- TransferAnswer ----->|             |-- TransferReport, LeadersTransferred --> the asker
 ///   hub --------------- PeerSeen ----------->|
 ///   own timers -------- Check, Poll -------->|
 /// </code>
@@ -31,7 +31,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private readonly LeadershipsSetup _setup;
     private readonly NodeContext _node;
     private readonly IActorRef _self = Context.Self;
-    private readonly LeaderMoves _moves;
+    private readonly LeaderTransfers _moves;
     private readonly ShutdownTransfer _stop;
     private readonly PreferredLeaders _preferred;
     private readonly SlowDiskTransfer _slowDisk;
@@ -41,12 +41,12 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _node = setup.Node;
-        _moves = new LeaderMoves(setup, _self);
+        _moves = new LeaderTransfers(setup, _self);
         _stop = new ShutdownTransfer(setup, _moves);
         _preferred = new PreferredLeaders(setup, _moves, Context.GetLogger());
         _slowDisk = new SlowDiskTransfer(setup, _moves, Context.GetLogger());
         Receive<TransferAll>(Begin);
-        Receive<MoveLeaders>(Begin);
+        Receive<TransferLeaders>(Begin);
         Receive<TransferAnswer>(_moves.Answered);
         Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
         Receive<Check>(_ => RunChecks());
@@ -88,7 +88,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         Continue();
     }
 
-    private void Begin(MoveLeaders request)
+    private void Begin(TransferLeaders request)
     {
         Batch batch = new(request, Sender, _node.Time.GetTimestamp());
         _batches.Add(batch);
@@ -98,7 +98,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
             LeaderMove move = request.Moves[i];
             PartitionId partitionId = new(move.Topic, move.Partition);
             batch.Waiting.Enqueue(
-                new PendingMove(partitionId, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
+                new PendingTransfer(partitionId, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
         }
 
         Continue();
@@ -116,14 +116,14 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
             Batch batch = _batches[i];
             for (int left = batch.Waiting.Count; left > 0 && _moves.Count < _setup.AtOnce; left--)
             {
-                PendingMove move = batch.Waiting.Dequeue();
+                PendingTransfer move = batch.Waiting.Dequeue();
                 if (_moves.Contains(move.Group)) batch.Waiting.Enqueue(move);
                 else _moves.Begin(move);
             }
 
             if (_node.Time.GetElapsedTime(batch.BeganAt) >= batch.Request.Timeout) batch.Expire();
             if (!batch.IsDone) continue;
-            batch.Asker.Tell(new LeadersMoved([.. batch.Results!]), _self);
+            batch.Asker.Tell(new LeadersTransferred([.. batch.Results!]), _self);
             _batches.RemoveAt(i);
         }
 
@@ -133,15 +133,15 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 
-    private sealed class Batch(MoveLeaders request, IActorRef asker, long beganAt)
+    private sealed class Batch(TransferLeaders request, IActorRef asker, long beganAt)
     {
-        public MoveLeaders Request => request;
+        public TransferLeaders Request => request;
 
         public IActorRef Asker => asker;
 
         public long BeganAt => beganAt;
 
-        public Queue<PendingMove> Waiting { get; } = [];
+        public Queue<PendingTransfer> Waiting { get; } = [];
 
         public ItemResult?[] Results { get; } = new ItemResult?[request.Moves.Count];
 

@@ -11,7 +11,7 @@ namespace Chronik.Broker.Leadership;
 /// Returns leadership to the first replica of each partition, when that replica has been in sync and its node has run for a while. Each
 /// partition returns by itself: if one replica cannot catch up, the others still return.
 /// </summary>
-internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves, ILoggingAdapter logger)
+internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers moves, ILoggingAdapter logger)
 {
     private readonly LeadershipBackoff _backoff = new(setup.Node.Time, setup.SteadyTime, setup.LongestSteadyTime);
 
@@ -58,7 +58,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
         {
             if (moves.Contains(next.Group) || !_readySince.ContainsKey(next.Group)) continue;
             _returning++;
-            moves.Begin(new PendingMove(next.Group, next.To, (error, message) =>
+            moves.Begin(new PendingTransfer(next.Group, next.To, (error, message) =>
             {
                 _returning--;
                 if (error is KafkaError.None or KafkaError.NotLeaderOrFollower) return;

@@ -7,7 +7,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>Transfers all leaderships that other nodes can take over when this node stops. The metadata goes last.</summary>
-internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderMoves moves)
+internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers moves)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan TellPause = TimeSpan.FromMilliseconds(200);
@@ -87,7 +87,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderMoves moves
     {
         if (elapsed >= setup.TransferTime || moves.Count >= setup.AtOnce || moves.Contains(partition.Id)) return;
         if (stop.RetryAt.TryGetValue(partition.Id, out TimeSpan at) && elapsed < at) return;
-        moves.Begin(new PendingMove(partition.Id, NodeId.None, (error, message) =>
+        moves.Begin(new PendingTransfer(partition.Id, NodeId.None, (error, message) =>
         {
             if (error == KafkaError.None)
             {

@@ -8,7 +8,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>Measures this node's disk, and transfers the node's leaderships while the disk is slow.</summary>
-internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves, ILoggingAdapter logger)
+internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers moves, ILoggingAdapter logger)
 {
     private const double Median = 0.5;
 
@@ -41,7 +41,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
         {
             if (moves.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
             if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several checks.
-            moves.Begin(new PendingMove(id, NodeId.None, (error, message) => Ended(partition, error, message)));
+            moves.Begin(new PendingTransfer(id, NodeId.None, (error, message) => Ended(partition, error, message)));
         }
     }
 

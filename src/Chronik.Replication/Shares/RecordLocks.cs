@@ -92,7 +92,7 @@ internal sealed class RecordLocks
     }
 
     /// <summary>Forgets records that were deleted from the log. False if there are none.</summary>
-    public bool MoveLogStart(KafkaOffset logStart)
+    public bool AdvanceLogStart(KafkaOffset logStart)
     {
         if (logStart <= _logStart) return false;
         _logStart = logStart;

@@ -294,7 +294,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private void ForgetDeleted(GroupDelivery records)
     {
-        if (!records.Locks.MoveLogStart(machine.LogStartOffset)) return;
+        if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
         records.SearchAgain();
         if (machine.Shares.WithDead.Contains(records.GroupId)) ProposeSoon(records); // Deleted dead records would hold up retention.
     }

@@ -342,8 +342,8 @@ public sealed class ShutdownTransferTests
 
         public async Task<ItemResult> TryMoveAsync(NodeId from, NodeId to)
         {
-            MoveLeaders request = new([new LeaderMove(cluster.Group.Topic, 0, to)], Eventually.Timeout);
-            return (await _nodes[from].Rpc.Ask<LeadersMoved>(request, Eventually.Timeout)).Results.Single();
+            TransferLeaders request = new([new LeaderMove(cluster.Group.Topic, 0, to)], Eventually.Timeout);
+            return (await _nodes[from].Rpc.Ask<LeadersTransferred>(request, Eventually.Timeout)).Results.Single();
         }
 
         /// <summary>Moves the first partition's leadership, and retries until that succeeds.</summary>

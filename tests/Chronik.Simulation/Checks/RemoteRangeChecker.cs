@@ -69,7 +69,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         bool mayBeTakenBack = sim.Parameters.HasStandby && entry.Kind is EntryKind.LogStart or EntryKind.Remote;
         if (mayBeTakenBack) _past.Add((entry.Index, [.. _ranges], End, LogStart));
-        if (entry.Kind == EntryKind.LogStart) MoveLogStart(new KafkaOffset(BinaryPrimitives.ReadInt64LittleEndian(payload)));
+        if (entry.Kind == EntryKind.LogStart) AdvanceLogStart(new KafkaOffset(BinaryPrimitives.ReadInt64LittleEndian(payload)));
         if (entry.Kind == EntryKind.Batch && Records.Former?.Includes(payload) == true) RecordHistory.AddOffsets(new(payload), _restored);
         else if (entry.Kind == EntryKind.Batch) History.Add(new(payload));
         if (entry.Kind != EntryKind.Remote) return;
@@ -106,7 +106,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
             _unlisted = null;
         }
 
-        if (End == KafkaOffset.Zero) MoveLogStart(localStart);
+        if (End == KafkaOffset.Zero) AdvanceLogStart(localStart);
         foreach (RemoteRange range in _ranges.Where(range => bucket.Read(StoreKeys.Range(group.Id, range)) is null)) Lose(range);
     }
 
@@ -154,7 +154,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     private void CompleteRestore()
     {
         IsRestored = true;
-        if (_ranges.Count > 0) MoveLogStart(RemoteRanges.BeginOf(_ranges));
+        if (_ranges.Count > 0) AdvanceLogStart(RemoteRanges.BeginOf(_ranges));
         if (restores.Begin > LogStart) throw Violation($"it begins at {LogStart}, and everything before {restores.Begin} was deleted");
         FormerRecords former = Records.Former!;
         if (History.FindFault(_restored, Math.Max(LogStart.Value, former.Start), former.End, former.IsAborted) is { } fault)
@@ -177,7 +177,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         End = _ranges.LastOrDefault().Next;
     }
 
-    private void MoveLogStart(KafkaOffset start)
+    private void AdvanceLogStart(KafkaOffset start)
     {
         if (start > LogStart) LogStart = start;
         if (_unlisted?.Last.Next <= LogStart) _unlisted = null;

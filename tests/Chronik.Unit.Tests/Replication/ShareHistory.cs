@@ -127,7 +127,7 @@ internal sealed class ShareHistory(int seed)
                 _unproposed.Clear();
                 _held.Clear();
                 _leader = NewLeader();
-                _leader.MoveLogStart(_logStart);
+                _leader.AdvanceLogStart(_logStart);
                 return false;
             case 1:
                 ShareMember gone = _members[_random.Next(_members.Length)];
@@ -136,7 +136,7 @@ internal sealed class ShareHistory(int seed)
                 return false;
             case 2:
                 _logStart = new KafkaOffset(Math.Max(_logStart.Value, _random.NextInt64(End.Value + 1) / 2));
-                _leader.MoveLogStart(_logStart);
+                _leader.AdvanceLogStart(_logStart);
                 foreach (long at in _held.Keys.Where(at => at < _logStart.Value).ToList()) _held.Remove(at);
                 return false;
             default:

@@ -7,7 +7,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>Asks the leaders of partitions, on any node, to transfer their leadership. Thread-safe.</summary>
-internal sealed class LeaderMover(
+internal sealed class LeaderTransferClient(
     NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, PeerRegistry others, Task<IActorRef> leaderships)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -84,14 +84,14 @@ internal sealed class LeaderMover(
     /// <summary>Asks one node. Partitions that it does not lead are left for the next round.</summary>
     private async Task AskAsync(NodeId leader, List<int> items, IReadOnlyList<LeaderMove> moves, ItemResult?[] results, TimeSpan timeout)
     {
-        MoveLeaders request = new([.. items.Select(item => moves[item])], timeout);
-        LeadersMoved answer;
+        TransferLeaders request = new([.. items.Select(item => moves[item])], timeout);
+        LeadersTransferred answer;
         try
         {
             if (leader == self)
             {
                 IActorRef here = await leaderships.ConfigureAwait(false);
-                answer = await here.Ask<LeadersMoved>(request, timeout + Grace).ConfigureAwait(false);
+                answer = await here.Ask<LeadersTransferred>(request, timeout + Grace).ConfigureAwait(false);
             }
             else if (peers.LevelWith(leader) < LeadershipsActor.Level && peers.IsAlive(leader))
             {
@@ -102,7 +102,7 @@ internal sealed class LeaderMover(
             }
             else if (others.Find(leader) is { } peer)
             {
-                answer = await peer.Rpc.Ask<LeadersMoved>(request, timeout + Grace).ConfigureAwait(false);
+                answer = await peer.Rpc.Ask<LeadersTransferred>(request, timeout + Grace).ConfigureAwait(false);
             }
             else
             {

@@ -12,16 +12,16 @@ namespace Chronik.Broker.Leadership;
 /// </summary>
 /// <param name="setup">The node and its replicas.</param>
 /// <param name="self">Receives the replicas' answers.</param>
-internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
+internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
 {
-    private readonly Dictionary<PartitionId, PendingMove> _inFlight = [];
+    private readonly Dictionary<PartitionId, PendingTransfer> _inFlight = [];
 
     public int Count => _inFlight.Count;
 
     public bool Contains(PartitionId partitionId) => _inFlight.ContainsKey(partitionId);
 
     /// <summary>Starts a transfer, or ends it at once with the reason why it cannot start.</summary>
-    public void Begin(PendingMove move)
+    public void Begin(PendingTransfer move)
     {
         if (setup.Partitions.Find(move.Group) is not { Published: { IsLeader: true, Failure: null } view } partition)
         {
@@ -45,7 +45,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     /// <summary>Takes a replica's answer to the request for a transfer.</summary>
     public void Answered(TransferAnswer answer)
     {
-        if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingMove? move)) return;
+        if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingTransfer? move)) return;
         string reason = answer.Error switch
         {
             KafkaError.PreferredLeaderNotAvailable when move.To.IsSome => $"node {move.To} is not in sync, or about to stop",
@@ -58,7 +58,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     /// <summary>Ends the transfers that have succeeded or timed out.</summary>
     public void Examine()
     {
-        foreach (PendingMove move in _inFlight.Values.ToArray()) Examine(move);
+        foreach (PendingTransfer move in _inFlight.Values.ToArray()) Examine(move);
     }
 
     /// <summary>The nodes that would soon pass a leadership on.</summary>
@@ -69,7 +69,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
            select broker.Id,
     ];
 
-    private void Examine(PendingMove move)
+    private void Examine(PendingTransfer move)
     {
         PartitionView view = move.Partition!.Published;
         if (!view.IsLeader || view.Epoch != move.Epoch)
@@ -93,7 +93,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     }
 }
 
-internal sealed class PendingMove(PartitionId partitionId, NodeId to, Action<KafkaError, string?> ended)
+internal sealed class PendingTransfer(PartitionId partitionId, NodeId to, Action<KafkaError, string?> ended)
 {
     public PartitionId Group => partitionId;
 
