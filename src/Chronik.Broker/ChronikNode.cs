@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;

@@ -1,10 +1,10 @@
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;

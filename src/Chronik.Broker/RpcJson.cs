@@ -1,12 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
-using Chronik.Broker.Remote;
 using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;

@@ -51,7 +51,7 @@ public static class ChronikHostingExtensions
         RemoteChronikOptions options = new();
         configure?.Invoke(options);
         options.Check(bootstrapServers);
-        RemoteCluster cluster = new(bootstrapServers, options);
+        ExternalCluster cluster = new(bootstrapServers, options);
         return akka
             .WithActors(async (system, _) => await cluster.StartAsync(system).ConfigureAwait(false))
             .WithHealthCheck("chronik", (_, _, stop) => cluster.CheckHealthAsync(stop), tags: ["ready"]);

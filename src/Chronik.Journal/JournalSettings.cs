@@ -61,14 +61,14 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
 
     /// <summary>Null if the journal uses the actor system's cluster.</summary>
     /// <exception cref="ChronikStartException">The keys for the connection do not fit together.</exception>
-    public RemoteCluster? OwnCluster()
+    public ExternalCluster? OwnCluster()
     {
         if (Servers is null) return null;
         RemoteChronikOptions options = new() { User = Connection.User, Password = Connection.Password, Tls = Connection.Tls };
         options.SaslMechanism = Connection.Mechanism ?? options.SaslMechanism;
         options.CaPem = Connection.CaFile is { } file ? File.ReadAllText(file) : null;
         options.Check(Servers);
-        return new RemoteCluster(Servers, options);
+        return new ExternalCluster(Servers, options);
     }
 
     private static long OffsetOf(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)

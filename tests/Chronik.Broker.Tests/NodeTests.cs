@@ -1,6 +1,6 @@
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;

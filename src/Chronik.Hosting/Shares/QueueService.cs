@@ -15,7 +15,7 @@ internal sealed class QueueService<T>(
     private static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILogger _log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Chronik.Queue");
-    private readonly RemoteDialer _dialer = new(servers, options.Connection);
+    private readonly ExternalDialer _dialer = new(servers, options.Connection);
     private readonly CancellationTokenSource _abort = new();
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

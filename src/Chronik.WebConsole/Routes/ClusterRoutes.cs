@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Broker;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Remote;
 using Chronik.Clients;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Chronik.Broker.Remote;
+using Chronik.Broker.Backup;
 
 namespace Chronik.WebConsole;
 

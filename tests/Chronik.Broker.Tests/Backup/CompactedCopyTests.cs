@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;

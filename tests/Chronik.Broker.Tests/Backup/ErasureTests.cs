@@ -1,4 +1,5 @@
 using System.Text;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Broker.Tests.Cluster;

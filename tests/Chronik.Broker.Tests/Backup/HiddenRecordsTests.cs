@@ -1,3 +1,4 @@
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Model;

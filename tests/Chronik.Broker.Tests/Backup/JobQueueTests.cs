@@ -1,5 +1,5 @@
+using Chronik.Broker.Backup;
 using Chronik.Broker.ObjectStore;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Microsoft.Extensions.Time.Testing;

@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Metadata;

@@ -35,7 +35,7 @@ public sealed class ConnectionTests(BrokerFixture broker) : IClassFixture<Broker
         options.ClientCertificateChain.AddRange(clients.Chain);
         using TcpListener port = new(IPAddress.Loopback, 0);
         port.Start();
-        Task<ClientConnection> opening = new RemoteDialer("", options).OpenAsync($"{port.LocalEndpoint}", Eventually.Timeout, default);
+        Task<ClientConnection> opening = new ExternalDialer("", options).OpenAsync($"{port.LocalEndpoint}", Eventually.Timeout, default);
         await using SslStream server = new(new NetworkStream(await port.AcceptSocketAsync(), ownsSocket: true));
         await server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
         {

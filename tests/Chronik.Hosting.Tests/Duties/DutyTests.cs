@@ -300,7 +300,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
     {
         RemoteChronikOptions options = new();
         cluster.LogIn(options);
-        return new KafkaCluster(new RemoteDialer(cluster.Servers, options), Eventually.Timeout, _stop.Token);
+        return new KafkaCluster(new ExternalDialer(cluster.Servers, options), Eventually.Timeout, _stop.Token);
     }
 
     private Reading[] Start(IEnumerable<Reader> readers, Action<RemoteChronikOptions>? change = null)

@@ -70,7 +70,7 @@ internal sealed class Reading
 
     private void Add(string? value) => Values.Enqueue(value!.TrimEnd());
 
-    private KafkaCluster Connect() => new(new RemoteDialer(_cluster.Servers, _login), Eventually.Timeout, _stop);
+    private KafkaCluster Connect() => new(new ExternalDialer(_cluster.Servers, _login), Eventually.Timeout, _stop);
 
     private async Task ConsumeAsync(string command)
     {
@@ -145,7 +145,7 @@ internal sealed class Reading
 
     private async Task ScanAsync()
     {
-        JournalDialer dialer = new(() => new RemoteCluster(_cluster.Servers, _login));
+        JournalDialer dialer = new(() => new ExternalCluster(_cluster.Servers, _login));
         using TopicClient client = new(dialer, _topic, Eventually.Timeout, _stop);
         for (long from = 0; ;)
         {

@@ -1,8 +1,8 @@
 using Akka.Event;
+using Chronik.Broker.Backup;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;

@@ -1,4 +1,4 @@
-using Chronik.Broker.Remote;
+using Chronik.Broker.Backup;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Simulation.Checks;

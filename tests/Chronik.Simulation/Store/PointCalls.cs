@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Chronik.Broker;
-using Chronik.Broker.Remote;
+using Chronik.Broker.Backup;
 using Chronik.Model;
 
 namespace Chronik.Simulation.Store;

@@ -1,7 +1,7 @@
+using Chronik.Broker.Backup;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Simulation.Services;

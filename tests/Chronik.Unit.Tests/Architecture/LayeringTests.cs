@@ -77,7 +77,7 @@ public sealed partial class LayeringTests
     private static readonly string[] BrokerFolders =
     [
         "Threads", "Tls", "Liveness", "Transport", "ObjectStore", "Partitions", "Leadership", "Controller", "Coordinators", "Schemas",
-        "Schedules", "Remote", "Operations", "Restarts", "Bootstrap",
+        "Schedules", "Backup", "Operations", "Restarts", "Bootstrap",
     ];
 
     /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>

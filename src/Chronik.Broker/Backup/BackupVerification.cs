@@ -1,0 +1,177 @@
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Checks the store as a restore would use it: plans each topic from the objects alone, compares that with the leaders' logs, and reads the
+/// objects. First it asks the leaders to copy their last records, and afterwards to copy missing objects again. It blocks.
+/// </summary>
+internal sealed class BackupVerification(
+    PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
+{
+    private const int FaultsMax = 100;
+    private const int Tries = 3; // A running cluster changes the store meanwhile. A fault counts if it lasts.
+
+    private readonly NodeContext _node = backups.Node;
+    private readonly IObjectStore _store = options.Store;
+    private readonly Lock _lock = new();
+    private readonly List<string> _faults = [];
+    private readonly List<string> _damaged = [];
+    private volatile VerifyAnswer _progress = new();
+
+    /// <summary>Thread-safe.</summary>
+    public VerifyAnswer Progress => _progress;
+
+    private TimeSpan LongestLag => (3 * options.UploadInterval) + TimeSpan.FromMinutes(1);
+
+    /// <param name="readsRecords">False to compare only the objects' names.</param>
+    public VerifyAnswer Run(bool readsRecords)
+    {
+        try
+        {
+            Check(readsRecords);
+        }
+        catch (ObjectStoreException failure)
+        {
+            _faults.Add(failure.Message);
+        }
+
+        replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);
+        IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
+        return _progress with
+        {
+            Ended = true,
+            FaultCount = _faults.Count,
+            Faults = [.. _faults.Take(FaultsMax)],
+            Uncopied = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)],
+        };
+    }
+
+    private string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
+    {
+        if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
+        if (after.SecondsBehind > LongestLag.TotalSeconds)
+            return $"its copy is {after.SecondsBehind:0} s behind, far more than chronik.remote.upload-interval";
+        // The end is from before the listing, and the start from after it, because both move on.
+        (long start, long end) = (after.LogStart, before.CopiedTo);
+        if (end <= start) return null;
+        List<RemoteRange> ranges = [.. plan.Chosen().Where(range => range.Next.Value > start)];
+        if (ranges.Count == 0 || plan.Begin.Value > start) return Lacks(start, ranges.Count == 0 ? end : plan.Begin.Value);
+        if (RemoteRanges.CountMissing(ranges) <= before.Gaps) return plan.End.Value < end ? Lacks(plan.End.Value, end) : null;
+        (RemoteRange last, RemoteRange next) = ranges.Zip(ranges.Skip(1)).First(pair => pair.First.Next < pair.Second.First);
+        return Lacks(last.Next.Value, next.First.Value);
+
+        string Lacks(long from, long to) => $"the store lacks the offsets {from} to {to - 1}. "
+            + (from >= after.LocalStart ? "The leader copies them again, unless copying is off." : "No broker has them: put them back.");
+    }
+
+    private void Check(bool readsRecords)
+    {
+        MetadataImage image = _node.Metadata.Image;
+        int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
+        IReadOnlyCollection<BarrierMark> uncopied = AwaitUploads();
+        bool hasNewPoint = uncopied.Count == 0 && new PointWait(backups, replicas, options).AwaitWhileAdvancing(cancellation);
+        RestorePlanner planner = new(_store, owner, options.Transfers, cancellation);
+        List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+        List<TopicImage> doubtful = topics;
+        List<string> faults = [];
+        _progress = _progress with { Topics = topics.Count };
+        for (int tried = 0; tried < Tries && (tried == 0 || doubtful.Count > 0); tried++)
+        {
+            if (tried > 0) replicas.Pause(options.CheckInterval, cancellation);
+            faults = [];
+            Dictionary<Guid, StoredTopic> described =
+                StoredCluster.ReadLatest(_store, owner, cancellation)?.Topics.ToDictionary(topic => topic.Id) ?? [];
+            doubtful = doubtful.FindAll(topic =>
+            {
+                List<string> found = Check(topic, described.GetValueOrDefault(topic.Id.Value), planner, readsRecords, tried == Tries - 1);
+                faults.AddRange(found);
+                return found.Count > 0;
+            });
+        }
+
+        _faults.AddRange(faults);
+        HashSet<string> named = [.. faults.Select(fault => fault.Split(':')[0])];
+        _faults.AddRange(uncopied.Where(mark => !named.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
+        _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
+        DescribePoint(owner, hasNewPoint);
+    }
+
+    /// <summary>The time comes from the store, as for a restore.</summary>
+    private void DescribePoint(int owner, bool isNew)
+    {
+        PointNews news = backups.Points.News;
+        string? obstacle = isNew ? null : news.Obstacle?.ToString();
+        if (!isNew && news.Overdue > LongestLag)
+            _faults.Add($"the next restore point is {news.Overdue.TotalSeconds:0} s late, far more than chronik.remote.upload-interval");
+        _progress = _progress with { HeldBackBy = obstacle, RestorableTo = RestorePoint.ReadLatest(_store, owner, cancellation)?.Time };
+    }
+
+    /// <summary>
+    /// Returns the faults that may pass. Each topic's objects are read once: when it has no such fault, or in the last try.
+    /// </summary>
+    private List<string> Check(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
+    {
+        if (!_node.Metadata.Image.TopicsById.ContainsKey(topic.Id)) return [];
+        if (stored is null || stored.Partitions < topic.Partitions.Length)
+            return [$"{topic.Name}: the description of the cluster lacks it. The controller writes that again."];
+        ILookup<int, CopyDescribed> before = AskLeaders(topic);
+        RestoredTopic planned = planner.Look(stored);
+        ILookup<int, CopyDescribed> after = AskLeaders(topic);
+        bool hasCopy = RemoteConfigs.IsRemote(_node.Metadata.Image, topic, _node.Self, _node.Settings)
+            || before.Any(copies => copies.Any(copy => copy.CopiedTo > copy.LogStart));
+        List<string> faults = [];
+        for (int i = 0; hasCopy && i < topic.Partitions.Length; i++)
+        {
+            string? fault = Compare(before[i].FirstOrDefault(), after[i].FirstOrDefault(), planned.Partitions[i]);
+            if (fault is not null) faults.Add($"{topic.Name}-{i}: {fault}");
+        }
+
+        if (faults.Count > 0 && !isLastTry) return faults;
+        List<(int Partition, RemoteRange Range)> objects =
+            [.. planned.Partitions.SelectMany((partition, i) => partition.Chosen().Select(range => (i, range)))];
+        int readers = (int)Math.Clamp(options.TransferBytes / options.RangeBytes, 1, options.Transfers);
+        string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, one =>
+        {
+            string? damage = readsRecords ? Reconciler.FindDamage(_store, new(topic.Id, one.Partition), one.Range, cancellation) : null;
+            lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + one.Range.Bytes };
+            return damage;
+        });
+        foreach (((int partition, RemoteRange range), string? damage) in objects.Zip(damages))
+            if (damage is not null) AddDamage(topic, partition, range, damage, after[partition].FirstOrDefault());
+        _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
+        return faults;
+    }
+
+    private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
+        replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation).ToLookup(copy => copy.Partition);
+
+    /// <summary>Waits as long as the uploads advance. Returns the partitions whose last records the store lacks.</summary>
+    private IReadOnlyCollection<BarrierMark> AwaitUploads()
+    {
+        BackupBarrier barrier = new(backups, replicas, BarrierScope.StableRecords);
+        barrier.Await(options.CheckInterval, GoesOn, cancellation);
+        _progress = _progress with { Copying = 0 };
+        if (barrier.AwaitsMetadata) _faults.Add("no controller answers, so it is unknown which topics the backup must have");
+        return barrier.Open;
+
+        bool GoesOn()
+        {
+            _progress = _progress with { Copying = barrier.Open.Count };
+            return _node.Time.GetElapsedTime(barrier.AdvancedAt) < options.UploadPatience;
+        }
+    }
+
+    private void AddDamage(TopicImage topic, int partition, RemoteRange range, string damage, CopyDescribed? copy)
+    {
+        string key = StoreKeys.Range(new PartitionId(topic.Id, partition), range);
+        bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
+        string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
+        _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage}. {advice}");
+        if (_damaged.Count < FaultsMax) _damaged.Add(key);
+    }
+}

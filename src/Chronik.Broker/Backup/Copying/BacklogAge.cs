@@ -1,0 +1,39 @@
+using Chronik.Model;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Remembers when a partition's uncopied records arrived, from the scheduler's looks at its log. A record counts as old as the look before
+/// the one that found it, so no age is too small. Only the scheduler's thread calls it.
+/// </summary>
+internal sealed class BacklogAge(long firstLook)
+{
+    private const int MarksMax = 16;
+
+    private readonly List<Mark> _marks = []; // The oldest comes first.
+    private long _lookedAt = firstLook;
+
+    /// <summary>Returns a timestamp at which the store had all records of that time.</summary>
+    /// <param name="copiedTo">The store has the records before it.</param>
+    /// <param name="end">The log's high watermark.</param>
+    public long Look(KafkaOffset copiedTo, KafkaOffset end, long now)
+    {
+        _marks.RemoveAll(mark => mark.Before <= copiedTo);
+        bool hasNewRecords = end > copiedTo && (_marks.Count == 0 || end > _marks[^1].Before);
+        if (hasNewRecords) _marks.Add(new Mark(end, _lookedAt));
+        if (_marks.Count > MarksMax) JoinClosest();
+        _lookedAt = now;
+        return _marks.Count > 0 ? _marks[0].Since : now;
+    }
+
+    /// <summary>Joins the two neighbours that span the shortest time, so that the marks stay evenly spread.</summary>
+    private void JoinClosest()
+    {
+        int first = Enumerable.Range(0, _marks.Count - 2).MinBy(i => _marks[i + 2].Since - _marks[i].Since);
+        _marks[first] = _marks[first] with { Before = _marks[first + 1].Before };
+        _marks.RemoveAt(first + 1);
+    }
+
+    /// <summary>The records from the last mark up to an offset have arrived after a timestamp.</summary>
+    private readonly record struct Mark(KafkaOffset Before, long Since);
+}

@@ -1,0 +1,200 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Broker.Backup;
+
+internal enum BarrierScope
+{
+    /// <summary>All committed records. Those after the beginning of an open transaction reach the store only when it has ended.</summary>
+    Records,
+
+    /// <summary>The records that can be copied now.</summary>
+    StableRecords,
+
+    /// <summary>Records, positions, deletions and the metadata. Needs level 7.</summary>
+    Everything,
+
+    /// <summary>
+    /// Stable records, positions and the metadata, for the partitions that have a replica on this node and a leader. The node's stop may
+    /// end their majority, and then no leader can copy them.
+    /// </summary>
+    BeforeStop,
+}
+
+/// <summary>
+/// Finds out when the store has all that was written before this object was made. It notes where each partition ends when its leader first
+/// answers, and then asks again for the partitions that are not there yet. One thread at a time may poll it.
+/// </summary>
+internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replicas, BarrierScope scope)
+{
+    private const int PollsToDouble = 8; // A pause is this part of the time waited so far.
+
+    private readonly NodeContext _node = local.Node;
+    private readonly long _began = local.Node.Time.GetTimestamp();
+    private readonly Dictionary<PartitionId, BarrierMark> _open = [];
+    private readonly Dictionary<PartitionId, BarrierMark> _all = [];
+    private long? _metadataEnd;
+    private long? _polledAt;
+    private bool _hasMarks;
+
+    /// <summary>Null for all topics.</summary>
+    public IReadOnlyCollection<TopicId>? Topics { get; init; }
+
+    /// <summary>If not null, the barrier waits only for these partitions, up to these offsets.</summary>
+    public IReadOnlyDictionary<PartitionId, long>? Ends { get; init; }
+
+    /// <summary>False to wait for the uploads that come by themselves.</summary>
+    public bool Hurries { get; init; } = true;
+
+    /// <summary>True if records were deleted before the store got them.</summary>
+    public bool HasMissedRecords { get; private set; }
+
+    /// <summary>The number of partitions that the barrier waits for, or has waited for.</summary>
+    public int Count => _all.Count;
+
+    /// <summary>The partitions that the barrier still waits for.</summary>
+    public IReadOnlyCollection<BarrierMark> Open => _open.Values;
+
+    /// <summary>The one of them that is most likely to hold up the others.</summary>
+    public BarrierMark? Slowest =>
+        Open.FirstOrDefault(mark => !mark.HasLeader) ?? Open.FirstOrDefault(mark => mark.OffsetsLeft > 0) ?? Open.FirstOrDefault();
+
+    /// <summary>The partitions that a stop does not wait for, because no leader has answered.</summary>
+    public List<BarrierMark> Leaderless { get; } = [];
+
+    /// <summary>True while the barrier cannot tell which topics exist, because no controller has answered, or this node lags.</summary>
+    public bool AwaitsMetadata => !_hasMarks;
+
+    /// <summary>Objects of the finished partitions that are damaged or lost.</summary>
+    public int LostObjects { get; private set; }
+
+    /// <summary>The last timestamp at which a partition came closer to its end.</summary>
+    public long AdvancedAt { get; private set; } = local.Node.Time.GetTimestamp();
+
+    private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
+
+    public CopyDescribed? LastAnswerOf(PartitionId id) => _all.GetValueOrDefault(id)?.Last;
+
+    /// <summary>A barrier that has waited for long is asked seldom.</summary>
+    public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
+        _polledAt is not { } at || _node.Time.GetElapsedTime(at) >= PauseWithin(shortest, longest);
+
+    /// <summary>Asks the leaders. A topic no longer counts once it is deleted or no longer copied.</summary>
+    public bool IsReached(CancellationToken cancellation)
+    {
+        _polledAt = _node.Time.GetTimestamp();
+        if (!_hasMarks && !TryMark(cancellation)) return false;
+        DropEnded(_node.Metadata.Image);
+        if (_open.Count == 0) return true;
+        TimeSpan waited = _node.Time.GetElapsedTime(_began);
+        foreach (BarrierMark mark in _open.Values) mark.HasLeader = false;
+        foreach (CopyDescribed copy in Ask(RequestForOpen(), cancellation)) Note(copy, waited);
+        if (scope == BarrierScope.BeforeStop) DropLeaderless();
+        return _open.Count == 0;
+    }
+
+    /// <summary>Polls until the barrier is reached. False if the caller gives up.</summary>
+    /// <param name="interval">The longest pause between two polls.</param>
+    /// <param name="goesOn">Called after each poll that has failed.</param>
+    public bool Await(TimeSpan interval, Func<bool> goesOn, CancellationToken cancellation)
+    {
+        while (!IsReached(cancellation))
+        {
+            if (!goesOn()) return false;
+            replicas.Pause(PauseWithin(interval / 50, interval), cancellation);
+        }
+
+        return true;
+    }
+
+    private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest) => TimeSpan.FromTicks(
+        Math.Clamp(_node.Time.GetElapsedTime(_began).Ticks / PollsToDouble, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
+
+    /// <summary>Below level 6, other nodes may not know the request.</summary>
+    private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
+        _node.Level < FeatureLevel.Recoverable ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
+
+    /// <summary>Lists the partitions. False while this node may not know of all topics.</summary>
+    private bool TryMark(CancellationToken cancellation)
+    {
+        bool asksController = Topics is null && scope != BarrierScope.BeforeStop && _node.Level >= FeatureLevel.Verifiable;
+        if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
+        (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
+        if (asksController && !(end.Value >= _metadataEnd)) return false;
+        foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            if (Topics?.Contains(topic.Id) == false || !(IncludesState || IsCopied(image, topic))) continue;
+            for (int i = 0; i < topic.Partitions.Length; i++) Mark(new PartitionId(topic.Id, i), topic.Name);
+        }
+
+        if (IncludesState) Mark(PartitionId.Metadata, TopicNames.ClusterMetadata);
+        _hasMarks = true;
+        return true;
+
+        void Mark(PartitionId id, string topic)
+        {
+            if (scope == BarrierScope.BeforeStop && local.Partitions.Find(id) is null) return;
+            if (Ends?.ContainsKey(id) == false) return;
+            _all[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope, Ends?[id]);
+            _open[id] = _all[id];
+        }
+    }
+
+    private bool IsCopied(MetadataImage image, TopicImage topic) => RemoteConfigs.IsCopied(image, topic, _node.Self, _node.Settings);
+
+    private void DropEnded(MetadataImage image)
+    {
+        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic).ToList())
+        {
+            if (marks.Key == TopicId.ClusterMetadata) continue;
+            TopicImage? topic = image.TopicsById.GetValueOrDefault(marks.Key);
+            HasMissedRecords |= topic is null;
+            bool needsRecords = topic is not null && IsCopied(image, topic);
+            foreach (BarrierMark mark in marks)
+            {
+                mark.NeedsRecords = needsRecords;
+                if (topic is null || !(needsRecords || IncludesState)) _open.Remove(mark.Id);
+            }
+        }
+    }
+
+    private void DropLeaderless()
+    {
+        List<BarrierMark> dropped = [.. _open.Values.Where(mark => !mark.HasLeader)];
+        foreach (BarrierMark mark in dropped) _open.Remove(mark.Id);
+        Leaderless.AddRange(dropped);
+    }
+
+    private DescribeCopies RequestForOpen()
+    {
+        Dictionary<Guid, long[]> ends = [];
+        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic))
+        {
+            int partitions = _node.Metadata.Image.TopicsById.GetValueOrDefault(marks.Key)?.Partitions.Length ?? 0;
+            long[] wanted = new long[Math.Max(partitions, marks.Max(mark => mark.Id.Partition) + 1)];
+            Array.Fill(wanted, DescribeCopies.NotAsked);
+            foreach (BarrierMark mark in marks) wanted[mark.Id.Partition] = mark.WantedEnd ?? long.MaxValue;
+            ends[marks.Key.Value] = wanted;
+        }
+
+        return new DescribeCopies([.. ends.Keys]) { Hurries = Hurries, Flushes = IncludesState, Ends = ends, IncludesRestoring = true };
+    }
+
+    private void Note(CopyDescribed copy, TimeSpan waited)
+    {
+        if (!_open.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
+        if (copy.IsRestoring && mark.WantedEnd is not null) return; // Another leader has served the partition, so this answer is old.
+        if (mark.Last is { IsRestoring: false } last)
+        {
+            HasMissedRecords |= copy.LogStart > last.CopiedTo && last.CopiedTo < mark.WantedEnd;
+            if (copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
+        }
+
+        mark.Note(copy, waited);
+        if (mark.Obstacle is not null) return;
+        _open.Remove(mark.Id);
+        LostObjects += copy.LostObjects ?? 0;
+        AdvancedAt = _node.Time.GetTimestamp();
+    }
+}

@@ -1,0 +1,104 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>A description that the store has.</summary>
+internal sealed record WrittenDescription(string Key, byte[] Bytes, IReadOnlyList<StoredTopic> Topics);
+
+/// <summary>
+/// Describes the cluster's topics and settings in the object store. The controller writes a new description after each change. The
+/// object's name begins with the metadata's offset. The calls block.
+/// </summary>
+/// <param name="epoch">The controller's.</param>
+internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoch)
+{
+    private const long ProducerIdsApart = 1_000_000; // Rounds the next producer id up, so that new ids rarely need a new description.
+
+    private readonly IObjectStore _store = context.Store;
+    private WrittenDescription? _last;
+    private long _count;
+
+    /// <summary>False while the restored topics are not in the metadata yet.</summary>
+    public bool IsPossible(MetadataImage image) => image.ClusterId.Length > 0
+        && !(context.Ownership.Plan is { IsTakeOver: false } plan && image.NextProducerId < plan.NextProducerId);
+
+    /// <summary>Makes the store have the description of an image. Since level 7, it keeps deleted topics until they are released.</summary>
+    /// <param name="end">The end of the log from which the image was built.</param>
+    /// <param name="released">The deleted topics that the <see cref="DeletionGate"/> has let through.</param>
+    /// <param name="isCheck">True to test that the last object is still there, and intact.</param>
+    /// <returns>Null if another description has taken the name. The next offset then gets this one.</returns>
+    public WrittenDescription? Write(
+        MetadataImage image, KafkaOffset end, IReadOnlySet<Guid> released, bool isCheck, CancellationToken cancellation)
+    {
+        bool keepsDeleted = image.Level >= FeatureLevel.Verifiable;
+        StoredCluster cluster = Describe(image);
+        if (keepsDeleted) cluster = WithDeleted(cluster, _last?.Topics ?? ReadLatestTopics(cancellation), released);
+        byte[] bytes = StoredJson.ToBytes(cluster);
+        if (_last is { } last && last.Bytes.AsSpan().SequenceEqual(bytes) && (!isCheck || IsIntact(last, cancellation))) return last;
+        string key = StoreKeys.Cluster(context.Ownership.Number, end);
+        if (keepsDeleted) key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(++_count)}";
+        // The store may get the object although the call fails. So the next call must write, and must keep this one's topics.
+        _last = new WrittenDescription(key, [], cluster.Topics);
+        if (!_store.TryCreate(key, bytes, cancellation)) return null;
+        _last = _last with { Bytes = bytes };
+        return _last;
+    }
+
+    /// <summary>A restore cannot make two topics of one name, so a new topic ends the wait for the old one.</summary>
+    private static StoredCluster WithDeleted(StoredCluster cluster, IReadOnlyList<StoredTopic> before, IReadOnlySet<Guid> released)
+    {
+        HashSet<string> names = [.. cluster.Topics.Select(topic => topic.Name)];
+        IEnumerable<StoredTopic> kept = before.Where(topic => !names.Contains(topic.Name) && !released.Contains(topic.Id));
+        return cluster with { Topics = [.. cluster.Topics.Concat(kept).OrderBy(topic => topic.Name, StringComparer.Ordinal)] };
+    }
+
+    private bool IsIntact(WrittenDescription written, CancellationToken cancellation) =>
+        _store.Read(written.Key, cancellation) is { } bytes && bytes.AsSpan().SequenceEqual(written.Bytes);
+
+    /// <summary>A damaged description must not keep the controller from writing a good one.</summary>
+    private IReadOnlyList<StoredTopic> ReadLatestTopics(CancellationToken cancellation)
+    {
+        string? key = _store.List(StoreKeys.ClustersOf(context.Ownership.Number), cancellation).LastOrDefault().Key;
+        if (key is null || _store.Read(key, cancellation) is not { } bytes) return [];
+        try
+        {
+            return StoredJson.ReadCluster(key, bytes).Topics;
+        }
+        catch (ObjectStoreException)
+        {
+            return [];
+        }
+    }
+
+    private StoredCluster Describe(MetadataImage image)
+    {
+        NodeContext node = context.Node;
+        StoredSettings? settings = image.Level < FeatureLevel.Recoverable ? null : new()
+        {
+            Records = [.. MetadataBackup.RecordsOf(image)],
+            TopicDefaults = MetadataBackup.TopicDefaultsOf(image, node.Settings),
+        };
+        return new StoredCluster
+        {
+            Format = StoredJson.FormatAt(image.Level),
+            ClusterId = image.ClusterId,
+            NextProducerId = ((image.NextProducerId / ProducerIdsApart) + 2) * ProducerIdsApart,
+            Topics =
+            [
+                .. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => new StoredTopic
+                {
+                    Name = topic.Name,
+                    Id = topic.Id.Value,
+                    Partitions = topic.Partitions.Length,
+                    ReplicationFactor = topic.FullFactor,
+                    Configs = new SortedDictionary<string, string>(topic.Configs, StringComparer.Ordinal),
+                    IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(image, topic, node.Self, node.Settings),
+                }),
+            ],
+            Settings = settings,
+        };
+    }
+}

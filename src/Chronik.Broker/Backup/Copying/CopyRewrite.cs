@@ -1,0 +1,122 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Copies a compacted log again, one object at a time. One entry then puts the new ranges in place of the old ones. After that,
+/// <see cref="Reconciler"/> writes their list, and the old objects are deleted late. An erasure first finds the objects that it has not
+/// changed, and keeps them.
+/// </summary>
+internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
+{
+    private const int Growth = 2; // The copy may become this many times as large as the log.
+    private const int ManyRanges = 4_096; // Each kept object costs a request in each round, so with more of them small ones are joined.
+    private const int SmallPart = 16;
+
+    private long _objects;
+
+    /// <summary>True if the log has dropped tombstones that the copy never got, as while copying was paused.</summary>
+    public static bool LacksTombstones(NodeContext node, PartitionView view) => node.Level >= FeatureLevel.Recoverable
+        && PartitionBackup.EndOf(view) is var end && end < view.Log.Cleaning.TombstonesTo && end < view.LastStableOffset;
+
+    public bool IsDue(PartitionBackup backup, PartitionView view) => view.Config.IsCopied && context.Node.Level >= FeatureLevel.Recoverable
+        && (LacksTombstones(context.Node, view) || HasErased(backup, view) || IsTooLarge(backup, view));
+
+    /// <summary>Begins a rewrite, or does its next step. False if it has to wait.</summary>
+    public bool Continue(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    {
+        if (backup.Rewrite is null) backup.BeginRewrite(Begin(backup, view));
+        RunningRewrite rewrite = backup.Rewrite!;
+        KafkaOffset from = rewrite.Next > view.LogStartOffset ? rewrite.Next : view.LogStartOffset;
+        bool isCurrent = view.Remote.End == rewrite.ExpectedEnd;
+        if (isCurrent && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(backup, view, cancellation);
+        if (isCurrent && from < rewrite.Until && TryAdvance(backup, view, from, cancellation)) return true;
+        bool hasReplaced = backup.Phase == BackupPhase.Replacing;
+        backup.Invalidate();
+        return hasReplaced;
+    }
+
+    /// <summary>Only a compaction makes the log smaller than its copy, so the sum is not repeated between two of them.</summary>
+    private static bool IsTooLarge(PartitionBackup backup, PartitionView view)
+    {
+        CleaningState cleaning = view.Log.Cleaning;
+        if (cleaning.ChangedTo <= view.LocalStartOffset || ReferenceEquals(backup.WeighedFor, cleaning)) return false;
+        long bytes = view.Remote.Ranges.Where(range => PartitionBackup.IsLocal(range, view)).Sum(range => range.Bytes);
+        if (bytes > Growth * view.Log.SizeBytes) return true;
+        backup.WeighedFor = cleaning;
+        return false;
+    }
+
+    private static bool HasErased(PartitionBackup backup, PartitionView view) =>
+        PartitionErasure.IsInCopy(view, backup.Partition.Erasure.CleanedTo) && PartitionBackup.IsLocal(view.Remote.Ranges[0], view);
+
+    private RunningRewrite Begin(PartitionBackup backup, PartitionView view)
+    {
+        long cleanedTo = Math.Max(backup.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
+        KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
+        KafkaOffset keptTo = view.Remote.Ranges.TakeWhile(range => !PartitionBackup.IsLocal(range, view)).LastOrDefault().Next;
+        KafkaOffset from = keptTo > view.LocalStartOffset ? keptTo : view.LocalStartOffset;
+        // The copy must reach the records that have replaced older ones.
+        KafkaOffset until = changedTo > view.Remote.End ? view.LastStableOffset : view.Remote.End;
+        return new RunningRewrite(view.Remote.End, from, until, changedTo)
+        {
+            ErasedTo = new KafkaOffset(view.Config.EraseMs is null ? 0 : cleanedTo),
+            ToCompare = new(FindKeepable(backup, view).Where(range => range.First >= from)),
+        };
+    }
+
+    /// <summary>Below level 7, an entry cannot say that an erasure is complete without replacing an object.</summary>
+    private IEnumerable<RemoteRange> FindKeepable(PartitionBackup backup, PartitionView view)
+    {
+        bool isOnlyErasure = HasErased(backup, view) && backup.Missing.IsEmpty && !LacksTombstones(context.Node, view)
+            && !IsTooLarge(backup, view);
+        if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
+        long smallest = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallPart : 0;
+
+        // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.
+        int renewed = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
+        return view.Remote.Ranges.SkipLast(renewed).Where(range => range.Bytes > smallest).Except(backup.Lost);
+    }
+
+    /// <summary>Compares or writes one object. False if the rewrite must begin again.</summary>
+    private bool TryAdvance(PartitionBackup backup, PartitionView view, KafkaOffset from, CancellationToken cancellation)
+    {
+        RunningRewrite rewrite = backup.Rewrite!;
+        using RangeWriter writer = new(context, buffers, backup, view);
+        if (rewrite.ToCompare.TryPeek(out RemoteRange old))
+        {
+            if (view.Remote.Lists(old) && writer.IsUnchanged(old, cancellation)) rewrite.Unchanged.Enqueue(old);
+            rewrite.ToCompare.Dequeue();
+            return true;
+        }
+
+        if (rewrite.TryKeepAt(from)) return true;
+        KafkaOffset until = rewrite.Unchanged.TryPeek(out RemoteRange kept) ? kept.First : rewrite.Until;
+        if (from < view.LocalStartOffset || writer.Read(from, until) is not { } read) return false;
+        // An earlier object may have a value whose tombstone has gone since. Compaction stops at the copy's end, so a later try succeeds.
+        if (view.Log.Cleaning.TombstonesTo > rewrite.ChangedTo) return false;
+        // While copying is paused, compaction removes records in favour of later ones that this rewrite does not reach.
+        KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
+        if (changedTo > rewrite.Until && changedTo > rewrite.ChangedTo) return false;
+        RemoteRange range = read with { Rewrite = Interlocked.Increment(ref _objects) };
+        if (range.TransactionsTo <= rewrite.ExpectedEnd) range = range with { TransactionsTo = KafkaOffset.Zero };
+        writer.Write(range, cancellation);
+        rewrite.AddWritten(range);
+        return true;
+    }
+
+    /// <summary>False if the log has not taken the entry yet.</summary>
+    private bool Propose(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    {
+        RunningRewrite rewrite = backup.Rewrite!;
+        backup.BeginReplacing();
+        backup.Partition.Erasure.ExpectDeletion(context.Node.Time);
+        RemoteLogChange change =
+            new() { ExpectedEnd = view.Remote.End, End = rewrite.Next, Added = rewrite.Replacements, ErasedTo = rewrite.ErasedTo };
+        return context.Replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
+            && context.Replicas.Await(backup.Partition, rewrite.IsOverIn, RangeUpload.CommitTimeout, cancellation);
+    }
+}

@@ -1,0 +1,46 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// The partitions that the store's description names. A restore finds no others, so their leaders wait before they copy. Only the
+/// scheduler's thread calls it.
+/// </summary>
+internal sealed class DescribedPartitions(BackupContext context)
+{
+    private readonly HashSet<PartitionId> _wanted = [];
+    private volatile Description _known = new([], long.MinValue);
+
+    public void BeginScan() => _wanted.Clear();
+
+    /// <summary>If the answer is no, the description is read again.</summary>
+    public bool Contains(PartitionId id)
+    {
+        if (context.Options.PlantedFault == CopyFault.CopyUndescribed) return true;
+        Description known = _known;
+        bool isKnown = known.ReadAt >= context.CheckedSince && known.Has(id);
+        if (!isKnown) _wanted.Add(id);
+        return isKnown;
+    }
+
+    public Job? NextRead()
+    {
+        if (_wanted.Count == 0) return null;
+        PartitionId[] wanted = [.. _wanted];
+        return new Job(cancellation =>
+        {
+            long began = context.Node.Time.GetTimestamp();
+            StoredCluster? cluster = StoredCluster.ReadLatest(context.Store, context.Ownership.Number, cancellation);
+            Description read = new(cluster?.Topics.ToDictionary(topic => topic.Id, topic => topic.Partitions) ?? [], began);
+            _known = read;
+            return Array.Exists(wanted, read.Has);
+        });
+    }
+
+    private sealed record Description(Dictionary<Guid, int> PartitionCounts, long ReadAt)
+    {
+        public bool Has(PartitionId id) => id.Partition < PartitionCounts.GetValueOrDefault(id.Topic.Value);
+    }
+}

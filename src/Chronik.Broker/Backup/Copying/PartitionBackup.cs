@@ -1,0 +1,251 @@
+using System.Collections.Immutable;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>What a leader knows of its partition's objects.</summary>
+/// <remarks>
+/// <code>
+///   Unchecked --reconcile--> Checked --begin a rewrite--> Rewriting --propose its ranges--> Replacing
+///       ^--------------------------------------------------------'-------------------------------'
+/// </code>
+/// </remarks>
+internal enum BackupPhase
+{
+    /// <summary>The leader has not compared the store with its log. It uploads and deletes nothing.</summary>
+    Unchecked,
+
+    /// <summary>The leader knows which of the log's ranges the store has.</summary>
+    Checked,
+
+    /// <summary>As <see cref="Checked"/>, and the leader writes new objects for records that the store has.</summary>
+    Rewriting,
+
+    /// <summary>The log may name the new objects, but a restore finds them only after the next check has written their list.</summary>
+    Replacing,
+}
+
+/// <summary>
+/// What a leader knows about its partition's backup, beyond the ranges in the log. It lasts for one epoch. While a job of its lane runs,
+/// that job changes the phase and the objects; otherwise the scheduler does. Any thread may read the status.
+/// </summary>
+/// <remarks>StoredStart &lt;= Settled.Start &lt;= the log's start. <see cref="DeletionGate"/> says why they differ.</remarks>
+internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, long createdAt)
+{
+    private readonly BacklogAge _age = new(createdAt);
+    private readonly Lock _lock = new();
+    private volatile BackupPhase _phase;
+    private volatile ImmutableList<RemoteRange> _missing = [];
+    private volatile ImmutableList<RemoteRange> _lost = [];
+    private volatile SettledLog _settled = new(KafkaOffset.Zero, null);
+    private volatile Backlog _backlog = new(0, createdAt, KafkaOffset.Unknown);
+    private (KafkaOffset From, KafkaOffset To) _measured;
+    private long _bytes;
+    private long _storedStart;
+    private long _wantedTo;
+
+    public Partition Partition => partition;
+
+    public LeaderEpoch Epoch => epoch;
+
+    public JobLane? Lane { get; set; }
+
+    public BackupPhase Phase => _phase;
+
+    /// <summary>True if a restore would find the ranges of the log. Read the log's view first.</summary>
+    public bool IsWhole => _phase is BackupPhase.Checked or BackupPhase.Rewriting && _missing.IsEmpty;
+
+    /// <summary>The last timestamp at which the scheduler saw the backup whole, or else that of its first look.</summary>
+    public long WholeAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = createdAt;
+
+    /// <summary>The timestamp at which the last check began.</summary>
+    public long CheckedAt { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>Ranges whose objects are gone, and which the local log has.</summary>
+    public ImmutableList<RemoteRange> Missing => _missing;
+
+    /// <summary>Ranges whose objects are damaged, or gone although only the store had them.</summary>
+    public ImmutableList<RemoteRange> Lost => _lost;
+
+    /// <summary>Not null in the phases <see cref="BackupPhase.Rewriting"/> and <see cref="BackupPhase.Replacing"/>.</summary>
+    public RunningRewrite? Rewrite { get; private set; }
+
+    /// <summary>The deletions that may count for a restore.</summary>
+    public SettledLog Settled => _settled;
+
+    /// <summary>The start of the log as the store has it.</summary>
+    public KafkaOffset StoredStart => new(Volatile.Read(ref _storedStart));
+
+    /// <summary>True once a check has found the start that the store has.</summary>
+    public bool IsStartKnown { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <summary>The uncopied records, as of the scheduler's last look.</summary>
+    public Backlog Backlog => _backlog;
+
+    /// <summary>The records before it do not wait for the upload interval.</summary>
+    public KafkaOffset WantedTo => new(Volatile.Read(ref _wantedTo));
+
+    /// <summary>Positions and deletions from before this request do not wait either.</summary>
+    public FlushRequest Flush { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = FlushRequest.None;
+
+    public PendingPositions Positions { get; } = new();
+
+    /// <summary>Null unless the cleaning waits for a restore point.</summary>
+    public PinnedObjects? Pinned { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>False until this leader tries to write a range.</summary>
+    public bool HasWritten { get; set; }
+
+    /// <summary>True if the last check has found any range in the store.</summary>
+    public bool HasFoundRanges { get; set; }
+
+    /// <summary>When a check first found an object of a later epoch.</summary>
+    public long? SawLaterEpochAt { get; set; }
+
+    /// <summary>Keys of any partition's objects in which a verification has found damage.</summary>
+    public IReadOnlyList<string> Suspects { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>An object that is written, but not in the log.</summary>
+    public RemoteRange? Unconfirmed { get; set; }
+
+    public BackupStep LastStep { get; set; }
+
+    /// <summary>The state of the compaction for which the copy was small enough.</summary>
+    public object? WeighedFor { get; set; }
+
+    /// <summary>
+    /// Where the next range begins. The log of a standby that took over during a snapshot may begin after the last range. Records that were
+    /// deleted before their upload leave a gap.
+    /// </summary>
+    public static KafkaOffset EndOf(PartitionView view) =>
+        new(Math.Max(view.Remote.End.Value, Math.Max(view.LogStartOffset.Value, view.LocalStartOffset.Value)));
+
+    /// <summary>The first record that the store lacks. A copy that was turned off and on again begins with the local log.</summary>
+    public static KafkaOffset UncopiedFrom(PartitionView view) =>
+        view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : EndOf(view);
+
+    /// <summary>False if some of a range's records are only in the store.</summary>
+    public static bool IsLocal(RemoteRange range, PartitionView view) =>
+        range.First >= view.LocalStartOffset || view.LocalStartOffset <= view.LogStartOffset;
+
+    /// <summary>True if the store has objects of this partition for a restore, or will get them.</summary>
+    public static bool HasCopy(PartitionView view) => view.Remote.Ranges.IsEmpty
+        ? view.Config.IsRemote && !view.Remote.IsForgotten(view.LogStartOffset)
+        : !view.Config.IsCopyDeleted;
+
+    /// <summary>True if a restore would bring deleted records back.</summary>
+    public bool HasPendingDeletion(PartitionView view) => HasCopy(view) && StoredStart < view.LogStartOffset;
+
+    /// <summary>Records count as inherited if this leader has found them at its first look, or while copying was off.</summary>
+    public void MeasureBacklog(PartitionView view, long now)
+    {
+        KafkaOffset from = view.Config.IsCopied ? UncopiedFrom(view) : view.HighWatermark;
+        bool isInherited = _backlog.InheritedTo == KafkaOffset.Unknown || !view.Config.IsCopied;
+        KafkaOffset inheritedTo = isInherited ? view.HighWatermark : _backlog.InheritedTo;
+        long since = _age.Look(from, view.HighWatermark, now);
+        if (_measured != (from, view.HighWatermark)) _bytes = from < view.HighWatermark ? BytesFrom(from, view) : 0;
+        _measured = (from, view.HighWatermark);
+        _backlog = new Backlog(_bytes, since, inheritedTo);
+    }
+
+    /// <summary>True if the records did not have to hurry before.</summary>
+    public bool Hurry(KafkaOffset end)
+    {
+        lock (_lock)
+        {
+            if (end.Value <= _wantedTo) return false;
+            Volatile.Write(ref _wantedTo, end.Value);
+            return true;
+        }
+    }
+
+    /// <summary>The store may no longer agree with the log, so it must be checked before anything else.</summary>
+    public void Invalidate()
+    {
+        _phase = BackupPhase.Unchecked;
+        Rewrite = null;
+    }
+
+    public void Checked(long began, ImmutableList<RemoteRange> missing, ImmutableList<RemoteRange> lost)
+    {
+        _missing = missing;
+        _lost = lost;
+        CheckedAt = began;
+        IsStartKnown = true;
+        _phase = BackupPhase.Checked;
+    }
+
+    /// <summary>The store has the first missing object again, or the log no longer needs it.</summary>
+    public void Repaired() => _missing = _missing.RemoveAt(0);
+
+    /// <summary>The first missing object cannot be made again.</summary>
+    public void GiveUpRepair()
+    {
+        _lost = _lost.Add(_missing[0]);
+        Repaired();
+    }
+
+    public void ForgetLost(Predicate<RemoteRange> isUnneeded)
+    {
+        if (!_lost.IsEmpty) _lost = _lost.RemoveAll(isUnneeded);
+    }
+
+    public void BeginRewrite(RunningRewrite rewrite)
+    {
+        Rewrite = rewrite;
+        _phase = BackupPhase.Rewriting;
+    }
+
+    public void BeginReplacing() => _phase = BackupPhase.Replacing;
+
+    /// <summary>Lets the deletions up to a state of the log count.</summary>
+    public void Settle(SettledLog log)
+    {
+        lock (_lock)
+        {
+            if (log.Start > _settled.Start) _settled = log;
+        }
+    }
+
+    /// <summary>The objects of a later copy are not among the settled ranges, and would look given up.</summary>
+    public void ForgetSettledRanges()
+    {
+        lock (_lock)
+        {
+            if (_settled.Remote is not null) _settled = new SettledLog(_settled.Start, null);
+        }
+    }
+
+    /// <summary>The store has this start, or a restore needs none.</summary>
+    public void Stored(KafkaOffset start)
+    {
+        Settle(new SettledLog(start, null));
+        if (start > StoredStart) Volatile.Write(ref _storedStart, start.Value);
+    }
+
+    private static long BytesFrom(KafkaOffset from, PartitionView view)
+    {
+        try
+        {
+            return view.Log.RangesFrom(from).Sum(range => range.Bytes);
+        }
+        catch (StorageException)
+        {
+            return 1; // The upload reports the damage. The scheduler has other partitions to serve.
+        }
+    }
+}
+
+/// <param name="Since">A timestamp at which the store had all records of that time, if none of them is inherited.</param>
+/// <param name="InheritedTo">The age of the records before it is unknown. Unknown before the first look.</param>
+internal sealed record Backlog(long Bytes, long Since, KafkaOffset InheritedTo);
+
+/// <param name="At">Its timestamp.</param>
+/// <param name="LogStart">The start of the log at that time.</param>
+internal sealed record FlushRequest(long At, KafkaOffset LogStart)
+{
+    public static readonly FlushRequest None = new(long.MinValue, KafkaOffset.Zero);
+}

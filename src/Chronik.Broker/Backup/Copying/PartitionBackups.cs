@@ -1,0 +1,182 @@
+using System.Collections.Concurrent;
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// The backups of the partitions that this node leads. Each answer compares the logs as they are now with what the store has confirmed, so
+/// it is true also while the store hangs. Thread-safe.
+/// </summary>
+internal sealed class PartitionBackups(NodeContext node, LocalPartitions partitions)
+{
+    private readonly ConcurrentDictionary<PartitionId, PartitionBackup> _backups = new();
+    private long _checkWantedAt = long.MinValue;
+
+    /// <summary>Raised when a request has made work due.</summary>
+    public event Action? Hurried;
+
+    public NodeContext Node => node;
+
+    public LocalPartitions Partitions => partitions;
+
+    public NodePoints Points => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => Hurried?.Invoke()));
+
+    /// <summary>Checks before this timestamp are out of date.</summary>
+    public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
+
+    /// <summary>How far this node has described the metadata as the controller; null before its first description.</summary>
+    public DescribedMetadata? Described { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public static bool IsLed(PartitionView view) => view is { IsLeader: true, Failure: null };
+
+    /// <summary>True from a verification that has found a fault until this partition is checked again.</summary>
+    public bool IsInDoubt(PartitionBackup backup, PartitionView view) =>
+        backup.CheckedAt < CheckWantedAt && view.Remote.End > KafkaOffset.Zero;
+
+    public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !IsInDoubt(backup, view) && backup.IsWhole;
+
+    /// <summary>Only the scheduler calls this.</summary>
+    public PartitionBackup Of(Partition partition, PartitionView view) =>
+        Find(partition, view) ?? (_backups[partition.Id] = new PartitionBackup(partition, view.Epoch, node.Time.GetTimestamp()));
+
+    /// <summary>Forgets the replicas that have left this node.</summary>
+    public void Prune()
+    {
+        foreach ((PartitionId id, PartitionBackup backup) in _backups)
+            if (partitions.Find(id) != backup.Partition) _backups.TryRemove(id, out _);
+    }
+
+    /// <summary>What the store lacks of all partitions that this node leads.</summary>
+    public BackupLag Measure()
+    {
+        BackupLag sum = default;
+        foreach (Partition partition in partitions.All)
+        {
+            PartitionView view = partition.View;
+            if (!IsLed(view)) continue;
+            sum = sum.Plus(partition.Id == PartitionId.Metadata ? MeasureMetadata(view) : Measure(Find(partition, view), view));
+            sum = sum.Plus(Points.Published.Measure(partition, view));
+        }
+
+        return sum;
+    }
+
+    public CopiesDescribed Answer(DescribeCopies request)
+    {
+        if (request.Damaged is { Count: > 0 } keys)
+            foreach (PartitionBackup backup in _backups.Values) backup.Suspects = keys;
+        bool wantsCheck = request.Checks || (request.Damaged is not null && Measure().LostObjects > 0);
+        if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
+        bool isHurried = wantsCheck || request.Flushes;
+        List<CopyDescribed> copies = [];
+        foreach (PartitionId id in request.Topics.SelectMany(PartitionsOf))
+        {
+            long[]? ends = request.Ends?.GetValueOrDefault(id.Topic.Value);
+            long end = id.Partition < ends?.Length ? ends[id.Partition] : long.MaxValue;
+            if (end == DescribeCopies.NotAsked || partitions.Find(id) is not { } partition) continue;
+            PartitionView view = partition.View;
+            if (request.IncludesRestoring && IsRestoredHere(partition, view))
+                copies.Add(new CopyDescribed(id.Topic.Value, id.Partition, 0, 0, 0, 0, 0, IsWhole: false, 0) { IsRestoring = true });
+            if (!IsLed(view)) continue;
+            PartitionBackup? backup = Find(partition, view);
+            if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
+            if (request.Hurries) isHurried |= backup?.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value))) != false;
+            copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
+        }
+
+        if (isHurried) Hurried?.Invoke();
+        return new CopiesDescribed(copies);
+    }
+
+    /// <summary>A follower, or a leader without its lease, may not have heard that the restore is over.</summary>
+    public static bool IsRestoredHere(Partition partition, PartitionView view) =>
+        view is { IsRestoring: true, Leader.IsSome: false } && partition is { Restore: not null, Lease: null or { IsValid: true } };
+
+    private IEnumerable<PartitionId> PartitionsOf(Guid topic)
+    {
+        TopicId id = new(topic);
+        int count = id == TopicId.ClusterMetadata ? 1 : node.Metadata.Image.TopicsById.GetValueOrDefault(id)?.Partitions.Length ?? 0;
+        return Enumerable.Range(0, count).Select(number => new PartitionId(id, number));
+    }
+
+    private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view, DescribeCopies request)
+    {
+        // A barrier needs no gaps. It asks often, and a partition may have thousands of ranges.
+        long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
+        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
+        bool isStartStored = backup?.HasPendingDeletion(view) == false;
+        return new CopyDescribed(
+            id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value, view.HighWatermark.Value,
+            gaps, IsWhole(backup, view), Measure(backup, view).Age.TotalSeconds)
+        {
+            StableEnd = view.LastStableOffset.Value,
+            StoredStart = isStartStored ? view.LogStartOffset.Value : backup?.StoredStart.Value ?? 0,
+            PositionsAge = PositionsAgeOf(backup, view)?.TotalSeconds,
+            LostObjects = backup?.Lost.Count ?? 0,
+        };
+    }
+
+    private CopyDescribed DescribeMetadata(PartitionView view)
+    {
+        long describedTo = Described is { } described && described.Epoch == view.Epoch ? described.End.Value : 0;
+        return new CopyDescribed(TopicId.ClusterMetadata.Value, 0, 0, 0, describedTo, view.HighWatermark.Value, 0, IsWhole: true, 0)
+        {
+            StoredStart = 0,
+            PositionsAge = 0,
+        };
+    }
+
+    /// <summary>All that has no size counts as one byte, so that 0 means that the store has everything.</summary>
+    private BackupLag Measure(PartitionBackup? backup, PartitionView view)
+    {
+        if (backup is null) return BackupLag.Unknown;
+        Backlog backlog = backup.Backlog;
+        KafkaOffset from = PartitionBackup.UncopiedFrom(view);
+        bool hasBacklog = view.Config.IsCopied && from < view.HighWatermark;
+        bool isUnchecked = PartitionBackup.HasCopy(view)
+            && (IsInDoubt(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
+        TimeSpan? positionsAge = PositionsAgeOf(backup, view);
+        bool isKnown = !isUnchecked && positionsAge is not null;
+        bool isWhole = isKnown && backup.Missing.IsEmpty;
+        long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.Missing.Concat(backup.Lost).Sum(range => range.Bytes);
+        bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || backup.HasPendingDeletion(view);
+        TimeSpan recordsAge = hasBacklog ? node.Time.GetElapsedTime(backlog.Since) : TimeSpan.Zero;
+        TimeSpan doubtAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
+        return new BackupLag
+        {
+            Bytes = Math.Max(bytes, lacksAnything ? 1 : 0),
+            Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, doubtAge.Ticks), positionsAge?.Ticks ?? 0)),
+            HasUnknownAge = !isWhole || (hasBacklog && from < backlog.InheritedTo),
+            LostObjects = backup.Lost.Count,
+            KnownPartitions = isKnown ? 1 : 0,
+            UnknownPartitions = isKnown ? 0 : 1,
+        };
+    }
+
+    private BackupLag MeasureMetadata(PartitionView view)
+    {
+        if (Described is not { } described || described.Epoch != view.Epoch) return BackupLag.Unknown;
+        BackupLag none = new() { KnownPartitions = 1, AllPartitions = BackupStatus.CountPartitions(node.Metadata.Image) };
+        return described.End >= view.HighWatermark ? none : none with { Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
+    }
+
+    /// <summary>Below level 6, the store has no positions.</summary>
+    private TimeSpan? PositionsAgeOf(PartitionBackup? backup, PartitionView view) =>
+        node.Level < FeatureLevel.Recoverable ? TimeSpan.Zero : backup?.Positions.AgeOf(view, node.Time);
+
+    private PartitionBackup? Find(Partition partition, PartitionView view)
+    {
+        PartitionBackup? backup = _backups.GetValueOrDefault(partition.Id);
+        return backup?.Partition == partition && backup.Epoch == view.Epoch ? backup : null;
+    }
+}
+
+/// <param name="Epoch">The controller's.</param>
+/// <param name="End">The store's description has the metadata before this offset.</param>
+/// <param name="CurrentAt">The last timestamp at which these were all.</param>
+internal sealed record DescribedMetadata(LeaderEpoch Epoch, KafkaOffset End, long CurrentAt);

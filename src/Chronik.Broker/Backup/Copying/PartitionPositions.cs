@@ -1,0 +1,57 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>How far the share groups and the schedule of a partition have come. Two values are cheap to compare.</summary>
+internal readonly record struct PartitionPositions(ShareStates Shares, bool HasCopy, ScheduleCursor? Cursor)
+{
+    public bool IsEmpty => Shares.Groups.IsEmpty && Cursor is null;
+
+    public static PartitionPositions Of(NodeContext node, PartitionId id, PartitionView view)
+    {
+        bool hasCopy = view.Config.IsCopied || !view.Remote.Ranges.IsEmpty;
+        return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null);
+    }
+
+    /// <summary>True while one of these deliveries or dead letters may not have reached its target. Positions pass them earlier.</summary>
+    public static bool IsAnyOpen(IEnumerable<Delivery> moves, PartitionView view) =>
+        moves.Any(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
+
+    /// <summary>True if both have the same groups, and either both or none has a schedule.</summary>
+    public bool HasReadersOf(PartitionPositions other) =>
+        (Cursor is null) == (other.Cursor is null) && Shares.Groups.Keys.SequenceEqual(other.Shares.Groups.Keys);
+
+    public StoredPositions ToStored()
+    {
+        // A partition without a copy comes back empty. Its groups must still get the first new record.
+        SortedDictionary<string, long> starts = new(StringComparer.Ordinal);
+        foreach ((string group, ShareState state) in Shares.Groups) starts[group] = HasCopy ? state.Start.Value : 0;
+        return new StoredPositions { ShareStarts = starts.Count > 0 ? starts : null, Schedule = Describe(Cursor) };
+    }
+
+    private static StoredCursor? Describe(ScheduleCursor? cursor) => cursor is null
+        ? null
+        : new(cursor.Oldest, cursor.Mark, cursor.Last.DueMs, cursor.Last.Offset)
+        {
+            Ahead = Describe(cursor.Ahead),
+            RepeatsTo = cursor.RepeatsTo > cursor.Oldest ? cursor.RepeatsTo : null,
+        };
+
+    /// <summary>A move keeps its time when it gets another producer id or target, or loses cancelled records.</summary>
+    private static bool IsSame(Delivery one, Delivery other) =>
+        new RecordBatchView(one.Batch).MaxTimestamp == new RecordBatchView(other.Batch).MaxTimestamp;
+
+    /// <summary>Null if a restore would lack the deliveries, or if the schedule still waits for its time after the last one.</summary>
+    private static ScheduleCursor? CursorOf(NodeContext node, PartitionId id, PartitionView view)
+    {
+        MetadataImage image = node.Metadata.Image;
+        if (view.Config.Schedule is not { } schedule || !image.Topics.TryGetValue(schedule.Target, out TopicImage? target)) return null;
+        if (!RemoteConfigs.IsCopied(image, target, node.Self, node.Settings)) return null;
+        return view.Moves.Cursor ?? (id.Partition < view.Config.RestoredPartitions ? null : ScheduleCursor.Start);
+    }
+}

@@ -1,0 +1,66 @@
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>The positions of one partition on their way to the store, during one leadership. The scheduler's thread changes them.</summary>
+internal sealed class PendingPositions
+{
+    private volatile Saved? _saved;
+
+    /// <summary>The values from which <see cref="Current"/> was made.</summary>
+    public PositionSources? Sources { get; set; }
+
+    public StoredPositions Current { get; set; } = StoredPositions.None;
+
+    public long CurrentChecksum { get; set; }
+
+    /// <summary>Of the positions that a restore would find; null until the store is listed.</summary>
+    public long? StoredChecksum { get; set; }
+
+    /// <summary>The <see cref="BackupContext.CheckedSince"/> for which the store was listed.</summary>
+    public long ListedFor { get; set; }
+
+    /// <summary>The object that the next one replaces; null if there is none.</summary>
+    public string? StoredKey { get; set; }
+
+    /// <summary>The share groups that the store knows from this leader; null before its first write.</summary>
+    public IEnumerable<string>? StoredGroups { get; set; }
+
+    /// <summary>The positions that are written next; null if their time has not come.</summary>
+    public PositionWrite? Next { get; set; }
+
+    /// <summary>True once this leader has seen its positions in the store. Thread-safe.</summary>
+    public bool IsKnown => _saved is not null;
+
+    /// <summary>The last timestamp whose positions the store has; null while that is unknown.</summary>
+    public long? SavedAt => _saved?.At;
+
+    /// <summary>The store has the positions of this view.</summary>
+    public void AreStored(PartitionView view, long now) => _saved = new Saved(now, view.Shares, view.Moves.Cursor);
+
+    /// <summary>The store has the positions of an earlier time.</summary>
+    public void WereStored(long at) => _saved = new Saved(at, null, null);
+
+    /// <summary>Zero if the store has the positions of the view; null while that is unknown. Thread-safe.</summary>
+    public TimeSpan? AgeOf(PartitionView view, TimeProvider time)
+    {
+        if (_saved is not { } saved) return null;
+        bool isCurrent = saved.Shares == view.Shares && saved.Cursor == view.Moves.Cursor;
+        return isCurrent ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Max(1, time.GetElapsedTime(saved.At).Ticks));
+    }
+
+    /// <param name="Shares">Null if the log has had other positions since.</param>
+    private sealed record Saved(long At, ShareStates? Shares, ScheduleCursor? Cursor);
+}
+
+internal readonly record struct PositionSources(PartitionPositions Positions, long? End, int? Epoch);
+
+/// <summary>Positions that are written once the store has the deliveries and dead letters that they have passed.</summary>
+/// <param name="TakenAt">The timestamp at which the log had them.</param>
+/// <param name="Moves">The moves that they have passed, and that may not have reached their targets.</param>
+internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<Delivery> Moves)
+{
+    /// <summary>The barriers of these targets that are not reached yet; null until the moves have arrived.</summary>
+    public List<BackupBarrier>? Barriers { get; set; }
+}

@@ -1,0 +1,189 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Copies the positions of share groups and schedules. A position is written only after the store has the deliveries and dead letters that
+/// it has passed. So a restored cluster may repeat work, but skips none. Only the scheduler's thread calls it.
+/// </summary>
+internal sealed class PositionUpload(BackupContext context, StoreDeletions deletions)
+{
+    private const long EndStep = RecoveryGaps.Offsets / 10;
+    private const int EpochStep = RecoveryGaps.Epochs / 10;
+    private const int PollsInInterval = 10;
+
+    private readonly NodeContext _node = context.Node;
+    private readonly StoreOwnership _ownership = context.Ownership;
+    private readonly List<PartitionBackup> _unlisted = [];
+    private readonly List<PositionWrite> _waiting = []; // For their barriers.
+    private readonly Dictionary<TopicId, BackupBarrier> _newBarriers = []; // The partitions of one scan share them.
+    private readonly List<string> _replaced = [];
+    private (MetadataImage Image, TopicImage[] Topics)? _letters;
+    private long _count;
+
+    public void BeginScan()
+    {
+        _unlisted.Clear();
+        _waiting.Clear();
+        _newBarriers.Clear();
+    }
+
+    /// <summary>Notes a change of the partition's positions.</summary>
+    public void Observe(PartitionBackup backup, PartitionView view)
+    {
+        if (_node.Level < FeatureLevel.Recoverable) return;
+        PendingPositions positions = backup.Positions;
+        long now = _node.Time.GetTimestamp();
+        Update(positions, SourcesOf(backup.Partition.Id, view));
+        if (positions.StoredChecksum is null) _unlisted.Add(backup);
+        else if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum) positions.AreStored(view, now);
+        else PrepareWrite(backup, view, now);
+    }
+
+    /// <summary>One listing serves all partitions that do not know what the store has.</summary>
+    public Job? NextListing()
+    {
+        if (_unlisted.Count == 0) return null;
+        PartitionBackup[] unlisted = [.. _unlisted];
+        ILookup<string, string>? stored = null;
+        return new Job(List) { Succeeded = () => NoteListing(unlisted, stored!) };
+
+        bool List(CancellationToken cancellation)
+        {
+            stored = StoredPositions.List(context.Store, StoredPositions.Prefix(_ownership.Number), cancellation);
+            return true;
+        }
+    }
+
+    public Job? NextPoll()
+    {
+        TimeSpan shortest = context.Options.CheckInterval / 2;
+        TimeSpan longest = context.Options.UploadInterval / PollsInInterval;
+        PositionWrite[] waiting = [.. _waiting];
+        BackupBarrier[] due =
+            [.. waiting.SelectMany(write => write.Barriers!).Distinct().Where(barrier => barrier.IsPollDue(shortest, longest))];
+        if (due.Length == 0) return null;
+        HashSet<BackupBarrier> reached = [];
+        return new Job(Poll) { Succeeded = () => Array.ForEach(waiting, write => write.Barriers!.RemoveAll(reached.Contains)) };
+
+        bool Poll(CancellationToken cancellation)
+        {
+            reached.UnionWith(due.Where(barrier => barrier.IsReached(cancellation)));
+            return reached.Count > 0;
+        }
+    }
+
+    /// <summary>A job for the partition's lane.</summary>
+    public Job? NextWrite(PartitionBackup backup)
+    {
+        if (backup.Positions.Next is not { Barriers.Count: 0 } next) return null;
+        string? key = null;
+        return new Job(Write) { Succeeded = () => NoteWrite(backup.Positions, next, key!) };
+
+        bool Write(CancellationToken cancellation)
+        {
+            long count = Interlocked.Increment(ref _count);
+            key = next.Positions.Write(context.Store, _ownership.Number, backup.Partition.Id, backup.Epoch, count, cancellation);
+            return true;
+        }
+    }
+
+    /// <summary>Deletes the objects that newer ones have replaced. If that fails, the next listing finds them again.</summary>
+    public Job? NextCleaning()
+    {
+        if (_replaced.Count == 0 || !deletions.MayTry) return null;
+        string[] keys = [.. _replaced];
+        return new Job(Delete) { Succeeded = () => _replaced.RemoveRange(0, keys.Length) };
+
+        bool Delete(CancellationToken cancellation)
+        {
+            deletions.Try(() => context.Store.Delete(keys, cancellation));
+            return true;
+        }
+    }
+
+    private static IEnumerable<string> GroupsOf(StoredPositions positions) => positions.ShareStarts?.Keys.AsEnumerable() ?? [];
+
+    private void Update(PendingPositions positions, PositionSources sources)
+    {
+        if (positions.ListedFor != context.CheckedSince) positions.StoredChecksum = null;
+        positions.ListedFor = context.CheckedSince;
+        if (sources == positions.Sources) return;
+        positions.Sources = sources;
+        positions.Current = sources.Positions.ToStored() with { End = sources.End, Epoch = sources.Epoch };
+        positions.CurrentChecksum = positions.Current.Checksum();
+    }
+
+    private void PrepareWrite(PartitionBackup backup, PartitionView view, long now)
+    {
+        PendingPositions positions = backup.Positions;
+        if (positions.SavedAt is { } at) positions.WereStored(at);
+        if (positions.Next is null && IsTime(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
+        if (positions.Next is not { } next) return;
+        if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Moves, view)) return;
+        next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
+        if (next.Barriers.Count > 0) _waiting.Add(next);
+    }
+
+    /// <summary>A new group does not wait: without a position, it would skip its records after a restore.</summary>
+    private bool IsTime(PartitionBackup backup)
+    {
+        PendingPositions positions = backup.Positions;
+        if (positions.SavedAt is not { } savedAt || positions.StoredGroups?.SequenceEqual(GroupsOf(positions.Current)) != true) return true;
+        return savedAt <= backup.Flush.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
+    }
+
+    private PositionSources SourcesOf(PartitionId id, PartitionView view)
+    {
+        long knownEnd = Math.Max(view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value, _ownership.Plan?.Find(id).Resume.Value ?? 0);
+        long end = view.HighWatermark.Value;
+        int epoch = view.Epoch.Value;
+        return new PositionSources(
+            PartitionPositions.Of(_node, id, view),
+            End: end - knownEnd >= EndStep ? end - (end % EndStep) : null,
+            Epoch: epoch - (_ownership.Plan?.Epoch ?? 0) >= EpochStep ? epoch - (epoch % EpochStep) : null);
+    }
+
+    /// <summary>A group may have had another topic for its letters a moment ago, so all such topics count.</summary>
+    private IEnumerable<TopicImage> TargetsOf(StoredPositions positions, PartitionView view)
+    {
+        MetadataImage image = _node.Metadata.Image;
+        if (_letters?.Image != image)
+            _letters = (image, [.. image.Topics.Values.Where(topic => topic.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
+        IEnumerable<TopicImage> targets = positions.ShareStarts is null ? [] : _letters!.Value.Topics;
+        string? name = view.Config.Schedule?.Target;
+        return name is not null && image.Topics.TryGetValue(name, out TopicImage? target) ? targets.Append(target) : targets;
+    }
+
+    private BackupBarrier BarrierFor(TopicImage topic) => _newBarriers.GetValueOrDefault(topic.Id)
+        ?? (_newBarriers[topic.Id] = new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Topics = [topic.Id] });
+
+    private void NoteWrite(PendingPositions positions, PositionWrite written, string key)
+    {
+        // A leader that has just been replaced may have seen the object of its successor.
+        if (positions.StoredKey is { } before && string.CompareOrdinal(before, key) < 0) _replaced.Add(before);
+        positions.StoredKey = key;
+        positions.StoredChecksum = written.Positions.Checksum();
+        positions.StoredGroups = GroupsOf(written.Positions);
+        positions.Next = null;
+        positions.WereStored(written.TakenAt);
+    }
+
+    /// <summary>A partition that has written its positions during the listing knows better.</summary>
+    private void NoteListing(PartitionBackup[] unlisted, ILookup<string, string> stored)
+    {
+        foreach (PartitionBackup backup in unlisted.Where(backup => backup.Positions.StoredChecksum is null))
+        {
+            string? key = stored[StoredPositions.Prefix(_ownership.Number, backup.Partition.Id)].LastOrDefault();
+            StoredPositions planned = _ownership.Plan?.Find(backup.Partition.Id).Positions ?? StoredPositions.None;
+            backup.Positions.StoredChecksum = key is null ? planned.Checksum() : StoredPositions.ChecksumIn(key);
+            backup.Positions.StoredKey = key;
+        }
+
+        _replaced.AddRange(stored.SelectMany(keys => keys.SkipLast(1)));
+    }
+}

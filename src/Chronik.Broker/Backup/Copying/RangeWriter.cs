@@ -1,0 +1,156 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Makes objects of committed batches of the local log, each in two steps, so that the caller can judge the range between. It belongs to
+/// one job.
+/// </summary>
+internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, PartitionBackup backup, PartitionView view) : IDisposable
+{
+    private const int ReadBytes = 1 << 20;
+    private const int FooterRoom = 1 << 10; // Enough unless many transactions were aborted.
+
+    private byte[] _content = [];
+    private int _length;
+
+    private PartitionId Id => backup.Partition.Id;
+
+    /// <summary>Reads the batches of the next object. Null if the log has none there.</summary>
+    /// <param name="until">The last batch begins before it. A hole also ends there.</param>
+    /// <exception cref="StorageException">The log is damaged.</exception>
+    public RemoteRange? Read(KafkaOffset from, KafkaOffset until)
+    {
+        Reserve((int)Math.Min(view.Log.RangesFrom(from).Sum(range => range.Bytes), context.Options.RangeBytes + ReadBytes) + FooterRoom);
+        return Read(from, until, context.Options.RangeBytes);
+    }
+
+    /// <summary>Reads the batches of an object that is gone. Deleted records become a hole. False if they do not make that range.</summary>
+    public bool TryReadAgain(RemoteRange range)
+    {
+        KafkaOffset from = range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
+        if (Read(from, range.Next, int.MaxValue) is not { } read || read.Next != range.Next) return false;
+
+        // A range begins inside a batch only if its first writer had compacted that batch away, so the lost object had a hole there.
+        RecordBatchView first = new(_content);
+        (int dropped, KafkaOffset kept) = read.First < range.First ? ((int)first.Size, first.NextOffset) : (0, read.First);
+        byte[] holes = [.. RecoveryEnd.Holes(range.First, kept, first.LeaderEpoch).SelectMany(hole => hole)];
+        Reserve(_length + holes.Length);
+        _content.AsSpan(dropped.._length).CopyTo(_content.AsSpan(holes.Length));
+        holes.CopyTo(_content, 0);
+        _length += holes.Length - dropped;
+        return true;
+    }
+
+    /// <summary>True if the log would make the same object for a range. The store is asked only for that object's checksum.</summary>
+    public bool IsUnchanged(RemoteRange range, CancellationToken cancellation)
+    {
+        if (Read(range.First, range.Next, int.MaxValue) is not { } read) return false;
+        if (read.First != range.First || read.Next != range.Next || read.Bytes != range.Bytes) return false;
+        ReadOnlySpan<byte> content = Seal(range).Span;
+        byte[] stored = new byte[sizeof(uint) + 1]; // One byte more shows that the object ends there.
+        int? count = context.Store.ReadPart(StoreKeys.Range(Id, range), content.Length - sizeof(uint), stored, cancellation);
+        return count == sizeof(uint) && content.EndsWith(stored.AsSpan(0, sizeof(uint)));
+    }
+
+    /// <summary>Writes the batches that were read last.</summary>
+    /// <exception cref="ObjectStoreException">The store did not take them.</exception>
+    public void Write(RemoteRange range, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> content = Seal(range);
+        IObjectStore store = context.Store;
+        string key = StoreKeys.Range(Id, range);
+        backup.HasWritten = true;
+        // Another leader may have copied a missing object again, with more deleted records.
+        if (!store.TryCreate(key, content, cancellation) && !view.Remote.Lists(range))
+            throw new ObjectStoreException($"{store.Name}: {key} exists with other content. Does another cluster write to this store?");
+        context.Status.Uploaded(content.Length);
+    }
+
+    public void Dispose() => buffers.Return(_content);
+
+    private ReadOnlyMemory<byte> Seal(RemoteRange range)
+    {
+        List<StoredAbort> aborts =
+        [
+            .. view.Transactions.AbortedBetween(range.First, range.Next)
+                .Select(abort => new StoredAbort(abort.ProducerId, abort.FirstOffset, abort.LastOffset)),
+        ];
+        int whole = _length + RangeObject.FooterBytes(aborts.Count);
+        Reserve(whole);
+        RangeObject.Seal(_content.AsSpan(0, whole), Id, range, aborts);
+        return _content.AsMemory(0, whole);
+    }
+
+    private RemoteRange? Read(KafkaOffset from, KafkaOffset until, int maxBytes)
+    {
+        KafkaOffset next = from;
+        long maxTimestamp = -1;
+        KafkaOffset transactionsTo = KafkaOffset.Zero;
+        int lastSize = 0;
+        _length = 0;
+        while (next < until && _length < maxBytes)
+        {
+            BufferSlice batches = view.Log.ReadNextBatches(next, view.LastStableOffset, Math.Min(ReadBytes, maxBytes - _length));
+            if (batches.Length == 0) break;
+            try
+            {
+                BatchWalk walk = BatchWalk.Holding(batches.Span, next);
+                while (walk.Next < until && walk.MoveNext())
+                {
+                    lastSize = (int)walk.Current.Size;
+                    if (walk.Current.IsTransactional) transactionsTo = walk.Next;
+                    if (walk.Current.RecordCount > 0) maxTimestamp = Math.Max(maxTimestamp, walk.Current.MaxTimestamp);
+                }
+
+                if (walk.Damage is { } damage)
+                    throw new StorageException($"the log of {backup.Partition.Name} is damaged, {damage}") { IsDamage = true };
+                Add(batches.Span[..walk.Bytes]);
+                next = walk.Next;
+            }
+            finally
+            {
+                batches.Release();
+            }
+        }
+
+        if (_length == 0) return null;
+        if (next > until && TryEndHoleAt(_content.AsSpan(_length - lastSize, lastSize), until)) next = until;
+        KafkaOffset first = new RecordBatchView(_content).BaseOffset;
+        if (maxTimestamp < 0) maxTimestamp = context.Node.NowMs;
+        // A restore obeys the start in the newest name, so the name must not have a deletion that does not count yet.
+        return new RemoteRange(first, next, view.Epoch, backup.Settled.Start, _length, maxTimestamp)
+        {
+            TransactionsTo = context.Node.Level >= FeatureLevel.Verifiable ? transactionsTo : KafkaOffset.Zero,
+        };
+    }
+
+    /// <summary>Compaction joins holes across the ends of objects.</summary>
+    private static bool TryEndHoleAt(Span<byte> batch, KafkaOffset end)
+    {
+        RecordBatchView last = new(batch);
+        if (!last.IsHole) return false;
+        EmptyBatch.WriteHole(batch, last.BaseOffset, new KafkaOffset(end.Value - 1), last.LeaderEpoch);
+        return true;
+    }
+
+    private void Add(ReadOnlySpan<byte> batches)
+    {
+        Reserve(_length + batches.Length);
+        batches.CopyTo(_content.AsSpan(_length));
+        _length += batches.Length;
+    }
+
+    private void Reserve(int length)
+    {
+        if (_content.Length >= length) return;
+        byte[] larger = buffers.Rent(Math.Max(length, Math.Min(2 * _content.Length, context.Options.RangeBytes + ReadBytes)));
+        _content.AsSpan(0, _length).CopyTo(larger);
+        buffers.Return(_content);
+        _content = larger;
+    }
+}

@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>Measures chronik.remote.keep-deleted with the store's own timestamps. Thread-safe.</summary>
+internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, StoreHeartbeat heartbeat, ObjectStoreOptions options)
+{
+    private readonly ConcurrentDictionary<TopicId, bool> _restored = [];
+    private volatile Undos? _undos;
+
+    /// <summary>How long the store keeps a partition's unneeded objects. A topic with key.erase.ms may keep them for less time.</summary>
+    public static TimeSpan KeepOf(long? eraseMs, ObjectStoreOptions options)
+    {
+        // The store's time is late by up to one heartbeat, and the wait adds another.
+        TimeSpan most = PartitionErasure.QuarterOf(eraseMs) - (2 * options.HeartbeatInterval);
+        return TimeSpan.FromTicks(Math.Clamp(most.Ticks, 0, options.KeepDeleted.Ticks));
+    }
+
+    /// <summary>False while older programs may restore from the store. They would bring the kept records back.</summary>
+    public bool Applies => node.Level >= FeatureLevel.Recoverable;
+
+    /// <summary>True while 'topic restore' reads a topic's objects. They stay until all partitions of the new topic serve.</summary>
+    public bool IsBeingRestored(TopicId source, CancellationToken cancellation)
+    {
+        MetadataImage image = node.Metadata.Image;
+        Undos? undos = _undos;
+        if (undos?.Image != image) undos = new(image, image.Topics.Values.Where(IsUndo).ToLookup(topic => topic.RestoreSource!.Topic));
+        _undos = undos;
+        foreach (TopicImage topic in undos!.BySource[source].Where(topic => !_restored.ContainsKey(topic.Id)))
+        {
+            IReadOnlyList<CopyDescribed> served = replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation);
+            if (served.DistinctBy(copy => copy.Partition).Count() < topic.Partitions.Length) return true;
+            _restored[topic.Id] = true;
+        }
+
+        return false;
+
+        static bool IsUndo(TopicImage topic) => topic.RestoreSource is { Store: null };
+    }
+
+    /// <summary>How long objects must still stay that became unneeded when this one was written; zero if they may go.</summary>
+    public TimeSpan LeftAfter(StoredObject written, CancellationToken cancellation) =>
+        LeftAfter(written, options.KeepDeleted, cancellation);
+
+    /// <summary>The same for a partition's objects.</summary>
+    public TimeSpan LeftAfter(StoredObject written, TopicConfig config, CancellationToken cancellation) =>
+        LeftAfter(written, KeepOf(config.EraseMs, options), cancellation);
+
+    private TimeSpan LeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
+    {
+        if (!Applies || keep <= TimeSpan.Zero) return TimeSpan.Zero;
+        if (heartbeat.ReadStoreTime(cancellation) is not { } now) return options.HeartbeatInterval;
+        TimeSpan left = keep - (now - written.Written);
+        // The store's time advances only with the next heartbeat.
+        return left <= TimeSpan.Zero ? TimeSpan.Zero : left + options.HeartbeatInterval;
+    }
+
+    private sealed record Undos(MetadataImage Image, ILookup<TopicId, TopicImage> BySource);
+}

@@ -1,0 +1,97 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Lets a deletion count for a restore only when the store has all records that were written before it, in any partition. Records are often
+/// deleted because others replace them: a coordinator's new state, a schedule's delivery, a client's output. A restore that knew only the
+/// deletion would bring back neither. Only the scheduler's thread calls this class.
+/// </summary>
+/// <remarks>
+/// Since level 7, a deletion waits for the next restore point. Below it, one barrier serves all deletions that this node had seen when the
+/// barrier began. Both usually wait for the uploads that come by themselves, so retention causes no extra objects.
+/// </remarks>
+internal sealed class DeletionGate(BackupContext context)
+{
+    private const int RoundsMax = 3; // A topic may always lose records before their upload. That must not keep all deletions waiting.
+    private const int IntervalsInQuarter = 8; // Two barriers that do not hurry may take 1/16 of key.erase.ms.
+    private const int PollsInInterval = 10;
+
+    private List<Action> _waiting = [];
+    private PublishedPoint? _point;
+    private Round? _round;
+    private long? _hurriedAt; // When a round was last repeated in a hurry.
+
+    public bool IsWaiting => _waiting.Count > 0;
+
+    public bool IsUrgent { get; private set; }
+
+    public void BeginScan(PublishedPoint point)
+    {
+        if (point != _point)
+            foreach (Action release in point.Note?.Deletions ?? []) release();
+        _point = point;
+        _waiting = [];
+        IsUrgent = false;
+    }
+
+    /// <summary>Notes a start of the log that does not count yet, and objects that the last restore point may need.</summary>
+    public void Observe(PartitionBackup backup, PartitionView view)
+    {
+        bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
+        if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasing);
+        if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
+        SettledLog log = new(view.LogStartOffset, view.Remote);
+        if (context.Options.PlantedFault == CopyFault.DeleteBeforeCopy) backup.Settle(log);
+        if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
+        Wait(() => backup.Settle(log), isUrgent: isErasing || backup.Settled.Start < backup.Flush.LogStart);
+    }
+
+    /// <summary>Call it in each scan until the action has run.</summary>
+    /// <param name="isUrgent">True to make all partitions upload at once.</param>
+    public void Wait(Action release, bool isUrgent)
+    {
+        _waiting.Add(release);
+        IsUrgent |= isUrgent;
+    }
+
+    public void EndScan()
+    {
+        context.Backups.Points.Deletions = _waiting;
+        if (!IsWaiting || context.Node.Level >= FeatureLevel.Verifiable) _round = null;
+        else if (_round is null || (IsUrgent && !_round.Barrier.Hurries)) _round = Begin(_waiting, IsUrgent, number: 1);
+    }
+
+    public Job? NextPoll()
+    {
+        ObjectStoreOptions options = context.Options;
+        if (_round is not { } round) return null;
+        if (!round.Barrier.IsPollDue(options.CheckInterval / 2, options.UploadInterval / PollsInInterval)) return null;
+        return new Job(round.Barrier.IsReached) { Succeeded = () => End(round) };
+    }
+
+    private Round Begin(List<Action> releases, bool hurries, int number) =>
+        new(new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Hurries = hurries }, releases, number);
+
+    /// <summary>Records that were deleted before their upload may have been replaced by later ones, so those must be copied, too.</summary>
+    private void End(Round round)
+    {
+        if (round != _round) return;
+        if (round.Barrier.HasMissedRecords && round.Number < RoundsMax)
+        {
+            // A topic that is trimmed all the time must not make the cluster upload all the time.
+            TimeProvider time = context.Node.Time;
+            bool mayHurry = _hurriedAt is not { } at || time.GetElapsedTime(at) >= context.Options.UploadInterval;
+            if (mayHurry) _hurriedAt = time.GetTimestamp();
+            _round = Begin(round.Releases, hurries: mayHurry || round.Barrier.Hurries, round.Number + 1);
+            return;
+        }
+
+        foreach (Action release in round.Releases) release();
+        _round = null;
+    }
+
+    private sealed record Round(BackupBarrier Barrier, List<Action> Releases, int Number);
+}

@@ -1,0 +1,76 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Delays the deletion of a partition's objects. The leader first writes a <see cref="DeletionNote"/>. An object may go when its note is
+/// old enough, and the log still does not need it. All state is in the store, so any leader can continue.
+/// </summary>
+internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, DeletionDelay delay)
+{
+    /// <summary>Writes the notes that are missing, and returns the keys that may be deleted now, notes last.</summary>
+    /// <param name="objects">All objects of the partition.</param>
+    /// <param name="unneeded">The ranges among them that the log will never name.</param>
+    /// <returns>Also when to ask again; null if nothing waits.</returns>
+    public (List<string> Keys, TimeSpan? Wait) Sort(
+        PartitionBackup backup, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
+    {
+        PartitionId partition = backup.Partition.Id;
+        // The notes of a cluster that this one has replaced may be about other records with the same offsets.
+        int formerEpoch = ownership.FormerEpochOf(partition, view);
+        ILookup<bool, DeletionNote> isOwn = DeletionNote.Among(objects, partition)
+            .Where(note => note.Epoch.Value <= view.Epoch.Value).ToLookup(note => note.Epoch.Value > formerEpoch);
+        List<Note> notes =
+        [
+            .. isOwn[true].Select(note => new Note(
+                note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], LeftAfter(note.Object))),
+        ];
+        // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
+        List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
+        notes.RemoveAll(outdated.Contains);
+        bool hasNewNote = WriteMissing(backup, notes, unneeded, cancellation);
+
+        List<Note> old = notes.FindAll(note => note.Left == TimeSpan.Zero);
+        KafkaOffset oldStart = StartIn(old);
+        List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
+        int settled = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
+        if (settled > 0 && backup.HasPendingDeletion(view) && !BeginsInTime(lists[settled])) settled = 0;
+        List<string> keys =
+        [
+            .. unneeded.Where(range => range.Next <= oldStart || old.Exists(note => note.Unused.Contains(range)))
+                .Select(range => StoreKeys.Range(partition, range)),
+            // The last old start stays, because an undo begins there. So does a restore, unless a younger note has a later start.
+            .. old.Where(note => note.LogStart is not { } start || start < oldStart).Select(note => note.Key),
+            .. outdated.Select(note => note.Key),
+            .. isOwn[false].Select(note => note.Object.Key),
+            .. lists.Take(settled).Select(list => list.Object.Key),
+        ];
+        // Only a listing has the timestamp of a new note.
+        return (keys, hasNewNote ? TimeSpan.Zero : notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
+
+        TimeSpan LeftAfter(StoredObject written) => delay.LeftAfter(written, view.Config, cancellation);
+
+        // A restore needs an older list for records that this one has left out, until their deletion counts.
+        bool BeginsInTime(RangeList list) =>
+            RangeList.TryRead(store, list.Object.Key, cancellation) is [var first, ..] && first.First <= backup.StoredStart;
+    }
+
+    private static KafkaOffset StartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);
+
+    /// <summary>False if no note was missing.</summary>
+    private bool WriteMissing(PartitionBackup backup, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
+    {
+        PartitionId partition = backup.Partition.Id;
+        KafkaOffset start = backup.StoredStart;
+        bool hasMoved = start > StartIn(notes);
+        if (hasMoved) DeletionNote.WriteStart(store, partition, backup.Epoch, start, cancellation);
+        List<RemoteRange> unlisted = unneeded.FindAll(range => range.Next > start && !notes.Exists(note => note.Unused.Contains(range)));
+        if (unlisted.Count > 0) DeletionNote.WriteUnused(store, partition, backup.Epoch, unlisted, cancellation);
+        return hasMoved || unlisted.Count > 0;
+    }
+
+    /// <param name="Left">How long its objects must still stay.</param>
+    private sealed record Note(string Key, KafkaOffset? LogStart, HashSet<RemoteRange> Unused, TimeSpan Left);
+}

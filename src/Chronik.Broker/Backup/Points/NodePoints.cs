@@ -1,0 +1,67 @@
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>A node's side of restore points: it answers the controller, and knows its own part of the newest point. Thread-safe.</summary>
+/// <param name="wake">Makes the scheduler look for work.</param>
+internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, Action wake)
+{
+    private readonly Lock _lock = new();
+    private NodeNote? _attempt;
+    private long _requestedAt = long.MinValue;
+
+    /// <summary>Sends a request to the transaction coordinator of a partition, if this node runs it.</summary>
+    public Action<PartitionId, HoldRequest> TellCoordinator { get; set; } = (_, _) => { };
+
+    /// <summary>The deletions that wait for a point, as of the scheduler's last scan.</summary>
+    public IReadOnlyList<Action> Deletions { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    public PublishedPoint Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new(node, null);
+
+    public PointNews News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointNews.None;
+
+    public bool NeedsPoint => Published is var point && (point.IsOutdated || !point.Covers(Volatile.Read(ref _requestedAt)));
+
+    /// <summary>Asks for a point at once. Returns the timestamp that it must cover.</summary>
+    public long Request()
+    {
+        long now = node.Time.GetTimestamp();
+        lock (_lock) _requestedAt = Math.Max(_requestedAt, now);
+        wake();
+        return now;
+    }
+
+    public PointAnswer Answer(PointRequest request)
+    {
+        // Below level 7, the names of this node's objects would not show their transactions.
+        if (node.Level < FeatureLevel.Verifiable) return new PointAnswer(node.Self, []);
+        lock (_lock)
+        {
+            if (request.Step == PointStep.Poll) return Hear(request.News!);
+            if (request.Step == PointStep.NotePositions && request.Id.IsAfter(_attempt?.Id ?? default)) Begin(request);
+            bool isRunning = _attempt?.Id == request.Id && _attempt != Published.Note;
+            return new PointAnswer(node.Self, isRunning ? _attempt!.Take(request) : []);
+        }
+    }
+
+    private void Begin(PointRequest request)
+    {
+        IReadOnlyList<Action> earlier = Deletions;
+        _attempt = new NodeNote(node, partitions, request, TellCoordinator) { Deletions = earlier };
+    }
+
+    private PointAnswer Hear(PointNews news)
+    {
+        News = news;
+        if (_attempt?.Id == news.Id && _attempt != Published.Note)
+        {
+            Published = new PublishedPoint(node, _attempt);
+            wake();
+        }
+
+        return new PointAnswer(node.Self, []) { NeedsPoint = NeedsPoint };
+    }
+}

@@ -1,0 +1,146 @@
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>The controller notes where all partitions end (docs/decisions/restore-points.md). It blocks.</summary>
+/// <remarks>
+/// <code>
+///   NotePositions   share groups and schedules; wait for the moves that they have passed
+///   Hold            no commit begins; wait until the others have their markers
+///   NoteOffsets     the ends of __consumer_offsets
+///   NoteEnds        all other ends, which thus have the output for each position and offset
+///   Release         the notes count only if each hold has lasted
+/// </code>
+/// </remarks>
+/// <param name="metadata">The controller's log.</param>
+internal sealed class PointAttempt(BackupContext context, Partition metadata, PointId id, CancellationToken cancellation)
+{
+    private const string NoLeader = "it has no leader that answers";
+    private const int DeliveryChecks = 10;
+
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
+
+    private readonly NodeContext _node = context.Node;
+    private readonly PointTopics _topics = new(context.Node);
+    private readonly Dictionary<PartitionId, NotedPartition> _ends = [];
+    private Dictionary<PartitionId, NotedPartition> _starts = [];
+    private IReadOnlyCollection<NodeId>? _leaders; // Null for all nodes.
+
+    public required TimeSpan HoldLimit { get; init; }
+
+    /// <summary>Why the attempt has failed; null if it has not.</summary>
+    public PointObstacle? Obstacle { get; private set; }
+
+    /// <summary>From the first request to hold until the last answer to the release.</summary>
+    public TimeSpan Pause { get; private set; }
+
+    /// <summary>The records that the store must get before the point is published.</summary>
+    public IEnumerable<NeededRecords> Needed =>
+        from one in _ends
+        where one.Value.Point is { IsPaused: false }
+        select new NeededRecords(one.Key, _topics.NameOf(one.Key), _starts[one.Key].CopiedTo, one.Value.Point!.End);
+
+    /// <summary>Null if there is an <see cref="Obstacle"/>.</summary>
+    /// <param name="previous">A partition with a blocked move keeps the positions of that point.</param>
+    /// <param name="described">The topics that the description had before this attempt.</param>
+    public RestorePoint? Note(RestorePoint? previous, IEnumerable<StoredTopic> described)
+    {
+        DateTimeOffset time = _node.Time.GetUtcNow();
+        if (!TryNotePositions() || !TryNoteEnds() || !HasSameTopics()) return null;
+        return new RestorePoint
+        {
+            Id = id,
+            Time = time,
+            Topics = _topics.Copied.ToDictionary(topic => topic.Id.Value, topic => PointTopics.PartitionsOf(topic).Select(Join).ToArray()),
+            Uncopied = [.. _topics.Uncopied],
+            Deleted = [.. described.Select(topic => topic.Id).Where(topic => !_topics.Exists(topic))],
+        };
+
+        PartitionPoint? Join(PartitionId partition) => _ends[partition].Point is { } ends
+            ? ends with { Positions = _starts[partition].Point!.Positions ?? previous?.Find(partition)?.Positions }
+            : _topics.OutlineOf(partition);
+    }
+
+    private bool TryNotePositions()
+    {
+        PointRequest request = new(PointStep.NotePositions, id) { Topics = _topics.Counts };
+        for (int look = 1; ; look++)
+        {
+            IReadOnlyList<PointAnswer> answers = context.Replicas.AskForPoint(request, _leaders, cancellation);
+            _leaders = [.. answers.Where(answer => answer.Partitions.Count > 0).Select(answer => answer.Node)];
+            if (Collect(request.Step, answers, NoLeader) is not { } noted) return false;
+            _starts = noted;
+            if (look == DeliveryChecks || !noted.Values.Any(one => one.Point is { Positions: null })) return true;
+            context.Replicas.Pause(context.Options.CheckInterval / DeliveryChecks, cancellation);
+        }
+    }
+
+    private bool TryNoteEnds()
+    {
+        long began = _node.Time.GetTimestamp();
+        bool isNoted = TryHold(began) && TryNote(PointStep.NoteOffsets) && TryNote(PointStep.NoteEnds);
+        bool hasLasted = Ask(PointStep.Release, "its coordinator has changed, or could not hold its commits for long enough") is not null;
+        if (_topics.PartitionsIn(PointStep.Hold).Any()) Pause = _node.Time.GetElapsedTime(began);
+        return isNoted && hasLasted;
+    }
+
+    private bool TryHold(long began)
+    {
+        while (Ask(PointStep.Hold, "its coordinator is starting, or a commit waits for one of its partitions") is null)
+        {
+            TimeSpan waited = _node.Time.GetElapsedTime(began);
+            if (waited >= HoldLimit) return false;
+            Obstacle = null;
+            context.Replicas.Pause(ShortestPause + (waited / 8), cancellation);
+        }
+
+        return true;
+    }
+
+    private bool TryNote(PointStep step)
+    {
+        if (Ask(step, NoLeader) is not { } noted) return false;
+        foreach ((PartitionId partition, NotedPartition end) in noted) _ends[partition] = end;
+        return true;
+    }
+
+    /// <summary>A commit before the hold may have written to a new partition. And the points of a later controller must be later.</summary>
+    private bool HasSameTopics()
+    {
+        PartitionView view = metadata.View;
+        bool isCurrent = view.IsLeader && view.Epoch.Value == id.Epoch
+            && context.Replicas.Await(metadata, _ => _node.Metadata.Latest.End >= view.HighWatermark, HoldLimit, cancellation);
+        if (isCurrent && new PointTopics(_node).Counts.SequenceEqual(_topics.Counts)) return true;
+        Fail(PartitionId.Metadata, "the topics or the controller have just changed");
+        return false;
+    }
+
+    private Dictionary<PartitionId, NotedPartition>? Ask(PointStep step, string cause)
+    {
+        if (!_topics.PartitionsIn(step).Any()) return [];
+        PointRequest request = new(step, id) { HoldMs = (int)HoldLimit.TotalMilliseconds };
+        return Collect(step, context.Replicas.AskForPoint(request, _leaders, cancellation), cause);
+    }
+
+    /// <summary>Null unless exactly one node has done the step for each partition.</summary>
+    /// <param name="cause">For a partition without an answer.</param>
+    private Dictionary<PartitionId, NotedPartition>? Collect(PointStep step, IReadOnlyList<PointAnswer> answers, string cause)
+    {
+        Dictionary<PartitionId, NotedPartition> noted = [];
+        foreach (NotedPartition one in answers.SelectMany(answer => answer.Partitions))
+        {
+            PartitionId partition = new(new TopicId(one.Topic), one.Partition);
+            if (!noted.TryAdd(partition, one)) Fail(partition, "its leader has just changed");
+            if (one.Obstacle is { } obstacle) Fail(partition, obstacle);
+        }
+
+        foreach (PartitionId partition in _topics.PartitionsIn(step).Where(one => !noted.ContainsKey(one))) Fail(partition, cause);
+        return Obstacle is null ? noted : null;
+    }
+
+    private void Fail(PartitionId partition, string cause) => Obstacle ??= new PointObstacle(_topics.NameOf(partition), cause);
+}

@@ -1,0 +1,134 @@
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Publishes restore points during one term of a controller. It asks all nodes once in each check interval whether they need one, so an
+/// idle cluster causes no request to the store. Only the scheduler's thread calls it.
+/// </summary>
+/// <param name="metadata">The controller's log.</param>
+internal sealed class PointPublisher(BackupContext context, StoreDeletions deletions, Partition metadata, LeaderEpoch epoch)
+{
+    // Each attempt holds commits and causes uploads. So after many failures, the pause is ten times as long as the last attempt.
+    private const int BackoffStepsMax = 10;
+    private const int LongestStepChecks = 6;
+
+    // The limit grows after a hold was too short, so that slow disks and distant nodes get their points, too.
+    private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(2);
+
+    private readonly TimeProvider _time = context.Node.Time;
+    private volatile PointObstacle? _obstacle;
+    private PointNews? _published; // Null until the store is read.
+    private RestorePoint? _newest;
+    private (PointNews Published, long At)? _polled;
+    private long? _dueSince;
+    private int _failures;
+    private (long Since, TimeSpan Length) _backoff;
+    private TimeSpan _holdLimit = ShortestHold;
+    private long _attempts;
+
+    /// <summary>The topics in the last description of the cluster.</summary>
+    public IReadOnlyList<StoredTopic> Described { get; set; } = [];
+
+    public Job? NextPoll()
+    {
+        if (_published is not { } published) return null;
+        bool isRecent = _polled is var (told, at) && told == published && _time.GetElapsedTime(at) < context.Options.CheckInterval / 2;
+        bool isNeededHere = _dueSince is null && context.Backups.Points.NeedsPoint;
+        if (isRecent && !isNeededHere) return null;
+        _polled = (published, _time.GetTimestamp());
+        TimeSpan overdue = _dueSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
+        PointNews news = published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
+        return new Job(Poll) { Succeeded = NoteDemand };
+
+        bool Poll(CancellationToken cancellation) =>
+            context.Replicas.AskForPoint(new PointRequest(PointStep.Poll, news.Id) { News = news }, nodes: null, cancellation)
+                .Any(answer => answer.NeedsPoint);
+
+        void NoteDemand()
+        {
+            if (_published == published) _dueSince ??= _time.GetTimestamp();
+        }
+    }
+
+    public Job? NextPoint()
+    {
+        if (!context.Ownership.IsOwner) return null;
+        if (_published is null) return ReadNewest();
+        return _dueSince is not null && _time.GetElapsedTime(_backoff.Since) >= _backoff.Length ? Attempt() : null;
+    }
+
+    private Job ReadNewest()
+    {
+        (string Key, byte[] Bytes)? found = null;
+        return new Job(Read) { Succeeded = Note };
+
+        bool Read(CancellationToken cancellation)
+        {
+            found = RestorePoint.FindLatest(context.Store, context.Ownership.Number, cancellation);
+            return true;
+        }
+
+        void Note()
+        {
+            try
+            {
+                _newest = found is var (key, bytes) ? StoredJson.ReadPoint(key, bytes) : null;
+            }
+            catch (ObjectStoreException)
+            {
+                // A damaged point must not keep the controller from writing a good one.
+            }
+
+            _published = new PointNews(_newest?.Id ?? default, _newest?.Time);
+            if (_newest is null) _dueSince = _time.GetTimestamp();
+        }
+    }
+
+    private Job Attempt()
+    {
+        PointId id = new(epoch.Value, ++_attempts);
+        IReadOnlyList<StoredTopic> described = Described;
+        long began = _time.GetTimestamp();
+        RestorePoint? point = null;
+        TimeSpan pause = TimeSpan.Zero;
+        return new Job(Run) { Succeeded = () => NoteResult(point, pause, _time.GetElapsedTime(began)) };
+
+        bool Run(CancellationToken cancellation)
+        {
+            PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = _holdLimit };
+            RestorePoint? noted = attempt.Note(_newest, described);
+            pause = attempt.Pause;
+            _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(GoesOn);
+            if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return true;
+            noted!.Write(context.Store, context.Ownership.Number, cancellation);
+            deletions.Try(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
+            point = noted;
+            return true;
+        }
+    }
+
+    private bool GoesOn(PointObstacle? awaited)
+    {
+        _obstacle = awaited;
+        return metadata.Published is { IsLeader: true } view && view.Epoch == epoch && context.Ownership.IsOwner;
+    }
+
+    /// <param name="point">Null if the attempt has failed.</param>
+    private void NoteResult(RestorePoint? point, TimeSpan pause, TimeSpan duration)
+    {
+        _failures = point is null ? _failures + 1 : 0;
+        TimeSpan check = context.Options.CheckInterval;
+        TimeSpan step = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, check.Ticks, LongestStepChecks * check.Ticks));
+        _backoff = (_time.GetTimestamp(), Math.Min(_failures, BackoffStepsMax) * step);
+        if (pause > TimeSpan.Zero) _holdLimit = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, ShortestHold.Ticks, LongestHold.Ticks));
+        if (point is null) return;
+        _newest = point;
+        _published = new PointNews(point.Id, point.Time) { Pause = pause };
+        _dueSince = null;
+    }
+}

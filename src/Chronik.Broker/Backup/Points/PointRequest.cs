@@ -1,0 +1,50 @@
+using Chronik.Broker.Controller;
+using Chronik.Broker.ObjectStore;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>The numbers go to other nodes. <see cref="PointAttempt"/> explains the order.</summary>
+internal enum PointStep
+{
+    /// <summary>Tells the news, and asks whether the node needs the next point.</summary>
+    Poll = 0,
+    NotePositions = 1,
+    Hold = 2,
+    NoteOffsets = 3,
+    NoteEnds = 4,
+    Release = 5,
+}
+
+/// <summary>From the controller to /user/chronik/rpc: a step towards a restore point. Since level 7.</summary>
+internal sealed record PointRequest(PointStep Step, PointId Id) : IRpcMessage
+{
+    /// <summary>For <see cref="PointStep.Poll"/>.</summary>
+    public PointNews? News { get; init; }
+
+    /// <summary>For <see cref="PointStep.NotePositions"/>: the topics of the point, with their numbers of partitions.</summary>
+    public Dictionary<Guid, int>? Topics { get; init; }
+
+    /// <summary>For <see cref="PointStep.Hold"/>.</summary>
+    public int HoldMs { get; init; }
+}
+
+/// <param name="Partitions">Those for which this node has done the step.</param>
+internal sealed record PointAnswer(NodeId Node, IReadOnlyList<NotedPartition> Partitions) : IRpcMessage
+{
+    /// <summary>For <see cref="PointStep.Poll"/>.</summary>
+    public bool NeedsPoint { get; init; }
+}
+
+internal sealed record NotedPartition(Guid Topic, int Partition)
+{
+    /// <summary>As far as it is noted. Null for a hold, and for a partition that is being restored.</summary>
+    public PartitionPoint? Point { get; init; }
+
+    /// <summary>Where the copy ended when the attempt began.</summary>
+    public long CopiedTo { get; init; }
+
+    /// <summary>Why the partition cannot be in a point now; null if it can.</summary>
+    public string? Obstacle { get; init; }
+}

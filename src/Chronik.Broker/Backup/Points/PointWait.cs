@@ -1,0 +1,43 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>Asks for a restore point with all that is acknowledged now, and blocks until the store has it. On any node.</summary>
+internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options)
+{
+    private const int LooksInCheck = 10;
+
+    private readonly NodePoints _points = backups.Points;
+    private readonly TimeProvider _time = backups.Node.Time;
+
+    public string Obstacle => $"the restore point waits for {_points.News.Obstacle?.ToString() ?? "the controller or the store"}";
+
+    /// <summary>False if the caller gives up. Below level 7 there is nothing to wait for.</summary>
+    public bool Await(Func<bool> goesOn, CancellationToken cancellation)
+    {
+        if (backups.Node.Level < FeatureLevel.Verifiable) return true;
+        long requestedAt = _points.Request();
+        while (!_points.Published.Covers(requestedAt))
+        {
+            if (!goesOn()) return false;
+            replicas.Pause(options.CheckInterval / LooksInCheck, cancellation);
+        }
+
+        return true;
+    }
+
+    /// <summary>Gives up when the point has the same obstacle for a while, such as a long transaction.</summary>
+    public bool AwaitWhileAdvancing(CancellationToken cancellation)
+    {
+        long began = _time.GetTimestamp();
+        (string Obstacle, long Since) last = (Obstacle, began);
+        return Await(GoesOn, cancellation);
+
+        bool GoesOn()
+        {
+            if (Obstacle != last.Obstacle) last = (Obstacle, _time.GetTimestamp());
+            return _time.GetElapsedTime(last.Since) < options.PointPatience && _time.GetElapsedTime(began) < options.UploadPatience;
+        }
+    }
+}

@@ -1,0 +1,226 @@
+using Chronik.Broker.Backup;
+using Chronik.Broker.Controller;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Remote;
+
+/// <param name="IsDry">True to change nothing, and only return the plan.</param>
+/// <param name="IsForced">True to take the store even if its cluster still runs.</param>
+/// <param name="From">Another store, which is only read; null for the cluster's own.</param>
+/// <param name="IsLatest">True to restore all that the store has, also after its restore point.</param>
+internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false, string? From = null, bool IsLatest = false);
+
+/// <param name="Notes">How the new cluster differs from the old one.</param>
+internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
+{
+    public RestoreResult With(string note) => this with { Notes = [.. Notes, note] };
+
+    public RestoreAnswer ToAnswer() =>
+        new(Plan.ClusterId, [.. Plan.Topics.Select(NodeBackup.Describe)]) { Notes = Notes, RestoredTo = Plan.RestoredTo };
+}
+
+/// <summary>
+/// Restores a cluster that has lost its disks: makes this new cluster the owner of the store, and creates the topics. The partitions'
+/// leaders then restore the records. A second call continues the same plan. A trial does the same, but only reads the store.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class ClusterRestore
+{
+    internal const string NoStore = "this node has no object store: set chronik.remote.store";
+
+    private const string RepeatedTrial =
+        "This cluster only continues its earlier trial, and lacks records that were copied since. For a new trial, use an empty broker.";
+
+    private const string RepeatedRestore =
+        "This cluster has begun this restore before. The command only completes it, and changes no partition that is restored.";
+
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ObjectStoreOptions? _options;
+    private readonly PublishedMetadata _metadata;
+    private readonly Func<MetadataCommand, TimeSpan, Task<CommandDone>> _submit;
+
+    /// <param name="options">The object store.</param>
+    /// <param name="metadata">The new cluster's metadata.</param>
+    /// <param name="submit">Sends a command to the controller.</param>
+    internal ClusterRestore(
+        ObjectStoreOptions? options, PublishedMetadata metadata, Func<MetadataCommand, TimeSpan, Task<CommandDone>> submit)
+    {
+        _options = options;
+        _metadata = metadata;
+        _submit = submit;
+    }
+
+    /// <summary>The cluster that this node has taken over; null if there is none.</summary>
+    internal string? Predecessor { get; init; }
+
+    /// <summary>Their stop cancels a restore and waits for it, so that a stopped node does not take the store later.</summary>
+    internal WorkerThreads? Workers { get; init; }
+
+    private CancellationToken Stopping => Workers?.Stopping ?? CancellationToken.None;
+
+    /// <summary>Starts the restore, or only returns its plan. Completes when the topics exist; their records follow.</summary>
+    /// <exception cref="ObjectStoreException">The restore was refused, or the store does not answer.</exception>
+    /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
+    public async Task<RestorePlan> RestoreAsync(bool validateOnly) =>
+        (await RestoreAsync(new RestoreRequest(IsDry: validateOnly)).ConfigureAwait(false)).Plan;
+
+    /// <inheritdoc cref="RestoreAsync(bool)"/>
+    internal Task<RestoreResult> RestoreAsync(RestoreRequest request)
+    {
+        Task<RestoreResult> restore = Task.Run(() => Restore(request));
+        Workers?.Track("chronik-cluster-restore", restore);
+        return restore;
+    }
+
+    /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but the store blocks the caller's thread.</summary>
+    internal Task<RestoreResult> Restore(RestoreRequest request) =>
+        request.From is { } location ? TryFromAsync(location, request) : TakeStoreAsync(request);
+
+    /// <summary>A cluster below level 6 has not stored its default retention. That of the new cluster could delete the last copy.</summary>
+    private static bool HasUnknownRetention(RestorePlan plan, RestoredTopic topic) =>
+        plan.Settings is null && topic.LatestUpload is not null && !TopicNames.IsInternal(topic.Topic.Name)
+        && !topic.Topic.Configs.ContainsKey(TopicConfigs.RetentionMs);
+
+    /// <param name="id">The id in this cluster.</param>
+    internal static TopicToRestore ToRestore(TopicId id, StoredTopic topic) => new(id, new NewTopic
+    {
+        Name = topic.Name,
+        PartitionCount = topic.Partitions,
+        ReplicationFactor = topic.ReplicationFactor,
+        Configs =
+        [
+            .. topic.Configs.Where(config => config.Key != ScheduleConfigs.ResumeAt) // It was for an earlier loss.
+                .Select(config => new KeyValuePair<string, string?>(config.Key, config.Value)),
+        ],
+    });
+
+    /// <param name="store">Null for this cluster's own.</param>
+    internal static RestoreSource SourceOf(RestoredTopic topic, string? store) =>
+        new(store, new TopicId(topic.Topic.Id), [.. topic.Partitions.Select(partition => partition.ToOutline())]);
+
+    /// <summary>Returns the lines that say how the topics differ from the old ones.</summary>
+    /// <exception cref="ObjectStoreException">The controller has refused.</exception>
+    internal async Task<string[]> SubmitAsync(RestoreTopics command, OperatorNotes notes)
+    {
+        Task<CommandDone> done = _submit(command, CommandTimeout);
+        done.Abandon(); // A stop does not wait for the controller.
+        ItemResult result = (await done.WaitAsync(Stopping).ConfigureAwait(false)).Results[0];
+        if (result.Error != KafkaError.None) throw new ObjectStoreException(result.Message ?? result.Error.ToString());
+        return $"{result.Message}\n{notes.Text}".Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    private static TopicToRestore ToRestore(RestorePlan plan, RestoredTopic restored, string? from)
+    {
+        SortedDictionary<string, string> configs = new(restored.Topic.Configs, StringComparer.Ordinal);
+        if (HasUnknownRetention(plan, restored)) configs[TopicConfigs.RetentionMs] = "-1";
+        TopicToRestore topic = ToRestore(new TopicId(restored.Topic.Id), restored.Topic with { Configs = configs });
+        return topic with { Source = from is null ? null : SourceOf(restored, from) };
+    }
+
+    private async Task<RestoreResult> TryFromAsync(string location, RestoreRequest request)
+    {
+        // First, so that a request cannot make a cluster in use contact any address.
+        bool isRepeated = _metadata.Image.HasRestoreSources;
+        if (!isRepeated) RequireUnused();
+        if (StoreLocation.Refusal(location) is { } refusal)
+            throw new ObjectStoreException($"the store {StoreLocation.WithoutSecrets(location)} {refusal}");
+        using IObjectStore store = StoreLocation.Open(location);
+        RestorePlanner planner = new(store, LastOwner.Of(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
+        RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
+        return isRepeated ? result.With(RepeatedTrial) : result;
+    }
+
+    private async Task<RestoreResult> TakeStoreAsync(RestoreRequest request)
+    {
+        if (_options is null) throw new ObjectStoreException(NoStore);
+        string self = _metadata.Image.ClusterId;
+        LastOwner last = LastOwner.Of(_options.Store, Stopping);
+        bool isOurs = last.Owner.ClusterId == self;
+        if (isOurs && last.Next > last.Number + 1)
+            throw new ObjectStoreException($"{last.Store.Name} has newer records than this cluster: restore it into a new cluster");
+        if (isOurs && last.Owner.Restores is null)
+            throw new ObjectStoreException(
+                $"{last.Store.Name} has belonged to this cluster from the beginning: there is nothing to restore");
+        if (isOurs && last.Owner.Restores!.IsTakeOver) return TakenOver(last.Owner.Restores.ClusterId, "has");
+        if (last.Owner.ClusterId == Predecessor) return await FollowTakeOverAsync(request, last).ConfigureAwait(false);
+        if (isOurs && request.IsLatest && last.Owner.Restores!.RestoredTo is not null)
+            throw new ObjectStoreException($"this cluster is restored to a restore point, so --latest is too late. {PlanNotes.CutAdvice}");
+        if (!isOurs && !request.IsDry) RequireUnused(); // This refusal need not wait.
+        // Before the plan, because the old cluster may copy its last records meanwhile.
+        if (!isOurs) await RequireStoppedAsync(request, last).ConfigureAwait(false);
+        RestorePlan plan = isOurs
+            ? last.Owner.Restores!
+            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));
+        RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
+        if (request.IsDry) return isOurs ? checkedOnly.With(RepeatedRestore) : checkedOnly;
+        if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
+
+        // The cluster may be lost again before its controller has published a point.
+        bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
+        if (needsFirstPoint) RestorePoint.Before(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
+        RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
+        return isOurs ? result.With(RepeatedRestore) : result;
+    }
+
+    /// <summary>
+    /// Below level 6, an older program may continue the restore. It neither skips offsets nor leaves records in the store.
+    /// </summary>
+    private RestorePlan FitToCluster(RestorePlan plan) => _metadata.Image.Level < FeatureLevel.Recoverable
+        ? plan.Change((_, partition) => partition with { Skipped = null })
+        : plan.Change((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults));
+
+    /// <summary>The surviving node has the topics, so only the store changes its owner.</summary>
+    private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
+    {
+        NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
+        await RequireStoppedAsync(request, last).ConfigureAwait(false);
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, _options!.Transfers, Stopping);
+        return TakenOver(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
+    }
+
+    private static RestoreResult TakenOver(string oldCluster, string verb) => new(
+        new RestorePlan { ClusterId = oldCluster, Epoch = 0, NextProducerId = 0, Topics = [] },
+        [$"This cluster has taken over {oldCluster}, and {verb} its store. Nothing is restored: the brokers have the topics."]);
+
+    private void RequireUnused()
+    {
+        if (RestoreCommands.RefuseTopics(_metadata.Image) is { } inUse) throw new ObjectStoreException(inUse);
+    }
+
+    private async Task RequireStoppedAsync(RestoreRequest request, LastOwner last)
+    {
+        if (request.IsDry || request.IsForced) return;
+        TimeSpan interval = _options!.HeartbeatInterval;
+        Task<bool> runs = StoreHeartbeat.IsOwnerAliveAsync(last.Store, last.Number, TimeProvider.System, interval, Stopping);
+        if (!await runs.ConfigureAwait(false)) return;
+        throw new ObjectStoreException(
+            $"cluster {last.Owner.ClusterId} still runs, and uses {last.Store.Name}; nothing was done. To try its backup, run 'chronik "
+            + "cluster restore --from STORE', which only reads. To replace that cluster, stop it first, or add --force.");
+    }
+
+    private async Task<RestoreResult> SubmitAsync(RestorePlan plan, string? from, bool validateOnly)
+    {
+        RestoreTopics command =
+            new([.. plan.Topics.Select(topic => ToRestore(plan, topic, from))], plan.Epoch, plan.NextProducerId, validateOnly)
+            {
+                Settings = plan.Settings is { } stored ? new SettingsToRestore(stored.Records, stored.TopicDefaults) : null,
+            };
+        OperatorNotes notes = new();
+        foreach (RestoredTopic topic in plan.Topics.Where(topic => HasUnknownRetention(plan, topic)))
+            notes.Add($"{TopicConfigs.RetentionMs}=-1 is set, because the old cluster's default is unknown", topic.Topic.Name);
+        foreach (RestoredTopic topic in plan.Topics)
+        {
+            notes.AddGaps(topic, knowsDeletions: plan.Settings is not null);
+            notes.AddPointCuts(topic);
+            notes.AddWaitingSchedule(topic);
+        }
+
+        if (plan.Settings is null) notes.Add("The store of a cluster below level 6 lacks", "settings, users, ACLs and quotas");
+        return new RestoreResult(plan, await SubmitAsync(command, notes).ConfigureAwait(false));
+    }
+}

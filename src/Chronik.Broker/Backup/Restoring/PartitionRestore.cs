@@ -1,0 +1,228 @@
+using Akka.Event;
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Restores the records of a partition from the object store, one object at a time, on the partition's leader. The end of the log says
+/// which part comes next, so a new leader can continue.
+/// </summary>
+/// <param name="planOf">Returns the plan of any restored partition, for committed offsets.</param>
+internal sealed class PartitionRestore(
+    NodeContext node, IReplicaCalls replicas, Partition partition, SourceObjects objects, Func<TopicPartition, RestoredPartition?> planOf,
+    ObjectStoreStatus? status, ILoggingAdapter logger, CancellationToken cancellation)
+{
+    private const int ChunkBytes = 1 << 20;
+    private const int FirstCoordinatorEpoch = 0;
+
+    private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly RestoredPartition _plan = objects.Plan;
+    private readonly IReadOnlyList<RemoteRange> _ranges = objects.Plan.Chosen();
+    private int _next; // The first range that the log does not have.
+    private long _bytesLeft = objects.Plan.Chosen().Sum(range => range.Bytes);
+
+    private LeaderEpoch LastEpoch => partition.Published.Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
+
+    /// <summary>The size of the ranges after the log's end.</summary>
+    public long BytesAfter(KafkaOffset end)
+    {
+        MoveTo(end);
+        return _bytesLeft;
+    }
+
+    /// <summary>The memory that the part after the log's end needs.</summary>
+    public long NextBytes(KafkaOffset end)
+    {
+        MoveTo(end);
+        return _next < _ranges.Count ? _ranges[_next].Bytes : 0;
+    }
+
+    /// <summary>Restores the next part.</summary>
+    /// <param name="end">Where the leader's log ends.</param>
+    public void Continue(KafkaOffset end)
+    {
+        MoveTo(end);
+        if (end >= _plan.End) Finish(end);
+        else if (_next == _ranges.Count) AppendGap(end, _plan.End); // All records were deleted.
+        else if (_ranges[_next].Next.Value <= _plan.LocalStart) AppendHole(end, objects.Leave(_ranges[_next]), LastEpoch);
+        else AppendRange(_ranges[_next], end);
+    }
+
+    /// <summary>The end goes back if another leader has replaced uncommitted entries.</summary>
+    private void MoveTo(KafkaOffset end)
+    {
+        while (_next > 0 && _ranges[_next - 1].Next > end) _bytesLeft += _ranges[--_next].Bytes;
+        while (_next < _ranges.Count && _ranges[_next].Next <= end) _bytesLeft -= _ranges[_next++].Bytes;
+    }
+
+    /// <summary>Ends the log as a take-over does: first the skipped offsets, then the markers of open transactions.</summary>
+    private void Finish(KafkaOffset end)
+    {
+        LeaderEpoch epoch = partition.Published.Epoch;
+        end = AppendHole(end, _plan.Resume, epoch);
+        foreach (byte[] marker in EndTransactions(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
+        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, node.NowMs))
+            end = AppendAt(end, commits, epoch);
+        Complete();
+    }
+
+    /// <summary>
+    /// Ends the restore: the partition serves clients from now on. The first change of a remote log names the partition's start, so a later
+    /// start of the local log needs a second one.
+    /// </summary>
+    private void Complete()
+    {
+        RemoteLog remote = partition.Published.Remote;
+        (IReadOnlyList<RemoteRange> ranges, KafkaOffset end) = remote.IsEmpty ? objects.FindNamed() : ([], remote.End);
+        RemoteLogChange change = new() { ExpectedEnd = remote.End, End = end, Added = ranges, LogStart = _plan.Begin };
+        if (_plan.LocalStart is not null && ranges.Count > 0)
+        {
+            // Readers would see the hole in the local log unless the ranges before it have no gap.
+            KafkaOffset start = RemoteRanges.StartWithoutGap([.. ranges.Where(range => range.Next.Value <= _plan.LocalStart)]);
+            if (start > _plan.Begin) WarnOfLoss(_plan.Begin, start, "their objects have expired");
+            TryChange(start > _plan.Begin ? change with { LogStart = start } : change, published => !published.Remote.IsEmpty);
+            return;
+        }
+
+        if (_plan.LocalStart is { } local) change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)) };
+        if (!TryChange(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
+        PartitionView view = partition.Published;
+        logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
+    }
+
+    /// <summary>The positions may be ahead of the restored records. A schedule without records has nothing to repeat.</summary>
+    private RemoteLogChange WithPositions(RemoteLogChange change)
+    {
+        if (node.Level < FeatureLevel.Recoverable) return change;
+        long end = _plan.End.Value;
+        ScheduleCursor? cursor = CursorOf(_plan.Positions?.Schedule, end);
+        return change with
+        {
+            ShareStarts =
+            [
+                .. (_plan.Positions?.ShareStarts ?? [])
+                    .Select(group => (group.Key, group.Value < end ? new KafkaOffset(group.Value) : _plan.Resume)),
+            ],
+            Cursor = _ranges.Count == 0 && partition.Published.Config.Schedule is not null ? ScheduleCursor.Start : cursor,
+        };
+    }
+
+    private static ScheduleCursor? CursorOf(StoredCursor? stored, long end) =>
+        stored is null ? null : new(Math.Min(stored.Oldest, end), Math.Min(stored.Mark, end), new(stored.LastDueMs, stored.LastOffset), 0)
+        {
+            Ahead = CursorOf(stored.Ahead, end),
+            RepeatsTo = Math.Min(stored.RepeatsTo ?? 0, end),
+        };
+
+    private bool TryChange(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
+        replicas.ChangeRemoteLog(partition, change, cancellation) && replicas.Await(partition, isApplied, CommitTimeout, cancellation);
+
+    private void AppendRange(RemoteRange planned, KafkaOffset end)
+    {
+        if (!node.Storage.HasRoom)
+            throw new OperationInterruptedException("the restore waits, because the disk is full up to chronik.storage.reserve-bytes");
+        if (planned.First > end) end = AppendGap(end, planned.First);
+        KafkaOffset next = planned.Next < _plan.End ? planned.Next : _plan.End;
+        (RemoteRange Range, RangeContent Content)? there = objects.Read(planned, end);
+        KafkaOffset begin = there?.Range.First < next ? there.Value.Range.First : next;
+        if (begin > end)
+        {
+            WarnOfLoss(end, begin, $"{objects.KeyOf(planned)} is not in the object store");
+            end = AppendGap(end, begin);
+        }
+
+        if (there?.Content is not { } content) return;
+        KafkaOffset reached = AppendAll(content.Batches[..content.PositionOf(next)], end);
+        // The rest is a part of a batch without records that continues after this range.
+        if (reached == end) AppendHole(end, next, LastEpoch);
+        status?.Restored(content.Batches.Length);
+    }
+
+    private void WarnOfLoss(KafkaOffset from, KafkaOffset to, string cause) =>
+        logger.Warning("{0} lacks the records {1} to {2}: {3}", partition.Name, from, to, cause);
+
+    /// <summary>
+    /// Fills a gap of missing records. The gap may also lack the markers of transactions that began earlier. So these transactions end
+    /// here, as far as there are offsets. Otherwise the next marker of the same producer would decide them, too.
+    /// </summary>
+    private KafkaOffset AppendGap(KafkaOffset from, KafkaOffset to)
+    {
+        AwaitCommit(from);
+        foreach (byte[] marker in EndTransactions(areCutOff: false).Take((int)Math.Min(to - from, int.MaxValue)))
+            from = AppendAt(from, marker, LastEpoch);
+        return AppendHole(from, to, LastEpoch);
+    }
+
+    private KafkaOffset AppendHole(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch) =>
+        AppendAll(RecoveryEnd.Holes(from, to, epoch).SelectMany(hole => hole).ToArray(), from);
+
+    private KafkaOffset AppendAt(KafkaOffset end, byte[] batch, LeaderEpoch epoch)
+    {
+        RecordBatchStamp.Place(batch, end, epoch);
+        return AppendAll(batch, end);
+    }
+
+    /// <summary>Appends the batches after an offset, and waits until they are committed.</summary>
+    private KafkaOffset AppendAll(ReadOnlyMemory<byte> batches, KafkaOffset end)
+    {
+        int begin = 0;
+        for (int at = 0; at < batches.Length;)
+        {
+            RecordBatchView batch = new(batches.Span[at..]);
+            int next = at + (int)batch.Size;
+            if (batch.NextOffset <= end) begin = next; // Already appended.
+            else if (next - begin >= ChunkBytes || next == batches.Length)
+            {
+                BufferSlice chunk = node.Buffers.Copy(batches.Span[begin..next]);
+                end = replicas.RestoreBatches(partition, chunk, cancellation)
+                    ?? throw new OperationInterruptedException($"{partition.Name} has another leader, which continues the restore");
+                begin = next;
+            }
+
+            at = next;
+        }
+
+        AwaitCommit(end);
+        return end;
+    }
+
+    private void AwaitCommit(KafkaOffset end)
+    {
+        if (!replicas.Await(partition, published => published.HighWatermark >= end, CommitTimeout, cancellation))
+            throw new OperationInterruptedException($"{partition.Name} could not commit restored records, retrying later");
+    }
+
+    /// <summary>
+    /// Markers for the open transactions of the restored records, since their coordinator's log is lost. Only ended transactions were
+    /// copied, and the object with the records says which were aborted.
+    /// </summary>
+    /// <param name="areCutOff">True to abort all, because the operator does not want their later records.</param>
+    private IEnumerable<byte[]> EndTransactions(bool areCutOff)
+    {
+        TransactionIndex transactions = partition.Published.Transactions;
+        RemoteRange range = default;
+        IReadOnlyList<StoredAbort>? aborts = null;
+        foreach ((long producerId, short epoch) in transactions.Open.OrderBy(open => transactions.OpenSince(open.ProducerId).Value))
+        {
+            KafkaOffset first = transactions.OpenSince(producerId);
+            if (range.Next <= first && !areCutOff)
+            {
+                range = _ranges.First(one => one.Next > first);
+                aborts = objects.Read(range, first) is var (found, content) && found.First <= first ? content.Aborts : null;
+            }
+
+            bool isCommit = aborts is not null
+                && !aborts.Any(abort => abort.ProducerId == producerId && abort.First <= first && abort.Last >= first);
+            yield return TransactionMarkers.Build(producerId, epoch, isCommit, FirstCoordinatorEpoch, node.NowMs);
+        }
+    }
+}
+
+/// <summary>The work must wait, or another node does it. This is no error.</summary>
+internal sealed class OperationInterruptedException(string message) : Exception(message);

@@ -1,0 +1,55 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>Ends a partition's plan before the first batch that the operator does not want. So versions of keys get no gaps.</summary>
+internal static class RestoreCut
+{
+    /// <param name="untilMs">A batch with a later timestamp is not wanted.</param>
+    /// <param name="untilOffset">Nor is a batch with this offset or a later one.</param>
+    public static RestoredPartition Apply(SourceObjects objects, long untilMs, long untilOffset)
+    {
+        RestoredPartition plan = objects.Plan;
+        IReadOnlyList<RemoteRange> ranges = plan.Chosen();
+        for (int i = 0; i < ranges.Count; i++)
+        {
+            RemoteRange range = ranges[i];
+            if (range.MaxTimestamp <= untilMs && range.Next.Value <= untilOffset) continue;
+            KafkaOffset cut = objects.Read(range, range.First) is var (_, content) ? Find(content.Batches.Span, range) : range.First;
+            if (cut >= range.Next) continue; // An object without records has the time of its upload in its name.
+            RestoredPartition shorter = plan.With(ranges.Take(cut > range.First ? i + 1 : i));
+            return (shorter with { Cut = cut.Value }).ResumingAfter(plan.Resume.Value - RecoveryGaps.Offsets);
+        }
+
+        return plan;
+
+        KafkaOffset Find(ReadOnlySpan<byte> batches, RemoteRange range)
+        {
+            for (; batches.Length > 0; batches = batches[(int)new RecordBatchView(batches).Size..])
+            {
+                RecordBatchView batch = new(batches);
+                if ((batch.RecordCount > 0 && batch.MaxTimestamp > untilMs) || batch.NextOffset.Value > untilOffset)
+                    return batch.BaseOffset;
+            }
+
+            return range.Next;
+        }
+    }
+
+    /// <summary>False if only markers and the jump of a recovery come from an offset on.</summary>
+    public static bool HasRecordsFrom(SourceObjects objects, KafkaOffset from)
+    {
+        foreach (RemoteRange range in objects.Plan.Chosen().Where(range => range.Next > from))
+        {
+            if (objects.Read(range, range.First) is not var (_, content)) continue;
+            BatchWalk walk = new(content.Batches.Span, KafkaOffset.Unknown);
+            while (walk.MoveNext())
+                if (walk.Current is { RecordCount: > 0, IsControl: false } && walk.Next > from) return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// Finds the objects for each partition that this node restores. The plan of a cluster's restore is in its store. For a trial and for
+/// a single topic, the metadata have an outline, and each leader fills it in. Only a scheduler's thread calls it.
+/// </summary>
+internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, ObjectStoreStatus? status, ILoggingAdapter logger)
+{
+    private readonly ConcurrentDictionary<string, Lazy<IObjectStore>> _stores = [];
+    private readonly Dictionary<Partition, JobLane> _lanes = [];
+
+    /// <summary>The cluster's own store; null if only trials are restored.</summary>
+    public BackupContext? Own { get; init; }
+
+    /// <summary>True if the partition's topic comes from the store of another cluster.</summary>
+    public static bool IsTrial(NodeContext node, Partition partition) =>
+        node.Metadata.Image.TopicsById.GetValueOrDefault(partition.Id.Topic)?.RestoreSource?.Store is not null;
+
+    /// <summary>Returns a lane for each partition that is being restored, and forgets the others.</summary>
+    public List<JobLane> LanesOf(List<Partition> restoring)
+    {
+        foreach (Partition ended in _lanes.Keys.Except(restoring).Where(one => _lanes[one].State != LaneState.Running).ToList())
+            _lanes.Remove(ended);
+        if (_lanes.Count == 0) CloseStores();
+        return restoring.ConvertAll(partition => _lanes.GetValueOrDefault(partition) ?? (_lanes[partition] = LaneFor(partition)));
+    }
+
+    private void CloseStores()
+    {
+        foreach (Lazy<IObjectStore> store in _stores.Values.Where(store => store.IsValueCreated)) store.Value.Dispose();
+        _stores.Clear();
+    }
+
+    private JobLane LaneFor(Partition partition)
+    {
+        PartitionRestore? restore = null;
+        return new JobLane(Next) { Partition = partition };
+
+        Job? Next()
+        {
+            PartitionView view = partition.Published;
+            if (view.Leader.IsSome) partition.Restore = null; // Another node leads.
+            if (!view.IsRestoring || view.Leader.IsSome || partition.HasStopped) return null;
+            return new Job(cancellation => TryContinue(partition, ref restore, cancellation))
+            {
+                Bytes = restore?.NextBytes(view.HighWatermark) ?? 0,
+            };
+        }
+    }
+
+    /// <summary>On the job's thread: finds the objects, or restores the next part. False unless this node leads and has a plan.</summary>
+    /// <exception cref="ObjectStoreException">The store does not answer.</exception>
+    /// <exception cref="InvalidDataException">An object is damaged.</exception>
+    private bool TryContinue(Partition partition, ref PartitionRestore? restore, CancellationToken cancellation)
+    {
+        if (replicas.RestoreBatches(partition, BufferSlice.Empty, cancellation) is not { } end)
+        {
+            partition.Restore = null;
+            return false;
+        }
+
+        try
+        {
+            bool hasBegun = restore is not null; // The first job reserves no memory, so it reads no records.
+            restore ??= Begin(partition, cancellation);
+            if (restore is null) return false;
+            partition.Restore = new RestoreStatus(partition.Name.Topic, restore.BytesAfter(end), Problem: null) { Measured = 1 };
+            if (hasBegun) restore.Continue(end);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            partition.Restore = (partition.Restore ?? new RestoreStatus(partition.Name.Topic, 0, null)) with { Problem = failure.Message };
+            throw;
+        }
+    }
+
+    private PartitionRestore? Begin(Partition partition, CancellationToken cancellation)
+    {
+        if (!node.Metadata.Image.TopicsById.TryGetValue(partition.Id.Topic, out TopicImage? topic)) return null;
+        if (topic.RestoreSource is not { } source)
+        {
+            if (Own?.Ownership.Plan is not { } plan) return null;
+            return RestoreOf(new OwnObjects(Own.Store, partition.Id, plan.Find(partition.Id), cancellation), plan.TryFind);
+        }
+
+        IObjectStore store = source.Store is { } name ? Open(name) : Own!.Store;
+        PartitionId from = new(source.Topic, partition.Id.Partition);
+        RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).FillIn(store, from, cancellation);
+        SourceObjects objects = source.Store is null
+            ? new OtherTopicObjects(store, from, filled, partition.Id, cancellation)
+            : new SourceObjects(store, from, filled, cancellation) { FailsIfRewritten = true };
+        return RestoreOf(objects, OutlineOf);
+
+        PartitionRestore RestoreOf(SourceObjects read, Func<TopicPartition, RestoredPartition?> planOf) =>
+            new(node, replicas, partition, read, planOf, status, logger, cancellation);
+    }
+
+    private IObjectStore Open(string location) => _stores.GetOrAdd(location, _ => new(() => StoreLocation.Open(location))).Value;
+
+    private RestoredPartition? OutlineOf(TopicPartition partition) =>
+        node.Metadata.Image.Topics.GetValueOrDefault(partition.Topic)?.RestoreSource?.Partitions.ElementAtOrDefault(partition.Partition)
+            is { } outline ? RestoredPartition.ReadOutline(outline) : null;
+}

@@ -1,0 +1,158 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Broker.Backup;
+
+/// <summary>
+/// The objects from which a partition is restored. This class is for those of another cluster: the log must not name them, because their
+/// owner deletes them.
+/// </summary>
+/// <param name="id">The partition that the objects belong to.</param>
+internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartition plan, CancellationToken cancellation)
+{
+    protected const string ReplaceOrDelete =
+        "Put an intact copy in its place; or delete it, and the partition is restored without these records.";
+
+    public RestoredPartition Plan => plan;
+
+    /// <summary>For the store of a cluster that may still run. It does not know of this restore, so it keeps no objects for it.</summary>
+    public bool FailsIfRewritten { get; init; }
+
+    protected IObjectStore Store => store;
+
+    protected CancellationToken Cancellation => cancellation;
+
+    protected virtual string AdviceOnDamage =>
+        $"{ReplaceOrDelete} If the old topic still exists, first delete the new one: 'chronik cluster verify' shows a repair.";
+
+    public string KeyOf(RemoteRange range) => StoreKeys.Range(id, range);
+
+    /// <summary>
+    /// Reads the object of a planned range, or another one with the same records or at least the later ones. The old cluster may have run
+    /// on after the plan was made. It deletes an object whose upload was not confirmed, or whose leader was replaced, once another object
+    /// has the same records. A rewritten object has no such twin.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The object is damaged.</exception>
+    public (RemoteRange Range, RangeContent Content)? Read(RemoteRange planned, KafkaOffset from)
+    {
+        if (TryRead(planned) is { } content) return (planned, content);
+        IEnumerable<RemoteRange> others = List().Where(other => !planned.IsRewritten && !other.IsRewritten)
+            .Where(other => other.First < planned.Next && other.Next > from && other.Epoch.Value >= planned.Epoch.Value)
+            .OrderBy(other => other.First.Value);
+        foreach (RemoteRange other in others)
+            if (TryRead(other) is { } same) return (other, same);
+        if (!FailsIfRewritten || !IsRewritten(planned)) return null;
+        throw new InvalidDataException(
+            $"{KeyOf(planned)} is gone, because its cluster has rewritten the partition meanwhile. Begin the restore again.");
+    }
+
+    /// <summary>Leaves a range in the store, where the restored log will name it. Returns how far the log can skip.</summary>
+    public virtual KafkaOffset Leave(RemoteRange range) => new(plan.LocalStart!.Value);
+
+    /// <summary>The ranges that the restored log names, and where copying continues.</summary>
+    public virtual (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed() => ([], KafkaOffset.Zero);
+
+    protected virtual RangeContent Open(byte[] bytes, RemoteRange range) => RangeObject.Open(bytes, id, range);
+
+    protected List<RemoteRange> List() => [.. StoreKeys.RangesAmong(store.List(StoreKeys.Partition(id), cancellation), id)];
+
+    protected bool IsLeft(RemoteRange range) => range.Next.Value <= plan.LocalStart;
+
+    protected RangeContent? TryRead(RemoteRange range)
+    {
+        try
+        {
+            return store.Read(KeyOf(range), cancellation) is { } bytes ? Open(bytes, range) : null;
+        }
+        catch (InvalidDataException damage)
+        {
+            throw new InvalidDataException($"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}. {AdviceOnDamage}");
+        }
+    }
+
+    private bool IsRewritten(RemoteRange planned)
+    {
+        RangeList? newest = RangeList.Among(store.List(StoreKeys.Partition(id), cancellation), id).LastOrDefault();
+        return RangeList.TryRead(store, newest?.Object.Key, cancellation)?.Exists(range =>
+            range.IsRewritten && range.First < planned.Next && range.Next > planned.First && KeyOf(range) != KeyOf(planned)) == true;
+    }
+}
+
+/// <summary>The partition's objects in the store that its new cluster has taken.</summary>
+internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPartition plan, CancellationToken cancellation)
+    : SourceObjects(store, id, plan, cancellation)
+{
+    protected override string AdviceOnDamage => ReplaceOrDelete;
+
+    /// <summary>Without ranges, the objects before the log's start must still be deleted.</summary>
+    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed()
+    {
+        List<RemoteRange> ranges = FindRemaining();
+        return (ranges, ranges is [.., var last] ? last.Next : Plan.Begin);
+    }
+
+    /// <summary>The old cluster may have deleted objects since the plan was made, and a listing may not show that yet.</summary>
+    private List<RemoteRange> FindRemaining()
+    {
+        List<RemoteRange> planned = [.. Plan.Chosen().Where(Plan.MayName)];
+        if (planned.All(IsThere)) return planned;
+        List<RemoteRange> fixedPart = [.. planned.Take(planned.FindLastIndex(range => range.IsRewritten || IsLeft(range)) + 1)];
+        IEnumerable<RemoteRange> listed = List().Where(range => range.Next > Plan.Begin && Plan.MayName(range) && !Plan.HasCutOff(range));
+        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(fixedPart, planned.Union(listed).Where(IsThere)));
+    }
+
+    /// <summary>The log names a range that was left in any case, so that the operator can put a missing object back.</summary>
+    private bool IsThere(RemoteRange range) => IsLeft(range) || Store.Exists(KeyOf(range), Cancellation);
+}
+
+/// <summary>The objects of another topic of this cluster. The restored topic gets its own, because those will be deleted.</summary>
+/// <param name="target">The restored partition.</param>
+internal sealed class OtherTopicObjects(
+    IObjectStore store, PartitionId id, RestoredPartition plan, PartitionId target, CancellationToken cancellation)
+    : SourceObjects(store, id, plan, cancellation)
+{
+    /// <summary>A running producer begins the new topic with sequence 0. Under its own id, that batch could pass for a duplicate.</summary>
+    private const long ProducerShift = 1L << 52;
+
+    public override KafkaOffset Leave(RemoteRange range)
+    {
+        if (TryRead(range) is not { } content) return range.Next;
+        byte[] bytes = new byte[content.Batches.Length + RangeObject.FooterBytes(content.Aborts.Count)];
+        content.Batches.CopyTo(bytes);
+        RemoteRange own = OwnRange(range);
+        RangeObject.Seal(bytes, target, own, content.Aborts);
+        Store.TryCreate(StoreKeys.Range(target, own), bytes, Cancellation);
+        return range.Next;
+    }
+
+    /// <summary>An earlier leader may have copied objects that the other topic has deleted since.</summary>
+    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed()
+    {
+        if (Plan.LocalStart is null) return base.FindNamed();
+        HashSet<RemoteRange> listed = [.. StoreKeys.RangesAmong(Store.List(StoreKeys.Partition(target), Cancellation), target)];
+
+        // A listing may lack the objects that were just written.
+        IEnumerable<RemoteRange> unlisted = Plan.Chosen().Where(IsLeft).Select(OwnRange)
+            .Where(own => !listed.Contains(own) && Store.Exists(StoreKeys.Range(target, own), Cancellation));
+        List<RemoteRange> copied = RemoteRanges.Choose(listed.Concat(unlisted));
+        return (copied, copied.LastOrDefault().Next);
+    }
+
+    protected override RangeContent Open(byte[] bytes, RemoteRange range)
+    {
+        RangeContent content = base.Open(bytes, range);
+        for (Span<byte> rest = bytes.AsSpan(0, content.Batches.Length); rest.Length > 0;)
+        {
+            RecordBatchView batch = new(rest);
+            if (batch.ProducerId >= 0) RecordBatchStamp.SetProducer(rest[..(int)batch.Size], Shift(batch.ProducerId));
+            rest = rest[(int)batch.Size..];
+        }
+
+        return new RangeContent(content.Batches, [.. content.Aborts.Select(abort => abort with { ProducerId = Shift(abort.ProducerId) })]);
+    }
+
+    private static long Shift(long producerId) => (producerId + ProducerShift) & long.MaxValue;
+
+    private RemoteRange OwnRange(RemoteRange range) => range with { LogStart = Plan.Begin };
+}

@@ -1,0 +1,169 @@
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Backup;
+
+internal sealed record TopicRestoreRequest(string Name, string NewName)
+{
+    /// <summary>Needed if the store has several topics of that name.</summary>
+    public Guid? Id { get; init; }
+
+    /// <summary>Each partition ends before its first batch with a later timestamp.</summary>
+    public DateTimeOffset? Until { get; init; }
+
+    /// <summary>By partition: it ends before the batch with this offset.</summary>
+    public IReadOnlyDictionary<int, long> UntilOffsets { get; init; } = new Dictionary<int, long>();
+
+    public bool IsDry { get; init; }
+}
+
+/// <summary>
+/// Undoes a mistake in a running cluster: creates a new topic with the records that the store keeps of a living or a deleted one. It never
+/// changes that topic. The calls block.
+/// </summary>
+/// <param name="owner">This cluster's number among the store's owners.</param>
+internal sealed class TopicRestore(
+    PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, int owner, CancellationToken cancellation)
+{
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly string[] DroppedConfigs =
+    [
+        TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, TopicConfigs.LeaderThrottledReplicas,
+        TopicConfigs.FollowerThrottledReplicas,
+    ];
+
+    private readonly NodeContext _node = backups.Node;
+    private readonly IObjectStore _store = options.Store;
+    private readonly Lazy<DateTimeOffset?> _storeTime = new(() => StoreHeartbeat.ReadStoreTime(options.Store, owner, cancellation));
+
+    private RestorePlanner Planner => field ??= new RestorePlanner(_store, owner, options.Transfers, cancellation);
+
+    /// <summary>The topics that have records in the store.</summary>
+    /// <param name="name">Null for all.</param>
+    public List<KeptTopicAnswer> List(string? name) =>
+        [.. Find(name).Select(one => Describe(one.Topic, one.Objects)).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+
+    /// <summary>Returns the command that creates the topic, and its plan.</summary>
+    /// <exception cref="ObjectStoreException">The request is refused, or the store does not answer.</exception>
+    public (RestoreTopics Command, RestoredTopic Topic) Plan(TopicRestoreRequest request, OperatorNotes notes)
+    {
+        if (TopicNames.IsInternal(request.NewName)) throw new ObjectStoreException($"{request.NewName} is a name of the brokers' own");
+        if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
+        (KeptTopic kept, List<StoredObject> objects) = Choose(request);
+        DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
+        RestoredTopic topic = Planner.LookKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
+        if (request.UntilOffsets.Keys.DefaultIfEmpty().Max() is int highest && highest >= topic.Partitions.Count)
+            throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
+
+        notes.AddGaps(topic, knowsDeletions: true);
+        int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
+        SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
+        topic = topic with { Partitions = [.. topic.Partitions.Select(Cut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
+        notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
+        if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
+            notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
+        if (request.Until is not null || request.UntilOffsets.Count > 0)
+        {
+            RestoredTopic whole = Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept));
+            notes.AddCuts(topic, i => EndsEarly(topic.Partitions[i], ObjectsOf(whole.Partitions[i], i)));
+        }
+
+        notes.AddEarlierCuts(topic);
+        notes.AddWaitingSchedule(topic);
+        RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
+        TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
+        // Schema ids jump with the producer ids. The copy may lack the last schemas.
+        long nextProducerId =
+            request.NewName == TopicNames.Schemas ? _node.Metadata.Image.NextProducerId + RecoveryGaps.ProducerIds : 0;
+        return (new RestoreTopics([created], epoch, nextProducerId, request.IsDry), topic);
+
+        RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
+            ObjectsOf(plan, number), request.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue,
+            request.UntilOffsets.GetValueOrDefault(number, long.MaxValue));
+
+        SourceObjects ObjectsOf(RestoredPartition plan, int number) =>
+            new(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation);
+    }
+
+    /// <summary>A plan for a time before a recovery has no cut, but lacks the objects of the recovered cluster.</summary>
+    private static bool EndsEarly(RestoredPartition plan, SourceObjects whole)
+    {
+        try
+        {
+            return plan.Cut is not null || RestoreCut.HasRecordsFrom(whole, plan.End);
+        }
+        catch (InvalidDataException)
+        {
+            return true; // The undo does not need these objects, so their damage must not stop it.
+        }
+    }
+
+    /// <summary>The mistake may have been the retention itself. It would delete the records again.</summary>
+    private static StoredTopic Renamed(StoredTopic topic, string name)
+    {
+        SortedDictionary<string, string> configs = new(topic.Configs, StringComparer.Ordinal)
+        {
+            [TopicConfigs.RetentionMs] = "-1",
+            [TopicConfigs.RetentionBytes] = "-1",
+            [TopicConfigs.RemoteStorageEnable] = "true",
+        };
+        foreach (string key in DroppedConfigs) configs.Remove(key);
+        return topic with { Name = name, Configs = configs };
+    }
+
+    private bool IsCompactedBeyond(RestoredPartition plan) => RangeList.TryRead(_store, plan.List, cancellation) is [.., var last]
+        ? last.Next > plan.End
+        : plan.Chosen().Any(range => range.IsRewritten);
+
+    /// <summary>The last records of a living topic may still wait for the upload interval.</summary>
+    private bool AwaitUpload(string name)
+    {
+        if (!_node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
+        BackupBarrier barrier = new(backups, replicas, BarrierScope.Records) { Topics = [topic.Id] };
+        long began = _node.Time.GetTimestamp();
+        return barrier.Await(options.CheckInterval, () => _node.Time.GetElapsedTime(began) < UploadTimeout, cancellation);
+    }
+
+    /// <summary>The same rule as for the leaders' deletions.</summary>
+    private TimeSpan KeepOf(KeptTopic topic) => DeletionDelay.KeepOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
+
+    /// <summary>An undo shows no record that was deleted until then, also if the store still has it.</summary>
+    private DateTimeOffset ExpiredUntil(KeptTopic topic)
+    {
+        if (KeepOf(topic) == TimeSpan.Zero) return DateTimeOffset.MaxValue;
+        return (topic.DeletedAt ?? _storeTime.Value) is { } now ? now - KeepOf(topic) : DateTimeOffset.MinValue;
+    }
+
+    private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name) =>
+        KeptTopics.Read(_store, owner, other => !TopicNames.IsInternal(other) && (name is null || other == name), cancellation)
+            .Select(topic => (Topic: topic, Objects: Planner.List(topic.Latest)))
+            .Where(one => one.Objects.Exists(found => StoreKeys.Parse(found.Key[StoreKeys.FolderOf(found.Key).Length..]) is not null));
+
+    private (KeptTopic Topic, List<StoredObject> Objects) Choose(TopicRestoreRequest request)
+    {
+        const string Advice = "'chronik topic backups' lists what it has";
+        List<(KeptTopic Topic, List<StoredObject> Objects)> found =
+            [.. Find(request.Name).Where(one => request.Id is null || one.Topic.Latest.Id == request.Id)];
+        string named = request.Id is { } id ? $"{request.Name} with the id {new TopicId(id)}" : request.Name;
+        return found switch
+        {
+            [var only] => only,
+            [] => throw new ObjectStoreException($"{_store.Name} has no records of {named}; {Advice}"),
+            _ => throw new ObjectStoreException($"{_store.Name} has {found.Count} topics named {named}: choose one with --id; {Advice}"),
+        };
+    }
+
+    private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
+    {
+        RestoredTopic kept = Planner.LookKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
+        // After the deletion of a topic, no leader deletes its older records first.
+        DateTimeOffset? until = (topic.DeletedAt + options.KeepDeleted) ?? (KeptTopics.FirstDeletion(kept, objects) + KeepOf(topic));
+        return new KeptTopicAnswer(
+            topic.Latest.Name, $"{new TopicId(topic.Latest.Id)}", NodeBackup.Describe(kept).Records, kept.LatestUpload?.ToUniversalTime(),
+            topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? until?.ToUniversalTime() : null);
+    }
+}
