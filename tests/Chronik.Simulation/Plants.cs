@@ -127,7 +127,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
         .. Enum.GetValues<StorageFault>().Where(fault => fault != StorageFault.None)
             .Select(fault => None with { Name = fault.ToString(), Storage = fault }),
-        .. Enum.GetValues<CopyFault>().Where(fault => fault != CopyFault.None)
+        .. Enum.GetValues<BackupFault>().Where(fault => fault != BackupFault.None)
             .Select(fault => None with { Name = fault.ToString(), Store = fault }),
     ];
 
@@ -135,16 +135,16 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
 
     public StorageFault Storage { get; init; }
 
-    public CopyFault Store { get; init; }
+    public BackupFault Store { get; init; }
 
     /// <summary>The kind of run that shows the fault.</summary>
-    public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == CopyFault.CopyCompactedAgain ? RunKind.Compacted
+    public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == BackupFault.CopyCompactedAgain ? RunKind.Compacted
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
-        : Store is CopyFault.DeleteBeforeCopy or CopyFault.DropTopicBeforeCopy ? RunKind.Undo
+        : Store is BackupFault.DeleteBeforeCopy or BackupFault.DropTopicBeforeCopy ? RunKind.Undo
         : Shell is ShellFault.ClaimInSync or ShellFault.HideUnreachable ? RunKind.Growing
         : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
         : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
-        : Store != CopyFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
+        : Store != BackupFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby

@@ -62,5 +62,5 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
 
     internal TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    internal CopyFault PlantedFault { get; init; }
+    internal BackupFault PlantedFault { get; init; }
 }

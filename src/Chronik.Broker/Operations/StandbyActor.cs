@@ -31,7 +31,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly Meter _meter;
     private bool _wasStandby = true; // True at first, to delete what an earlier process stored.
-    private CopyProgress? _progress;
+    private StandbyProgress? _progress;
     private bool _isAsking;
 
     public StandbyActor(NodeContext node, LocalPartitions partitions, CommandRouter router)
@@ -94,7 +94,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
             }
         }
 
-        _progress ??= new CopyProgress(_node.Storage.Owner.Copy);
+        _progress ??= new StandbyProgress(_node.Storage.Owner.Copy);
         Remember(_progress.Compare([.. Held()], ends, answers.AskedAt));
     }
 

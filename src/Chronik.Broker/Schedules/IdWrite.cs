@@ -152,7 +152,7 @@ internal sealed class IdWrite
         foreach (long[] some in offsets.Chunk(CancellationsInBatch))
         {
             RecordBatchBuilder batch = new();
-            RecordCopier records = new();
+            RecordRewriter records = new();
             foreach (long offset in some)
             {
                 records.BeginEmpty();

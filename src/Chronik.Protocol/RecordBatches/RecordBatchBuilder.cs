@@ -102,7 +102,7 @@ public sealed class RecordBatchBuilder
         Count = 0;
     }
 
-    /// <summary>Adds a record whose key, value and headers a <see cref="RecordCopier"/> has encoded.</summary>
+    /// <summary>Adds a record whose key, value and headers a <see cref="RecordRewriter"/> has encoded.</summary>
     internal void AddEncoded(long timestamp, ReadOnlySpan<byte> record)
     {
         BeginRecord(timestamp);

@@ -83,7 +83,7 @@ internal ref struct ScheduleHeaders
     }
 
     /// <summary>Adds a record's headers to its delivered copy, with at most one time and one id.</summary>
-    public static void Copy(in RecordView record, RecordCopier copy, bool marksSpent)
+    public static void Copy(in RecordView record, RecordRewriter copy, bool marksSpent)
     {
         ScheduleHeaders read = Read(record);
         ReadOnlySpan<byte> time = read._time.IsEmpty ? read._spentTime : read._time;

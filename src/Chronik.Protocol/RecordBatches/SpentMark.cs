@@ -28,7 +28,7 @@ internal readonly record struct SpentMark(ulong Time, ulong Id)
             ? new SpentMark((ulong)(bits >> 64), (ulong)bits)
             : null;
 
-    public void AddTo(RecordCopier copy)
+    public void AddTo(RecordRewriter copy)
     {
         Span<byte> value = stackalloc byte[Digits];
         new UInt128(Time, Id).TryFormat(value, out _, "x32", CultureInfo.InvariantCulture);

@@ -6,7 +6,7 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>Returns where a <see cref="RecordCopier"/> has the record's copy; null to make none.</summary>
+/// <summary>Returns where a <see cref="RecordRewriter"/> has the record's copy; null to make none.</summary>
 internal delegate Range? CopyRecord(in RecordView record);
 
 /// <summary>Copies single records out of a log, in any order. It reads each batch once, and only so much for one move.</summary>

@@ -55,7 +55,7 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
             BaseSequence = batch.BaseSequence,
             Compression = batch.Compression,
         };
-        RecordCopier copies = new();
+        RecordRewriter copies = new();
         foreach (RecordView copy in batch.BoundedRecords())
         {
             if (!Index.Offsets.Contains(SourceOf(copy))) continue;

@@ -13,7 +13,7 @@ internal sealed class ScheduleMemory(long limit)
 
     public MemoryAccount Account { get; } = new(limit);
 
-    /// <summary>For <see cref="ReadyCopies"/>, in addition. They must not take the room of waiting records.</summary>
+    /// <summary>For <see cref="ReadyRecords"/>, in addition. They must not take the room of waiting records.</summary>
     public MemoryAccount Copies { get; } = new(Math.Min(limit / 4, CopiesMax));
 
     public string Shortage => $"the node's waiting records use {Account.Used} of {limit} bytes ({Key})";

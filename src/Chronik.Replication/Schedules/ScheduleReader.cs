@@ -26,12 +26,12 @@ internal sealed class ScheduleReader
         _scanner = new LogScanner(group, machine, Read);
         _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.DeliverRecords));
         Tail = new UnstableTail(group, machine, later => Obey(later));
-        Copies = new ReadyCopies(group, machine, Waiting, marksSpent: false);
+        Copies = new ReadyRecords(group, machine, Waiting, marksSpent: false);
     }
 
     public WaitingRecords Waiting { get; private set; } = new();
 
-    public ReadyCopies Copies { get; private set; }
+    public ReadyRecords Copies { get; private set; }
 
     public UnstableTail Tail { get; private set; }
 
@@ -127,7 +127,7 @@ internal sealed class ScheduleReader
         (Cursor, Waiting, _read) = (cursor, into ?? new(), new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value)));
         _isExtended |= HasNewestLevel && into is null; // A horizon holds only for the order in which it was drawn.
         Copies.End();
-        Copies = new ReadyCopies(_group, _machine, Waiting, marksSpent: _isExtended);
+        Copies = new ReadyRecords(_group, _machine, Waiting, marksSpent: _isExtended);
         Tail.End();
         Tail = new UnstableTail(_group, _machine, later => Obey(later));
     }

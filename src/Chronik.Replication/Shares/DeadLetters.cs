@@ -58,7 +58,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         string? whyNoCopy = copiesRecords ? "The record is no longer on the broker."
             : config.CopiesRecords ? "The user who configured the group's letters may not read this topic."
             : null;
-        RecordCopier letters = new();
+        RecordRewriter letters = new();
         Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(one => one.First.Value) : [];
         RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
         {
@@ -84,7 +84,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         }
     }
 
-    private Range End(RecordCopier letter, ShareRange record, string? remark)
+    private Range End(RecordRewriter letter, ShareRange record, string? remark)
     {
         string cause = record.Death == ShareDeath.Rejected ? DeadLetterHeaders.Rejected : DeadLetterHeaders.DeliveredTooOften;
         letter.AddHeader(DeadLetterHeaders.Topic, group.Name.Topic);

@@ -88,7 +88,7 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
         };
         int bytes = random.Chance(0.02) ? Parameters.MaxMessageBytes - 150 - random.Next(700) : 100; // Around the limits of a copy.
         leader.AddKeyedRecord(Key, new byte[bytes], headers);
-        for (int more = random.Chance(0.05) ? 12 : 0; more > 0; more--) leader.AddKeyedRecord(Key, [], AnyTime()); // For ReadyCopies.
+        for (int more = random.Chance(0.05) ? 12 : 0; more > 0; more--) leader.AddKeyedRecord(Key, [], AnyTime()); // For ReadyRecords.
         if (!TryWriteId(leader, $"{id}")) Append(leader);
     }
 

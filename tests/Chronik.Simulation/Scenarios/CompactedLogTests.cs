@@ -15,7 +15,7 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>Node 0 compacts a log that the object store or another replica copies.</summary>
 public sealed class CompactedLogTests
 {
-    public static readonly string[] OwnPlants = [nameof(CopyFault.CopyCompactedAgain)];
+    public static readonly string[] OwnPlants = [nameof(BackupFault.CopyCompactedAgain)];
 
     private const long SlowStoreBound = 600_000_000;
 

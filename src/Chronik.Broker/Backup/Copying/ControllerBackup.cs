@@ -34,7 +34,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         if (_term?.View.Epoch != view.Epoch)
             _term = new Term(log, view, new(context, view.Epoch), new PointPublisher(context, deletions, log, view.Epoch));
         Term term = _term!;
-        if (context.Options.PlantedFault == CopyFault.DropTopicBeforeCopy) term.Released.UnionWith(term.Deleted.Keys);
+        if (context.Options.PlantedFault == BackupFault.DropTopicBeforeCopy) term.Released.UnionWith(term.Deleted.Keys);
         foreach (Guid topic in term.Deleted.Keys.Where(topic => !term.Released.Contains(topic)))
             gate.Wait(() => term.Released.Add(topic), isUrgent: true);
         if (context.Backups.Described is { } described && described.Epoch == view.Epoch && described.End >= view.HighWatermark)

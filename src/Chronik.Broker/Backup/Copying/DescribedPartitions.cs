@@ -18,7 +18,7 @@ internal sealed class DescribedPartitions(BackupContext context)
     /// <summary>If the answer is no, the description is read again.</summary>
     public bool Contains(PartitionId id)
     {
-        if (context.Options.PlantedFault == CopyFault.CopyUndescribed) return true;
+        if (context.Options.PlantedFault == BackupFault.CopyUndescribed) return true;
         Description known = _known;
         bool isKnown = known.ReadAt >= context.CheckedSince && known.Has(id);
         if (!isKnown) _wanted.Add(id);

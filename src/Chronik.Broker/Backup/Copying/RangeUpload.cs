@@ -61,7 +61,7 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
         {
             using RangeWriter writer = new(context, buffers, backup, view);
             if (range.IsRewritten || !PartitionBackup.IsLocal(range, view) || !writer.TryReadAgain(range)) return false;
-            if (view.Log.Cleaning.ChangedTo > range.First && context.Options.PlantedFault != CopyFault.CopyCompactedAgain) return false;
+            if (view.Log.Cleaning.ChangedTo > range.First && context.Options.PlantedFault != BackupFault.CopyCompactedAgain) return false;
             writer.Write(range, cancellation);
         }
 

@@ -44,7 +44,7 @@ internal sealed class DeletionGate(BackupContext context)
         if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasing);
         if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
         SettledLog log = new(view.LogStartOffset, view.Remote);
-        if (context.Options.PlantedFault == CopyFault.DeleteBeforeCopy) backup.Settle(log);
+        if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.Settle(log);
         if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
         Wait(() => backup.Settle(log), isUrgent: isErasing || backup.Settled.Start < backup.Flush.LogStart);
     }

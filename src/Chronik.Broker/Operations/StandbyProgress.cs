@@ -8,7 +8,7 @@ namespace Chronik.Broker.Operations;
 /// were committed then have arrived here.
 /// </summary>
 /// <param name="last">The result that an earlier process stored, or null.</param>
-internal sealed class CopyProgress(StandbyCopy? last)
+internal sealed class StandbyProgress(StandbyCopy? last)
 {
     private Dictionary<PartitionId, PartitionProgress> _partitions = [];
     private StandbyCopy _copy = last ?? new StandbyCopy(null, null, 0);

@@ -6,7 +6,7 @@ namespace Chronik.Protocol.RecordBatches;
 /// <summary>
 /// Encodes copies of records with further headers, for <see cref="RecordBatchBuilder.AddEncoded"/>. All copies share one buffer.
 /// </summary>
-internal sealed class RecordCopier(int capacity = 256)
+internal sealed class RecordRewriter(int capacity = 256)
 {
     private readonly ArrayBufferWriter<byte> _copies = new(capacity);
     private readonly ArrayBufferWriter<byte> _headers = new();

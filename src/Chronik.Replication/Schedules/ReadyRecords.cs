@@ -9,7 +9,7 @@ namespace Chronik.Replication;
 /// Copies of the records that are due next, so that a move need not expand a whole batch for each of its records. As in a merge sort, each
 /// batch gives one run at a time: as many of its next records as the memory allows. Only speed depends on these copies.
 /// </summary>
-internal sealed class ReadyCopies(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
+internal sealed class ReadyRecords(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
 {
     private const int RecordsMin = 8; // A smaller batch is cheap to read again.
     private const int EntryBytes = 56;
@@ -39,7 +39,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
         _batches.Enqueue(default, first);
     }
 
-    public Range Make(in RecordView record, RecordCopier copies)
+    public Range Make(in RecordView record, RecordRewriter copies)
     {
         copies.Begin(record);
         ScheduleHeaders.Copy(record, copies, marksSpent);
@@ -166,7 +166,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
         int bytes = _candidates.Take(count).Sum(one => one.Bytes);
         long[] offsets = [.. _candidates.Take(count).Select(one => one.Place.Offset)];
         Array.Sort(offsets);
-        Run run = new(new RecordCopier(bytes), offsets, batch.Compression, bytes + ((long)EntryBytes * count));
+        Run run = new(new RecordRewriter(bytes), offsets, batch.Compression, bytes + ((long)EntryBytes * count));
         _runs.Enqueue(run, _candidates[count - 1].Place);
         _isInOrder = _batches.TryPeek(out _, out WaitingRecord other) && _candidates[count - 1].Place.CompareTo(other) < 0;
         Count(run.Bytes);
@@ -179,5 +179,5 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
         }
     }
 
-    private sealed record Run(RecordCopier Copies, long[] Offsets, CompressionType Codec, long Bytes);
+    private sealed record Run(RecordRewriter Copies, long[] Offsets, CompressionType Codec, long Bytes);
 }

@@ -1,7 +1,7 @@
 namespace Chronik.Broker.Partitions;
 
 /// <summary>Deliberate bugs in the copying to the object store. Only the simulator sets one, to show that it finds the bug.</summary>
-internal enum CopyFault
+internal enum BackupFault
 {
     None,
 
