@@ -23,7 +23,7 @@ internal static class AclCheckCommand
             session.Show(verdict, AccessJson.Default.AclVerdict, TableOf);
             if (!session.IsJson) Explain(session, verdict);
             if (verdict.Allowed) return;
-            string lines = string.Concat(verdict.Advice.Select(line => $"\n  {Harmless.Line(line)}"));
+            string lines = string.Concat(verdict.Advice.Select(line => $"\n  {TerminalText.Escape(line)}"));
             string advice = session.IsJson || lines.Length == 0 ? string.Empty : $" To allow it:{lines}";
             throw new CommandException($"the ACLs refuse {principal.Name}.{advice}");
         });
@@ -127,8 +127,8 @@ internal static class AclCheckCommand
     {
         session.Terminal.Text.Flush();
         string[] near =
-            [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {Harmless.Line(rule.Line)}")];
+            [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {TerminalText.Escape(rule.Line)}")];
         if (near.Length > 0) session.Note($"these ACLs come close:{string.Concat(near)}");
-        foreach (string note in verdict.Notes) session.Note($"note: {Harmless.Line(note)}");
+        foreach (string note in verdict.Notes) session.Note($"note: {TerminalText.Escape(note)}");
     }
 }

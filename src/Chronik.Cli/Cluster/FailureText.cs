@@ -10,7 +10,7 @@ internal static class FailureText
         List<string> lines = [.. report.Blocked.Select(LineOf), .. report.Letters.Select(LineOf)];
         if (report.More > 0) lines.Add($"... and {report.More} more");
         if (report.IsIncomplete) lines.Add("not all schedules and dead letters could be checked at the moment");
-        return string.Concat(lines.Select(line => $"\n{Harmless.Line(line)}"));
+        return string.Concat(lines.Select(line => $"\n{TerminalText.Escape(line)}"));
     }
 
     private static string LineOf(BlockedDelivery row)

@@ -89,7 +89,7 @@ internal static class ConfigCommand
         if (owner.Kind == ConfigResourceKind.Topic)
         {
             foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, owner.Name, wanted))
-                session.Note(Harmless.Line(warning));
+                session.Note(TerminalText.Escape(warning));
         }
 
         long changed = Stopwatch.GetTimestamp();

@@ -44,7 +44,7 @@ internal static class GroupCommands
             {
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
-                foreach (string problem in problems) session.Note(Harmless.Line($"{group.Group}: {problem}"));
+                foreach (string problem in problems) session.Note(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 
             if (session.IsJson)
@@ -58,7 +58,7 @@ internal static class GroupCommands
                 if (session.Terminal.IsOutputRead)
                 {
                     string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
-                    session.Say($"{Harmless.Line(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
+                    session.Say($"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
                 }
 
                 Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");
@@ -98,7 +98,7 @@ internal static class GroupCommands
                 try
                 {
                     await GroupDeletion.DeleteAsync(session.Cluster, name);
-                    session.Say($"{Harmless.Line(name)} is deleted");
+                    session.Say($"{TerminalText.Escape(name)} is deleted");
                 }
                 catch (ClientException e)
                 {
@@ -119,9 +119,9 @@ internal static class GroupCommands
         run.Set(command, async session =>
         {
             (string name, string read) = (session.Get(group), session.Get(topic));
-            session.Confirm(Harmless.Line($"Delete the offsets that {name} has in {read}?"));
+            session.Confirm(TerminalText.Escape($"Delete the offsets that {name} has in {read}?"));
             await OffsetDeletion.DeleteAsync(session.Cluster, name, read);
-            session.Say(Harmless.Line($"The offsets of {name} in {read} are deleted"));
+            session.Say(TerminalText.Escape($"The offsets of {name} in {read} are deleted"));
         });
         return command;
     }

@@ -95,7 +95,7 @@ internal static class ProduceCommand
                 catch (ClientException e)
                 {
                     await producer.FlushAsync(); // As after any other bad line, the records before it are written.
-                    throw new ClientException($"record {progress.Records + 1}: {Harmless.Line(e.Message)}");
+                    throw new ClientException($"record {progress.Records + 1}: {TerminalText.Escape(e.Message)}");
                 }
             }
         });

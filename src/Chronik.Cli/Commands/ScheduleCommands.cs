@@ -37,7 +37,7 @@ internal static class ScheduleCommands
             if (waiting.Total > waiting.Rows.Count)
                 session.Note($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
             if (waiting.IsIncomplete) session.Note("it is not known how many records wait: some partitions are not counted at the moment");
-            foreach (string problem in waiting.Problems) session.Note(Harmless.Line(problem));
+            foreach (string problem in waiting.Problems) session.Note(TerminalText.Escape(problem));
         });
         return command;
     }

@@ -62,7 +62,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     /// <summary>Reports success. With --json, prints nothing: programs use the exit code.</summary>
     public void Say(string done)
     {
-        if (!IsJson) terminal.Text.WriteLine(Harmless.Lines(done));
+        if (!IsJson) terminal.Text.WriteLine(TerminalText.EscapeKeepingLines(done));
     }
 
     public void Dispose()

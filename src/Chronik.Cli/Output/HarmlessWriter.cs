@@ -3,7 +3,7 @@ using Chronik.Clients;
 
 namespace Chronik.Cli;
 
-/// <summary>Passes all text through <see cref="Harmless.Lines"/>, so that no command can forget to.</summary>
+/// <summary>Passes all text through <see cref="TerminalText.EscapeKeepingLines"/>, so that no command can forget to.</summary>
 internal sealed class HarmlessWriter(TextWriter target) : TextWriter
 {
     public override Encoding Encoding => target.Encoding;
@@ -12,7 +12,7 @@ internal sealed class HarmlessWriter(TextWriter target) : TextWriter
 
     public override void Write(char[] buffer, int index, int count) => Write(new string(buffer, index, count));
 
-    public override void Write(string? value) => target.Write(Harmless.Lines(value ?? ""));
+    public override void Write(string? value) => target.Write(TerminalText.EscapeKeepingLines(value ?? ""));
 
     public override void WriteLine(string? value) => Write(value + NewLine);
 

@@ -9,7 +9,7 @@ internal sealed class Table(params string[] headings)
 
     private readonly List<string[]> _rows = [];
 
-    public void Add(params string[] row) => _rows.Add(Array.ConvertAll(row, Harmless.Line));
+    public void Add(params string[] row) => _rows.Add(Array.ConvertAll(row, TerminalText.Escape));
 
     public void Write(Terminal terminal)
     {

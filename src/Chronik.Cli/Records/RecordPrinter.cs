@@ -104,7 +104,7 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
 
     private void Put(ReadOnlySpan<byte> bytes, string? chosen)
     {
-        if (format.IsForPeople) Put(Harmless.Lines(chosen is null ? Readable(bytes) : Show(bytes, chosen).Text));
+        if (format.IsForPeople) Put(TerminalText.EscapeKeepingLines(chosen is null ? Readable(bytes) : Show(bytes, chosen).Text));
         else if (chosen is null) _text.Write(bytes);
         else Put(Show(bytes, chosen).Text);
     }

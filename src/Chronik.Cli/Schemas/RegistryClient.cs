@@ -45,7 +45,7 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
             JsonElement answer = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token));
             if (response.IsSuccessStatusCode) return answer;
             if (answer.ValueKind != JsonValueKind.Object || answer.TextField("message") is not { } message) throw new JsonException();
-            throw new RegistryRefusal(answer.NumberField("error_code") ?? (int)response.StatusCode, Harmless.Line(message));
+            throw new RegistryRefusal(answer.NumberField("error_code") ?? (int)response.StatusCode, TerminalText.Escape(message));
         }
         catch (JsonException)
         {
@@ -81,7 +81,7 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
         }
         catch (SchemaException e)
         {
-            throw new CommandException($"the schema {path} is invalid: {Harmless.Line(e.Message)}");
+            throw new CommandException($"the schema {path} is invalid: {TerminalText.Escape(e.Message)}");
         }
     }
 }

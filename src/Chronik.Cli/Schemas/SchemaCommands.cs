@@ -36,7 +36,7 @@ internal sealed class SchemaCommands(Runner run)
         {
             JsonElement answer = await registry.GetAsync(session.Get(subject) is { } name ? $"{PathOf(name)}/versions" : "subjects");
             if (answer.GetArrayLength() == 0 && Nothing.Say(session, "There is no schema. `chronik schema register` adds one.")) return;
-            Print(session, answer, answer.EnumerateArray().Select(one => Harmless.Line(one.ToString())));
+            Print(session, answer, answer.EnumerateArray().Select(one => TerminalText.Escape(one.ToString())));
         });
     }
 
@@ -81,7 +81,7 @@ internal sealed class SchemaCommands(Runner run)
             JsonElement answer = await registry.SendAsync(HttpMethod.Post, path, await file.ReadAsync(session));
             bool isCompatible = answer.FlagField("is_compatible") == true;
             IEnumerable<string> problems = answer.TryGetProperty("messages", out JsonElement messages)
-                ? messages.EnumerateArray().Select(one => Harmless.Line(one.ToString()))
+                ? messages.EnumerateArray().Select(one => TerminalText.Escape(one.ToString()))
                 : [];
             Print(session, answer, isCompatible ? [$"the schema is compatible with {session.Get(_subject)}"] : problems);
             await session.Terminal.Text.FlushAsync(session.Stop);

@@ -24,7 +24,7 @@ internal static class Refusal
             : (KafkaError)error;
 
     public static ClientException Of(string subject, KafkaError error, string? message = null) =>
-        new(Harmless.Line($"{subject}: {Explain(error, message)}")) { Error = error, Subject = subject };
+        new(TerminalText.Escape($"{subject}: {Explain(error, message)}")) { Error = error, Subject = subject };
 
     private static string Explain(KafkaError error, string? message) => error switch
     {

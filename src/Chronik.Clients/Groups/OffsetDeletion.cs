@@ -14,7 +14,7 @@ internal static class OffsetDeletion
         GroupRoster roster = await GroupDescription.RosterAsync(cluster, group) ?? throw Refusal.Of(group, KafkaError.GroupIdNotFound);
         GroupProgress progress = await GroupDescription.ProgressAsync(cluster, group, roster);
         if (!progress.Topics.Contains(topic))
-            throw new ClientException(Harmless.Line($"{group} has no offsets of {topic}. `chronik group describe` shows its topics."));
+            throw new ClientException(TerminalText.Escape($"{group} has no offsets of {topic}. `chronik group describe` shows its topics."));
         await (roster.Kind == GroupRoster.Share
             ? DeleteSharedAsync(cluster, group, topic)
             : DeleteCommittedAsync(cluster, group, topic, progress.Committed.Keys.Where(one => one.Topic == topic)));

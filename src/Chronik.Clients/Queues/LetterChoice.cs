@@ -6,7 +6,7 @@ internal sealed record LetterChoice(LetterRange Range, string? Group = null, boo
 {
     public string Topic => Range.Topic;
 
-    public string NoneOpen => $"Found no open letter{(Group is null ? "" : $" of {Harmless.Line(Group)}")} in {Topic}.";
+    public string NoneOpen => $"Found no open letter{(Group is null ? "" : $" of {TerminalText.Escape(Group)}")} in {Topic}.";
 
     public bool Includes(DeadLetter letter, LetterMarks marks) =>
         (Group is null || Group == (letter.Group ?? "")) && (IncludesHandled || !marks.Has(letter));

@@ -31,7 +31,7 @@ internal sealed class ResendTally
     public void AddRefused(DeadLetter letter, string cause)
     {
         if (++_refused <= CausesMax)
-            _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {Harmless.Line(cause)}");
+            _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {TerminalText.Escape(cause)}");
     }
 
     /// <summary>Copies are compared too: after a topic was created again, two records can have the same origin.</summary>

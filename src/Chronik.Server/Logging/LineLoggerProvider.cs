@@ -50,7 +50,7 @@ internal sealed class LineLoggerProvider(TextWriter target, ChronikOptions optio
         string line = string.Create(
             CultureInfo.InvariantCulture,
             $"{DateTime.UtcNow:O} {entry.LogLevel} {entry.Category}: {entry.Formatter(entry.State, entry.Exception)}{cause}");
-        _target.WriteLine(Harmless.Line(line.ReplaceLineEndings(" ")));
+        _target.WriteLine(TerminalText.Escape(line.ReplaceLineEndings(" ")));
     }
 
     private sealed class Logger(LineLoggerProvider provider, string category, LogLevel level) : ILogger

@@ -3,14 +3,14 @@ using System.Text;
 namespace Chronik.Clients;
 
 /// <summary>Writes the characters that a terminal would obey as escapes, such as \x1b. Clients can put them into names.</summary>
-internal static class Harmless
+internal static class TerminalText
 {
     /// <summary>For a name, a cell or a line of the log: it cannot begin another row or column, or turn its neighbours around.</summary>
-    public static string Line(string text) => Escape(text, static (all, at) =>
+    public static string Escape(string text) => Escape(text, static (all, at) =>
         char.IsControl(all[at]) || all[at] is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069'));
 
     /// <summary>Tabs and ends of lines stay. A carriage return within a line would overwrite that line.</summary>
-    public static string Lines(string text) => Escape(text, static (all, at) =>
+    public static string EscapeKeepingLines(string text) => Escape(text, static (all, at) =>
         char.IsControl(all[at]) && all.AsSpan(at) is not (['\t' or '\n', ..] or ['\r', '\n', ..]));
 
     private static string Escape(string text, Func<string, int, bool> isCommand)
