@@ -3,12 +3,14 @@ using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
-/// <summary>Follows docs/security.md from its top: runs each command, and restarts the broker with each configuration.</summary>
+/// <summary>Follows docs/security.md and its reference: runs each command, and restarts the broker with each configuration.</summary>
 /// <remarks>Only places differ from the page: addresses are on loopback, ports are free ones, and /etc/chronik is elsewhere.</remarks>
 public sealed partial class SecurityPageTests : IDisposable
 {
+    private const string RunningCluster = "## From plain to secure, without a stop";
+
     /// <summary>These sections begin with a new broker without security. In the others, settings add to those before.</summary>
-    private static readonly string[] NewBeginnings = ["## Kafka clients", "## From plain to secure, without a stop"];
+    private static readonly string[] NewBeginnings = ["## Secure a new cluster", "## Kafka clients", RunningCluster];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-page-").FullName;
     private readonly Dictionary<string, int> _ports = [];
@@ -26,21 +28,40 @@ public sealed partial class SecurityPageTests : IDisposable
     [Trait("Tier", "3")]
     public async Task All_commands_work_as_printed_and_leave_no_endpoint_open()
     {
-        await FollowAsync();
+        await SecureNewClusterAsync();
+        await FollowAsync(Page("security-reference.md"));
+        await FollowAsync(RunningCluster + Page("security.md").Split(RunningCluster)[1]);
+        AssertNoEndpointIsOpen();
+    }
+
+    [ClientFact(Client.Kcat)]
+    [Trait("Tier", "2")]
+    public async Task The_commands_for_TLS_and_the_first_login_work_as_printed()
+    {
+        await SecureNewClusterAsync();
+        await FollowAsync(Before("The broker reads the file once", Page("security-reference.md")));
+    }
+
+    private static string Page(string name) => File.ReadAllText(Path.Combine(Shell.Repository, "docs", name));
+
+    private static string Before(string text, string page) => page[..page.IndexOf(text, StringComparison.Ordinal)];
+
+    /// <summary>Also creates the certificates that all other sections use.</summary>
+    private async Task SecureNewClusterAsync()
+    {
+        await FollowAsync(Before(RunningCluster, Page("security.md")));
+        AssertNoEndpointIsOpen();
+    }
+
+    private void AssertNoEndpointIsOpen()
+    {
         string[] endpoints = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains(" endpoint "))];
         Assert.Equal(4, endpoints.Length);
         Assert.All(endpoints, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
     }
 
-    [ClientFact(Client.Kcat)]
-    [Trait("Tier", "2")]
-    public Task The_commands_for_TLS_and_the_first_login_work_as_printed() => FollowAsync(until: "The broker reads the file once");
-
-    /// <param name="until">The text at which to stop; null for the end of the page.</param>
-    private async Task FollowAsync(string? until = null)
+    private async Task FollowAsync(string page)
     {
-        string page = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "docs", "security.md"));
-        if (until is not null) page = page[..page.IndexOf(until, StringComparison.Ordinal)];
         string shell = $"set -eu; cd '{_folder}'; export CHRONIK_PROFILES=$PWD/profiles; chronik() {{ '{Shell.Chronik}' \"$@\"; }}\n";
         foreach (Match part in Part().Matches(page))
         {

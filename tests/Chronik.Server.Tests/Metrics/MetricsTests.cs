@@ -257,7 +257,7 @@ public sealed class MetricsTests
               {LagRules.StandstillMs / 1000} s, then those with the most records. The [console](console.md#groups) shows all.
             - **An unknown value has no series**, for example while a partition has no leader. A topic that the members no longer read
               has only a lag in records. [Delete its offsets](groups.md#lag) to remove that.
-            - **With ACLs**, the caller needs [Describe on the group and on the topic](security.md#http-port).
+            - **With ACLs**, the caller needs [Describe on the group and on the topic](security-reference.md#http-port).
             - **After a restore**, the lag in records includes the skipped offsets, about a billion, until the group reads the next
               record. Base alerts on the metrics in seconds.
             - A group's name with control characters, or with over {GroupSeries.NameMax} characters, is cut and ends with `~` and a hash.
