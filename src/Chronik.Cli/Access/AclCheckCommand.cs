@@ -42,33 +42,30 @@ internal static class AclCheckCommand
         AclNeed[] needs = [.. selection.Targets.SelectMany(target => NeedsOn(target, selection))];
         if (await RulesAsync(cluster) is not { } rules)
         {
-            PermissionRow[] open = [.. needs.Select(need => RowOf(need, default, []) with { Allowed = true, Reason = "ACLs are off" })];
-            return new AclVerdict(principal.Text, Allowed: true, open, [], []);
+            AccessVerdict open = AccessVerdict.WithAclsOff(needs);
+            PermissionRow[] openRows = [.. open.Permissions.Select(permission => RowOf(permission, []) with { Reason = "ACLs are off" })];
+            return new AclVerdict(principal.Text, open.IsAllowed, openRows, [], []);
         }
 
         AclSettings settings = await AclSettings.ReadAsync(cluster);
         Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
         DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
-        DeliveryCheck moves = new(check, links.Targets);
-        needs = moves.Complete(needs);
-        AclNeed[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
-        List<string> notes = [.. check.Caveats(needs), .. moves.Notes(needs)];
+        AccessVerdict verdict = AccessVerdict.Decide(check, needs, links.Targets);
+
+        // An obstacle names its own cure, so the advice covers only the refusals by ACLs.
+        AclNeed[] refused = [.. verdict.Refused.Where(permission => permission.Obstacle is null).Select(permission => permission.Need)];
+        List<string> notes = [.. verdict.Caveats, .. verdict.DeliveryNotes];
         if (links.Doubt is not null) notes.Add(links.Doubt);
         if (await UserNames.DoubtAsync(cluster, principal.Name) is { } doubt) notes.Add(doubt);
         if (selection.LacksGroup) notes.Add("a consumer in a group also needs Read on it; --group checks that");
-        if (selection.Host is null && check.HostsThatDiffer(needs).ToArray() is [_, ..] hosts)
-            notes.Add($"the answer is different from {string.Join(", ", hosts)}; --host names the client's address");
+        if (selection.Host is null && verdict.HostsThatDiffer.Length > 0)
+            notes.Add($"the answer is different from {string.Join(", ", verdict.HostsThatDiffer)}; --host names the client's address");
         if (refused.Length > 0) notes.AddRange(Unknowns(settings, check, refused));
         AclNearMisses nearMisses = new(rules, client);
-        PermissionRow[] rows =
-        [
-            .. needs.Select(need => moves.Obstacle(need) is { } obstacle
-                ? RowOf(need, default, []) with { Reason = obstacle }
-                : RowOf(need, check.Decide(need), nearMisses.Of(need))),
-        ];
+        PermissionRow[] rows = [.. verdict.Permissions.Select(permission => RowOf(permission, nearMisses.Of(permission.Need)))];
         string[] advice = [.. AclAdvice.For(principal, selection, refused, check)];
-        return new AclVerdict(principal.Text, rows.All(row => row.Allowed), rows, advice, notes);
+        return new AclVerdict(principal.Text, verdict.IsAllowed, rows, advice, notes);
     }
 
     /// <summary>Returns null if ACLs are off.</summary>
@@ -101,17 +98,19 @@ internal static class AclCheckCommand
             yield return "the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals";
     }
 
-    private static PermissionRow RowOf(AclNeed need, AclDecision decision, IEnumerable<AclRule> nearMisses)
+    private static PermissionRow RowOf(PermissionVerdict permission, IEnumerable<AclRule> nearMisses)
     {
+        (AclNeed need, AclDecision decision, string? obstacle) = permission;
         AclRow? rule = decision.Rule is null ? null : AclRows.Of(decision.Rule);
-        string reason = decision.Reason switch
+        string reason = obstacle ?? decision.Reason switch
         {
             AclReason.Rule => rule!.Line,
             AclReason.SuperUser => $"the user is in {AclSettings.SuperUsersKey}",
             AclReason.Unprotected => $"no ACL covers it, and {AclSettings.UnprotectedKey} is true",
             _ => "no ACL allows it",
         };
-        AclRow[] near = decision.Reason == AclReason.NoRule ? [.. nearMisses.Select(AclRows.Of)] : [];
+        bool lacksRule = obstacle is null && decision.Reason == AclReason.NoRule;
+        AclRow[] near = lacksRule ? [.. nearMisses.Select(AclRows.Of)] : [];
         return new PermissionRow($"{need.Operation}", need.Type.Word(), need.Name, decision.IsAllowed, reason, rule, near);
     }
 

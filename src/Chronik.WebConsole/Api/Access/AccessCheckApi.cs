@@ -25,39 +25,39 @@ internal static class AccessCheckApi
         string command = call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role));
         if (call.Api.Host.Access.Mode == AccessMode.Off)
         {
-            DecisionRow[] open = [.. needs.Select(need => RowOf(need, default) with { IsAllowed = true, Reason = "ACLs are off." })];
-            return new AccessAnswer(true, $"Yes, {user} may.", [AccessFacts.UncheckedWarning(call)!], open, command);
+            AccessVerdict open = AccessVerdict.WithAclsOff(needs);
+            DecisionRow[] rows = [.. open.Permissions.Select(permission => RowOf(permission) with { Reason = "ACLs are off." })];
+            return new AccessAnswer(open.IsAllowed, SummaryOf(open, client), [AccessFacts.UncheckedWarning(call)!], rows, command);
         }
 
         DeliveryLinks links = await DeliveryLinks.ReadAsync(call.Cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
-        DeliveryCheck moves = new(check, links.Targets);
-        needs = moves.Complete(needs);
-        DecisionRow[] rows =
-        [
-            .. needs.Select(need => moves.Obstacle(need) is { } obstacle
-                ? RowOf(need, default) with { Reason = $"The name is in use: {obstacle}." }
-                : RowOf(need, check.Decide(need))),
-        ];
-        AclRule[] refused =
-        [
-            .. needs.Where((_, i) => !rows[i].IsAllowed)
-                .Select(need => needed[0] with { Operation = need.Operation, ResourceType = need.Type, ResourceName = need.Name }),
-        ];
+        AccessVerdict verdict = AccessVerdict.Decide(check, needs, links.Targets);
         string?[] warnings =
         [
-            AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(check, needs),
-            .. check.Caveats(needs).Select(caveat => $"{caveat}."),
-            .. moves.Notes(needs).Append(links.Doubt).OfType<string>().Select(note => $"Note: {note}."),
+            AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(verdict.HostsThatDiffer),
+            .. verdict.Caveats.Select(caveat => $"{caveat}."),
+            .. verdict.DeliveryNotes.Append(links.Doubt).OfType<string>().Select(note => $"Note: {note}."),
         ];
         return new AccessAnswer(
-            refused.Length == 0, refused.Length == 0 ? $"Yes, {user} may." : $"No, {user} lacks {AclWords.Describe(refused)}.",
-            [.. warnings.OfType<string>()], rows, command);
+            verdict.IsAllowed, SummaryOf(verdict, client), [.. warnings.OfType<string>()], [.. verdict.Permissions.Select(RowOf)], command);
     }
 
-    private static DecisionRow RowOf(AclNeed need, AclDecision decision)
+    private static string SummaryOf(AccessVerdict verdict, Client client)
     {
+        string user = client.Principal.Name;
+        if (verdict.IsAllowed) return $"Yes, {user} may.";
+        return $"No, {user} lacks {AclWords.Describe(verdict.Refused.Select(permission => RuleFor(permission.Need)))}.";
+
+        AclRule RuleFor(AclNeed need) =>
+            new(need.Type, need.Name, AclPatternType.Literal, client.Principal.Text, client.Host, need.Operation, AclPermission.Allow);
+    }
+
+    private static DecisionRow RowOf(PermissionVerdict permission)
+    {
+        (AclNeed need, AclDecision decision, string? obstacle) = permission;
         string reason = decision switch
         {
+            _ when obstacle is not null => $"The name is in use: {obstacle}.",
             { Rule: { } rule } => $"By the ACL: {AclWords.Describe(rule)}.",
             { Reason: AclReason.SuperUser } => "A super user may do everything.",
             { Reason: AclReason.Unprotected } => "No ACL covers it, and allow.everyone.if.no.acl.found is on.",
@@ -68,10 +68,6 @@ internal static class AccessCheckApi
             decision.Rule is null ? null : RuleRow.Of(decision.Rule));
     }
 
-    private static string? HostWarning(AclCheck check, AclNeed[] needs)
-    {
-        if (check.Client.Host != AclRule.AnyName) return null;
-        string[] hosts = [.. check.HostsThatDiffer(needs)];
-        return hosts.Length == 0 ? null : $"Some ACLs count only from {Words.Some(hosts)}. Name the client's address to include them.";
-    }
+    private static string? HostWarning(string[] hosts) =>
+        hosts.Length == 0 ? null : $"Some ACLs count only from {Words.Some(hosts)}. Name the client's address to include them.";
 }
