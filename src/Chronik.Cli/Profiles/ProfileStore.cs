@@ -96,15 +96,26 @@ internal sealed class ProfileStore(Func<string, string?> variables)
         {
             return use();
         }
-        catch (JsonException)
+        catch (JsonException e)
         {
-            // The parser's message could quote the password.
-            throw new CommandException($"{path} is damaged. Delete it, and create the profile again.");
+            long line = (e.LineNumber ?? 0) + 1;
+            throw new CommandException(
+                $"{path} is damaged: line {line}: {CauseOf(e)}. Correct it, or delete it and create the profile again.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CommandException($"{path}: {e.Message} {FolderVariable} names another folder for profiles.");
         }
+    }
+
+    /// <summary>Returns only fixed texts, because the parser's message could quote the password.</summary>
+    private static string CauseOf(JsonException failure)
+    {
+        bool isSyntaxError = failure.InnerException is JsonException;
+        if (!isSyntaxError) return "a required value is missing, or a value has the wrong type";
+        return failure.Message.Contains("trailing comma", StringComparison.Ordinal)
+            ? "JSON allows no comma before a closing bracket"
+            : "the JSON is invalid or incomplete";
     }
 
     private CommandException Missing(string name) => new(
