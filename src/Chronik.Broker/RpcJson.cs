@@ -1,15 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Broker.Backup;
-using Chronik.Broker.Bootstrap;
-using Chronik.Broker.Controller;
-using Chronik.Broker.Coordinators;
-using Chronik.Broker.Leadership;
-using Chronik.Broker.Operations;
-using Chronik.Broker.Restarts;
-using Chronik.Broker.Schedules;
-using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 
 namespace Chronik.Broker;
@@ -18,90 +9,18 @@ namespace Chronik.Broker;
 /// The JSON format of messages about the metadata and the nodes. There are few of them, JSON is readable in a capture, and a newer node may
 /// add fields that the other one ignores.
 /// </summary>
-[JsonSerializable(typeof(Submit))]
-[JsonSerializable(typeof(CommandDone))]
-[JsonSerializable(typeof(CommandRefused))]
-[JsonSerializable(typeof(DescribeMetadataQuorum))]
-[JsonSerializable(typeof(QuorumDescribed))]
-[JsonSerializable(typeof(TransferLeaders))]
-[JsonSerializable(typeof(LeadersTransferred))]
-[JsonSerializable(typeof(NodeStopping))]
-[JsonSerializable(typeof(AskNode))]
-[JsonSerializable(typeof(NodeAnswered))]
-[JsonSerializable(typeof(FormCluster))]
-[JsonSerializable(typeof(ChangeLevel))]
-[JsonSerializable(typeof(CreateTopics))]
-[JsonSerializable(typeof(RestoreTopics))]
-[JsonSerializable(typeof(DeleteTopics))]
-[JsonSerializable(typeof(CreatePartitions))]
-[JsonSerializable(typeof(AlterConfigs))]
-[JsonSerializable(typeof(IncrementalAlterConfigs))]
-[JsonSerializable(typeof(AllocateProducerIds))]
-[JsonSerializable(typeof(RegisterBroker))]
-[JsonSerializable(typeof(ChangeLiveness))]
-[JsonSerializable(typeof(DrainBroker))]
-[JsonSerializable(typeof(ChangeIsr))]
-[JsonSerializable(typeof(AlterReassignments))]
-[JsonSerializable(typeof(ChangeReplicationFactor))]
-[JsonSerializable(typeof(CompleteReassignment))]
-[JsonSerializable(typeof(UnregisterBroker))]
-[JsonSerializable(typeof(CreateAcls))]
-[JsonSerializable(typeof(DeleteAcls))]
-[JsonSerializable(typeof(AlterCredentials))]
-[JsonSerializable(typeof(AlterQuotas))]
-[JsonSerializable(typeof(CreateToken))]
-[JsonSerializable(typeof(ExtendToken))]
-[JsonSerializable(typeof(RemoveExpiredTokens))]
-[JsonSerializable(typeof(TopicResult))]
-[JsonSerializable(typeof(ConfigResult))]
-[JsonSerializable(typeof(ProducerIdsResult))]
-[JsonSerializable(typeof(AclsDeleted))]
-[JsonSerializable(typeof(UserResult))]
-[JsonSerializable(typeof(TokenResult))]
-[JsonSerializable(typeof(Hello))]
-[JsonSerializable(typeof(Welcome))]
-[JsonSerializable(typeof(JoinRejected))]
-[JsonSerializable(typeof(Propose))]
-[JsonSerializable(typeof(Accepted))]
-[JsonSerializable(typeof(Withdrawn))]
-[JsonSerializable(typeof(Formed))]
-[JsonSerializable(typeof(DescribeNode))]
-[JsonSerializable(typeof(NodeDescribed))]
-[JsonSerializable(typeof(DescribeEndOffsets))]
-[JsonSerializable(typeof(LeaderEndOffsets))]
-[JsonSerializable(typeof(DescribeSync))]
-[JsonSerializable(typeof(SyncDescribed))]
-[JsonSerializable(typeof(BalancerRequest))]
-[JsonSerializable(typeof(BalancerAnswer))]
-[JsonSerializable(typeof(LeaveCluster))]
-[JsonSerializable(typeof(JoinTransaction))]
-[JsonSerializable(typeof(TransactionJoined))]
-[JsonSerializable(typeof(WriteMarkers))]
-[JsonSerializable(typeof(MarkersWritten))]
-[JsonSerializable(typeof(ShareStateRequest))]
-[JsonSerializable(typeof(ShareStateResponse))]
-[JsonSerializable(typeof(AwaitMetadata))]
-[JsonSerializable(typeof(MetadataPropagated))]
-[JsonSerializable(typeof(ReadSchemas))]
-[JsonSerializable(typeof(SchemaPage))]
-[JsonSerializable(typeof(PointRequest))]
-[JsonSerializable(typeof(PointAnswer))]
-[JsonSerializable(typeof(DescribeCopies))]
-[JsonSerializable(typeof(CopiesDescribed))]
-[JsonSerializable(typeof(FindWaiting))]
-[JsonSerializable(typeof(WaitingFound))]
-[JsonSerializable(typeof(AppendDelivery))]
-[JsonSerializable(typeof(DeliveryAppended))]
-[JsonSerializable(typeof(AppendSchemas))]
-[JsonSerializable(typeof(SchemasAppended))]
-internal sealed partial class RpcJson : JsonSerializerContext
+/// <remarks>
+/// Each type is prepared by reflection at its first message, so a node without peers prepares none. A property that an older node does not
+/// send keeps the value of its initializer. So the initializer of a new property must be right for older nodes.
+/// </remarks>
+internal static class RpcJson
 {
     /// <summary>The format of all messages. Short names tell subtypes apart.</summary>
     public static readonly JsonSerializerOptions Wire = new()
     {
         IgnoreReadOnlyProperties = true,
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-        TypeInfoResolver = new RpcJson().WithAddedModifier(NameSubtypes),
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { NameSubtypes } },
         Converters = { new CommandConverter(), new ConfigKeyConverter(), new PairConverter() },
     };
 
