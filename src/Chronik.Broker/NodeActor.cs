@@ -56,11 +56,8 @@ internal sealed class NodeActor : ReceiveActor
             Props.Create(() => new ControllerActor(setup.Controller, setup.Router, partitions, groups)), "controller");
         IActorRef leaderships = Context.ActorOf(Props.Create(() => new LeadershipsActor(setup.Leaderships)), LeadershipsActor.Name);
         Context.ActorOf(Props.Create(() => new IsrReporter(setup.Node, setup.Partitions, Submitter(setup.Router))), IsrReporter.Name);
-        Context.ActorOf(
-            Props.Create(() => new RpcActor(
-                controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Backups, setup.Sync)),
-            RpcActor.Name);
+        RpcReceivers receivers = new(controller, leaderships, setup.Node.Peers, setup);
+        Context.ActorOf(Props.Create(() => new RpcActor(receivers)), RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
         if (setup.Bootstrap is { } how)

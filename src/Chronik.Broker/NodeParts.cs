@@ -99,7 +99,8 @@ internal sealed class NodeParts : IDisposable
             FirstUsers = options.FirstUsers,
         };
         Task<IActorRef> controllerActor = ActorAsync(actors => actors.Controller);
-        Router = new CommandRouter(identity.NodeId, peers, Partitions, Locator, _others, Published, controllerActor);
+        NodeRpcClient rpc = new(peers, _others);
+        Router = new CommandRouter(identity.NodeId, Partitions, Locator, rpc, Published, controllerActor);
         Operator = new ClusterOperator(
             _controller, Router, Locator, controllerActor,
             () => ((ExtendedActorSystem)system).Provider.DefaultAddress is { Host: { } host, Port: { } port } ? $"{host}:{port}" : null);
@@ -108,28 +109,27 @@ internal sealed class NodeParts : IDisposable
             Predecessor = identity.Predecessor,
             Workers = Node.Workers,
         };
-        Mover = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
+        Mover = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, rpc, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
-        NodeRpcClient calls = new(Node, _others);
-        Backup = new NodeBackup(Node, Partitions, calls, Restore);
+        Backup = new NodeBackup(Node, Partitions, rpc, Restore);
         Backup.Backups.Points.TellCoordinator = (id, hold) => TransactionCoordinators.Find(id.Partition)?.Tell(hold, ActorRefs.NoSender);
-        Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
+        Transactions = new TransactionRouter(Node, Locator, rpc, Router, TransactionCoordinators, Markers);
         MetadataReader metadata = new(Partitions, Published);
-        _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
-        Shares = new ShareRouter(Node, Locator, Partitions, calls);
-        Jumps = new HiddenJumps(Node, Locator, Partitions, calls);
+        _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, rpc).WaitAsync);
+        Shares = new ShareRouter(Node, Locator, Partitions, rpc);
+        Jumps = new HiddenJumps(Node, Locator, Partitions, rpc);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
-        LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, calls.AskAsync);
+        LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, rpc.AskAsync);
         Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new DeliveryRouter(Node, Partitions, leaders), Node.Time);
-        Node.SendDelivery = Schedules.Moves.SendAsync;
+        Node.SendDelivery = Schedules.Deliveries.SendAsync;
         _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
             () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time, options.Settings.SchemaMemory));
-        Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
-        RestartSetup restarts = new(Node, Partitions, peers, Locator.InSyncOf, calls.AskAsync);
+        Requests = new NodeRequests(identity.NodeId, rpc, Published);
+        RestartSetup restarts = new(Node, Partitions, peers, Locator.InSyncOf, rpc.AskAsync);
         _sync = new SyncCheck(restarts);
         CatchUp = new CatchUpProbe(_sync, time);
         StopCheck = new StopCheck(restarts, _sync);

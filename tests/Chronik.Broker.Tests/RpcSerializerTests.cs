@@ -105,6 +105,30 @@ public sealed class RpcSerializerTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Every_message_is_in_the_table_once_and_has_a_json_contract()
+    {
+        IEnumerable<Type> messages =
+            typeof(RpcTable).Assembly.GetTypes().Where(type => type.IsClass && type.IsAssignableTo(typeof(IRpcMessage)));
+        Assert.Equal(messages.Select(type => type.Name).Order(), RpcTable.Formats().Select(format => format.Type.Name).Order());
+        Assert.All(messages, type => Assert.IsType(type, JsonSerializer.Deserialize("{}", type, RpcJson.Wire)));
+    }
+
+    [Fact]
+    public void A_property_that_an_older_node_omits_keeps_its_initial_value()
+    {
+        Formed formed = JsonSerializer.Deserialize<Formed>("""{"ClusterId":"c","MetadataVoters":[]}""", RpcJson.Wire)!;
+        Assert.Equal(FeatureLevel.Oldest, formed.Level);
+    }
+
+    [Fact]
+    public void An_internal_property_is_written_in_its_place_and_read()
+    {
+        const string Json =
+            """{"Name":"t","PartitionCount":1,"ReplicationFactor":3,"HasDefaultFactor":true,"Assignments":[],"Configs":[]}""";
+        Assert.Equal(Json, JsonSerializer.Serialize(JsonSerializer.Deserialize<NewTopic>(Json, RpcJson.Wire), RpcJson.Wire));
+    }
+
+    [Fact]
     public void Unknown_fields_are_ignored_and_unknown_messages_refused()
     {
         RpcSerializer serializer = new((ExtendedActorSystem)_system);

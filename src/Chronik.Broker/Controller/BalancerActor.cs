@@ -216,7 +216,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
             if (_setup.Node.Peers.IsAlive(broker.Id))
             {
-                _setup.Others.Find(broker.Id)?.Rpc.Tell(LeaveCluster.Instance, _self);
+                _setup.Rpc.Tell(broker.Id, LeaveCluster.Instance, _self);
                 continue;
             }
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -14,16 +13,14 @@ namespace Chronik.Broker.Controller;
 /// </summary>
 internal sealed class CommandRouter(
     NodeId self,
-    PeerHub peers,
     LocalPartitions partitions,
     PartitionLocator locator,
-    PeerRegistry others,
+    NodeRpcClient rpc,
     PublishedMetadata published,
     Task<IActorRef> controller)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1); // Extra time for an answer that is sent just at the timeout.
-    private static readonly TimeSpan LossInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The leader of the metadata, or <see cref="NodeId.None"/> when unknown.</summary>
     public NodeId Controller => locator.LeaderOf(PartitionId.Metadata);
@@ -100,10 +97,10 @@ internal sealed class CommandRouter(
     /// <summary>Another node's answer; null when the node is unreachable, too old, or too slow.</summary>
     public async Task<object?> AskNodeAsync(NodeId node, IAdminMessage message, TimeSpan timeout)
     {
-        if (peers.LevelWith(node) < FeatureLevel.Operable || !peers.IsAlive(node) || others.Find(node) is not { } peer) return null;
+        if (!rpc.Supports(node, FeatureLevel.Operable) || !rpc.IsReachable(node)) return null;
         try
         {
-            return await peer.Rpc.Ask<object>(message, timeout).ConfigureAwait(false);
+            return await rpc.AskUntilTimeoutAsync<object>(node, message, timeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
@@ -115,7 +112,7 @@ internal sealed class CommandRouter(
     public async Task<object?> AskControllerAsync(IRpcMessage message, TimeSpan timeout)
     {
         NodeId leader = Controller;
-        if (message is IAdminMessage && leader.IsSome && peers.LevelWith(leader) < FeatureLevel.Operable) return null;
+        if (message is IAdminMessage && leader.IsSome && !rpc.Supports(leader, FeatureLevel.Operable)) return null;
         if (leader == self)
         {
             if (message is DescribeMetadataQuorum)
@@ -126,19 +123,12 @@ internal sealed class CommandRouter(
 
         if (!leader.IsSome && partitions.Find(PartitionId.Metadata)?.View.Failure is { } failure)
             return new CommandRefused(KafkaError.KafkaStorageError, failure);
-        if (leader.IsSome && message is Submit { Command: { } command } && command.Since > peers.LevelWith(leader) && peers.IsAlive(leader))
+        if (leader.IsSome && message is Submit { Command: { } command } && rpc.IsTooOld(leader, command.Since))
             return new CommandRefused(
                 KafkaError.UnsupportedVersion,
                 $"the controller, node {leader}, is of an older version that does not know {command.GetType().Name}");
-        if (!leader.IsSome || !peers.IsAlive(leader) || others.Find(leader) is not { } peer) return null;
-        Task<object> answer = peer.Rpc.Ask<object>(message, timeout + Grace);
-        while (await Task.WhenAny(answer, Task.Delay(LossInterval)).ConfigureAwait(false) != answer)
-        {
-            if (peers.IsAlive(leader)) continue;
-            answer.Abandon();
-            return new CommandRefused(KafkaError.RequestTimedOut, $"controller {leader} was lost before it answered");
-        }
-
-        return await answer.ConfigureAwait(false);
+        if (!rpc.IsReachable(leader)) return null;
+        object? answer = await rpc.AskUntilLostAsync(leader, message, timeout + Grace).ConfigureAwait(false);
+        return answer ?? new CommandRefused(KafkaError.RequestTimedOut, $"controller {leader} was lost before it answered");
     }
 }

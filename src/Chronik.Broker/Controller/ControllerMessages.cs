@@ -52,6 +52,8 @@ internal sealed record ControllerSetup(
     PublishedMetadata Published,
     Action<Exception> Failed)
 {
+    public NodeRpcClient Rpc => new(Node.Peers, Others);
+
     /// <summary>An unreachable broker is recorded as down after this time.</summary>
     public TimeSpan FenceAfter { get; init; } = TimeSpan.FromSeconds(10);
 

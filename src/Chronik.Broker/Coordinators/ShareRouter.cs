@@ -1,5 +1,6 @@
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Groups;
 using Chronik.Model;
 using Chronik.Replication;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;

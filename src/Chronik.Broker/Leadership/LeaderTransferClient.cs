@@ -8,7 +8,7 @@ namespace Chronik.Broker.Leadership;
 
 /// <summary>Asks the leaders of partitions, on any node, to transfer their leadership. Thread-safe.</summary>
 internal sealed class LeaderTransferClient(
-    NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, PeerRegistry others, Task<IActorRef> leaderships)
+    NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, NodeRpcClient rpc, Task<IActorRef> leaderships)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1); // Extra time for an answer that is sent just at the timeout.
@@ -93,16 +93,16 @@ internal sealed class LeaderTransferClient(
                 IActorRef here = await leaderships.ConfigureAwait(false);
                 answer = await here.Ask<LeadersTransferred>(request, timeout + Grace).ConfigureAwait(false);
             }
-            else if (peers.LevelWith(leader) < LeadershipsActor.Level && peers.IsAlive(leader))
+            else if (rpc.IsTooOld(leader, LeadershipsActor.Level))
             {
                 string why = $"node {leader}, which leads it, runs an older version that cannot transfer leaderships";
                 ItemResult old = new(KafkaError.UnsupportedVersion, why);
                 foreach (int item in items) results[item] = old;
                 return;
             }
-            else if (others.Find(leader) is { } peer)
+            else if (rpc.IsKnown(leader))
             {
-                answer = await peer.Rpc.Ask<LeadersTransferred>(request, timeout + Grace).ConfigureAwait(false);
+                answer = await rpc.AskUntilTimeoutAsync<LeadersTransferred>(leader, request, timeout + Grace).ConfigureAwait(false);
             }
             else
             {

@@ -172,6 +172,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 internal sealed record LeadershipsSetup(
     NodeContext Node, LocalPartitions Partitions, PartitionLocator Locator, PublishedMetadata Published, PeerRegistry Others)
 {
+    public NodeRpcClient Rpc => new(Node.Peers, Others);
+
     /// <summary>
     /// Transfers at the same time. More of them would take longer each, and a partition has no leader during its transfer.
     /// </summary>

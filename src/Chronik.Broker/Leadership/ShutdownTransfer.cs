@@ -78,8 +78,8 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
         _stop!.ToldAt = setup.Node.Time.GetTimestamp();
         foreach (PeerEntry other in setup.Others.All)
         {
-            if (setup.Node.Peers.LevelWith(other.Id) < LeadershipsActor.Level) continue;
-            other.Rpc.Tell(new NodeStopping(setup.Node.Self), ActorRefs.NoSender);
+            if (!setup.Rpc.Supports(other.Id, LeadershipsActor.Level)) continue;
+            setup.Rpc.Tell(other.Id, new NodeStopping(setup.Node.Self), ActorRefs.NoSender);
         }
     }
 

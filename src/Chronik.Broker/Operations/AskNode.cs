@@ -23,7 +23,7 @@ internal sealed record NodeAnswered(JsonElement? Answer, string? Refusal) : IRpc
 
 /// <summary>Asks other nodes about themselves, and answers their requests. Thread-safe.</summary>
 /// <remarks>Answers are limited to 1 MiB. A node that does not answer in time is reported as such; that is not an error.</remarks>
-internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerRegistry others, PublishedMetadata published)
+internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMetadata published)
 {
     private const int AnswerBytesMax = 1 << 20;
 
@@ -35,14 +35,14 @@ internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerRegistry othe
     {
         AskNode ask = new(AskNode.CurrentVersion, request);
         if (node == self) return Unpacked(await AnswerAsync(ask).ConfigureAwait(false));
-        if (!peers.IsAlive(node) || others.Find(node) is not { } peer) return (null, "it cannot be reached");
+        if (!rpc.IsReachable(node)) return (null, "it cannot be reached");
 
         // An older node would treat the request as a damaged message.
         if (published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.Protocol.Max < FeatureLevel.Operable)
             return (null, "its version is too old to answer");
         try
         {
-            return await peer.Rpc.Ask<object>(ask, timeout).ConfigureAwait(false) is NodeAnswered answered
+            return await rpc.AskUntilTimeoutAsync<object>(node, ask, timeout).ConfigureAwait(false) is NodeAnswered answered
                 ? Unpacked(answered)
                 : (null, "its answer is not understood");
         }

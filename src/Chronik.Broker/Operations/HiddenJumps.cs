@@ -1,5 +1,5 @@
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;

@@ -1,4 +1,4 @@
-using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -8,7 +8,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Schedules;
 
 /// <summary>The services of a node that an <see cref="IdWrite"/> needs.</summary>
-internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Moves, TimeProvider Time);
+internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Deliveries, TimeProvider Time);
 
 /// <summary>Makes the replacements and cancellations of one batch hold in the schedule's other partitions.</summary>
 /// <remarks>
@@ -160,7 +160,7 @@ internal sealed class IdWrite
                 batch.AddEncoded(NowMs, records[records.End()]);
             }
 
-            DeliveryAppended answer = await _node.Moves.AppendAsync(new PartitionId(_partition.Topic, offsets.Key), batch.Build());
+            DeliveryAppended answer = await _node.Deliveries.AppendAsync(new PartitionId(_partition.Topic, offsets.Key), batch.Build());
             if (answer.Error != KafkaError.None) return $"partition {offsets.Key}: {answer.Message ?? answer.Error.ToString()}";
         }
 

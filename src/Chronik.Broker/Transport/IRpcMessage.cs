@@ -1,4 +1,4 @@
 namespace Chronik.Broker.Controller;
 
-/// <summary>A message between nodes about the metadata. <see cref="RpcSerializer"/> writes it as JSON.</summary>
+/// <summary>A message between nodes. <see cref="RpcTable"/> lists it, and <see cref="RpcSerializer"/> writes it as JSON.</summary>
 internal interface IRpcMessage;

@@ -14,7 +14,7 @@ public sealed partial class FormatsTests
         List<string> missing = new();
         Collect("src/Chronik.Metadata/Records/MetadataRecordCodec.cs", Numbered(), m => $"| {m.Groups["number"]} | {m.Groups["name"]} |");
         Collect("src/Chronik.Broker/Transport/FrameFormat.cs", Numbered(), m => $"| {m.Groups["number"]} | ");
-        Collect("src/Chronik.Broker/RpcSerializer.cs", Manifest(), m => $"`{m.Groups["manifest"]}`");
+        Collect("src/Chronik.Broker/RpcTable.cs", Manifest(), m => $"`{m.Groups["manifest"]}`");
         Collect("src/Chronik.Broker/Partitions/ReplicaEventSerializer.cs", EventManifest(), m => $"`{m.Groups["manifest"]}`");
         Repository.Empty(missing, $"{Page} lists every record and message, and the level that it belongs to");
 
@@ -32,7 +32,7 @@ public sealed partial class FormatsTests
     [GeneratedRegex(@"^ {4,8}(?<name>[A-Z]\w+) = (?<number>\d+),", RegexOptions.Multiline)]
     private static partial Regex Numbered();
 
-    [GeneratedRegex("\\[\"(?<manifest>[a-z-]+-\\d+)\"\\]")]
+    [GeneratedRegex("\"(?<manifest>[a-z-]+-\\d+)\"")]
     private static partial Regex Manifest();
 
     [GeneratedRegex("Manifest = \"(?<manifest>[a-z-]+-\\d+)\";")]

@@ -1,11 +1,11 @@
 using Chronik.Broker.Controller;
-using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
-namespace Chronik.Broker.Coordinators;
+namespace Chronik.Broker.Partitions;
 
 /// <summary>To /user/chronik/rpc of a partition's leader: append a mover's batch. Answered with <see cref="DeliveryAppended"/>.</summary>
 internal sealed record AppendDelivery(Guid Topic, int Partition, byte[] Batch) : IRpcMessage;

@@ -1,7 +1,7 @@
 using Chronik.Broker.Controller;
 using Chronik.Model;
 
-namespace Chronik.Broker.Coordinators;
+namespace Chronik.Broker.Transport;
 
 /// <summary>Asks the leader of a partition, on this node or on another one. Thread-safe.</summary>
 /// <remarks>

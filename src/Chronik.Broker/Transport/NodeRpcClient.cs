@@ -1,0 +1,67 @@
+using Akka.Actor;
+using Chronik.Broker.Controller;
+using Chronik.Broker.Threads;
+using Chronik.Broker.Transport;
+using Chronik.Model;
+
+namespace Chronik.Broker;
+
+/// <summary>Sends all requests to /user/chronik/rpc of other nodes. <c>RpcTable</c> lists the requests. Thread-safe.</summary>
+/// <remarks>
+/// Most callers use <see cref="AskAsync"/>. A caller that must report why there is no answer first checks the node itself, and then uses
+/// <see cref="AskUntilLostAsync"/> or <see cref="AskUntilTimeoutAsync"/>.
+/// </remarks>
+internal sealed class NodeRpcClient(PeerHub peers, PeerRegistry registry)
+{
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan LossCheckInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>True once this node knows the other one's address. It never forgets an address.</summary>
+    public bool IsKnown(NodeId node) => registry.Find(node) is not null;
+
+    public bool IsReachable(NodeId node) => node.IsSome && peers.IsAlive(node) && IsKnown(node);
+
+    /// <summary>True if the node is known to understand the requests of a feature level.</summary>
+    public bool Supports(NodeId node, int level) => peers.LevelWith(node) >= level;
+
+    /// <summary>True if the node is alive and lacks a feature level. The version of a lost node is unknown.</summary>
+    public bool IsTooOld(NodeId node, int level) => !Supports(node, level) && peers.IsAlive(node);
+
+    /// <summary>Sends a message that has no answer, unless the node is unknown.</summary>
+    public void Tell(NodeId node, IRpcMessage message, IActorRef? sender) => registry.Find(node)?.Rpc.Tell(message, sender);
+
+    /// <summary>Returns null if the node is unreachable, is lost meanwhile, or does not answer in <see cref="RequestTimeout"/>.</summary>
+    public async Task<object?> AskAsync(NodeId node, IRpcMessage request)
+    {
+        if (!IsReachable(node)) return null;
+        try
+        {
+            return await AskUntilLostAsync(node, request, RequestTimeout).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is AskTimeoutException or TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Asks a known node. Returns null as soon as the node is lost; it may still have carried out the request.</summary>
+    /// <exception cref="AskTimeoutException">The node has not answered in time.</exception>
+    public async Task<object?> AskUntilLostAsync(NodeId node, IRpcMessage request, TimeSpan timeout)
+    {
+        Task<object> answer = AskUntilTimeoutAsync<object>(node, request, timeout);
+        while (await Task.WhenAny(answer, Task.Delay(LossCheckInterval)).ConfigureAwait(false) != answer)
+        {
+            if (peers.IsAlive(node)) continue;
+            answer.Abandon();
+            return null;
+        }
+
+        return await answer.ConfigureAwait(false);
+    }
+
+    /// <summary>Asks a known node, and keeps waiting even if the node is lost meanwhile.</summary>
+    /// <exception cref="AskTimeoutException">The node has not answered in time.</exception>
+    public Task<TAnswer> AskUntilTimeoutAsync<TAnswer>(NodeId node, IRpcMessage request, TimeSpan timeout) =>
+        registry.Find(node)!.Rpc.Ask<TAnswer>(request, timeout);
+}
