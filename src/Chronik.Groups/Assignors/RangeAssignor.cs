@@ -40,7 +40,12 @@ internal static class RangeAssignor
         {
             foreach (CataloguedTopic topic in members[member].Topics)
             {
-                if (!subscribers.TryGetValue(topic, out List<int>? list)) subscribers.Add(topic, list = []);
+                if (!subscribers.TryGetValue(topic, out List<int>? list))
+                {
+                    list = [];
+                    subscribers.Add(topic, list);
+                }
+
                 list.Add(member);
             }
         }

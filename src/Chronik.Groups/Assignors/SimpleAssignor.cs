@@ -16,69 +16,85 @@ internal static class SimpleAssignor
     public static PartitionSet[] Assign(IReadOnlyList<Subscriber> members, Func<PartitionId, bool> mayAssign)
     {
         List<PartitionId>[] assigned = [.. members.Select(_ => new List<PartitionId>())];
-        if (members.All(member => member.Topics == members[0].Topics || member.Topics.SequenceEqual(members[0].Topics)))
+        bool haveSameTopics = members.All(member => member.Topics == members[0].Topics || member.Topics.SequenceEqual(members[0].Topics));
+        if (!haveSameTopics)
         {
-            if (members.Count > 0)
-                Share(members[0].Topics, [.. members.Select((member, i) => new ShareSubscriber(member.Target, assigned[i]))]);
+            AssignEachTopic(members, assigned, mayAssign);
         }
-        else
+        else if (members.Count > 0)
         {
-            ILookup<TopicId, GrantedPartition>[] had = [.. members.Select(member => member.Target.ToLookup(one => one.Id.Topic))];
-            ILookup<CataloguedTopic, int> subscribers =
-                members.SelectMany((member, i) => member.Topics.Select(topic => (topic, i))).ToLookup(one => one.topic, one => one.i);
-            foreach (IGrouping<CataloguedTopic, int> topic in subscribers)
-                Share([topic.Key], [.. topic.Select(i => new ShareSubscriber(had[i][topic.Key.Id], assigned[i]))]);
+            ShareSubscriber[] subscribers = [.. members.Select((member, i) => new ShareSubscriber(member.Target, assigned[i]))];
+            Distribute([.. members[0].Topics.SelectMany(PartitionsOf).Where(mayAssign)], subscribers);
         }
 
         return [.. assigned.Select(partitions => PartitionSet.From(partitions))];
+    }
 
-        void Share(IReadOnlyList<CataloguedTopic> topics, ShareSubscriber[] subscribers)
+    /// <summary>With different subscriptions, each topic is distributed among its own subscribers.</summary>
+    private static void AssignEachTopic(IReadOnlyList<Subscriber> members, List<PartitionId>[] assigned, Func<PartitionId, bool> mayAssign)
+    {
+        ILookup<TopicId, GrantedPartition>[] previousTargets =
+            [.. members.Select(member => member.Target.ToLookup(partition => partition.Id.Topic))];
+        ILookup<CataloguedTopic, int> membersByTopic = members
+            .SelectMany((member, i) => member.Topics.Select(topic => (Topic: topic, Member: i)))
+            .ToLookup(subscription => subscription.Topic, subscription => subscription.Member);
+        foreach (IGrouping<CataloguedTopic, int> membersOfTopic in membersByTopic)
         {
-            PartitionId[] partitions = [.. topics.SelectMany(topic =>
-                Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionId(topic.Id, i)).Where(mayAssign))];
-            if (partitions.Length > 0) SimpleAssignor.Share(partitions, subscribers);
+            CataloguedTopic topic = membersOfTopic.Key;
+            ShareSubscriber[] subscribers = [.. membersOfTopic.Select(i => new ShareSubscriber(previousTargets[i][topic.Id], assigned[i]))];
+            Distribute([.. PartitionsOf(topic).Where(mayAssign)], subscribers);
         }
     }
 
-    private static void Share(PartitionId[] partitions, ShareSubscriber[] subscribers)
+    private static IEnumerable<PartitionId> PartitionsOf(CataloguedTopic topic) =>
+        Enumerable.Range(0, topic.PartitionCount).Select(partition => new PartitionId(topic.Id, partition));
+
+    /// <summary>A partition has one slot for each member that is to read it. Members keep their old slots, then take free ones.</summary>
+    private static void Distribute(PartitionId[] partitions, ShareSubscriber[] subscribers)
     {
-        int each = (subscribers.Length + partitions.Length - 1) / partitions.Length; // Members of a partition.
-        Dictionary<PartitionId, int> places = partitions.ToDictionary(partition => partition, _ => each);
+        if (partitions.Length == 0) return;
+        int slotsPerPartition = (subscribers.Length + partitions.Length - 1) / partitions.Length;
+        Dictionary<PartitionId, int> freeSlots = partitions.ToDictionary(partition => partition, _ => slotsPerPartition);
         int[] missing = new int[subscribers.Length];
         HashSet<PartitionId>[] kept = new HashSet<PartitionId>[subscribers.Length];
         for (int i = 0; i < subscribers.Length; i++)
         {
-            missing[i] = Portion(i + 1) - Portion(i);
+            missing[i] = SlotsOfFirst(i + 1) - SlotsOfFirst(i);
             kept[i] = [];
-            foreach (GrantedPartition had in subscribers[i].PreviousTarget)
+            foreach (GrantedPartition previous in subscribers[i].PreviousTarget)
             {
                 if (missing[i] == 0) break;
-                if (!places.TryGetValue(had.Id, out int free) || free == 0) continue;
-                places[had.Id]--;
+                if (!freeSlots.TryGetValue(previous.Id, out int free) || free == 0) continue;
+                freeSlots[previous.Id]--;
                 missing[i]--;
-                kept[i].Add(had.Id);
+                kept[i].Add(previous.Id);
             }
         }
 
-        // Partitions with the most free places first, so that none stays without a member.
-        LinkedList<PartitionId> rest =
-            new(Enumerable.Range(0, each).SelectMany(round => partitions.Where(one => places[one] >= each - round)));
+        // List each partition once for each free slot. Those with the most come first, so that none stays without a member.
+        LinkedList<PartitionId> unassigned = [];
+        for (int minFree = slotsPerPartition; minFree > 0; minFree--)
+        {
+            foreach (PartitionId partition in partitions)
+                if (freeSlots[partition] >= minFree) unassigned.AddLast(partition);
+        }
+
         for (int i = 0; i < subscribers.Length; i++)
         {
-            for (LinkedListNode<PartitionId>? node = rest.First; node is not null && missing[i] > 0;)
+            for (LinkedListNode<PartitionId>? node = unassigned.First; node is not null && missing[i] > 0;)
             {
-                LinkedListNode<PartitionId> place = node;
+                LinkedListNode<PartitionId> slot = node;
                 node = node.Next;
-                if (!kept[i].Add(place.Value)) continue;
-                rest.Remove(place);
+                if (!kept[i].Add(slot.Value)) continue;
+                unassigned.Remove(slot);
                 missing[i]--;
             }
 
             subscribers[i].Assigned.AddRange(kept[i]);
         }
 
-        // All places together, spread evenly over the members.
-        int Portion(int i) => (int)((((long)each * partitions.Length * i) + subscribers.Length - 1) / subscribers.Length);
+        // The slots of the first i members together, when all slots are spread evenly.
+        int SlotsOfFirst(int i) => (int)((((long)slotsPerPartition * partitions.Length * i) + subscribers.Length - 1) / subscribers.Length);
     }
 
     /// <summary>A member that gets a part of some topics.</summary>

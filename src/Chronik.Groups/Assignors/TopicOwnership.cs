@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>A topic, its subscribers, and the owner of each partition, while <see cref="UniformAssignor"/> works.</summary>
-/// <remarks>Members are numbers: their places in the list of all members. The array of loads has the partitions of each.</remarks>
+/// <remarks>A member is its index in the list of all members. <c>load</c> has each member's number of partitions, of all topics.</remarks>
 internal sealed class TopicOwnership : IComparable<TopicOwnership>
 {
     private const int Free = -1;
@@ -29,13 +29,20 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
         {
             foreach (CataloguedTopic topic in members[member].Topics)
             {
-                if (!topics.TryGetValue(topic.Id, out TopicOwnership? shared)) topics.Add(topic.Id, shared = new TopicOwnership(topic));
-                shared._subscribers.Add(member);
+                if (!topics.TryGetValue(topic.Id, out TopicOwnership? ownership))
+                {
+                    ownership = new TopicOwnership(topic);
+                    topics.Add(topic.Id, ownership);
+                }
+
+                ownership._subscribers.Add(member);
             }
 
-            foreach (GrantedPartition had in members[member].Target)
-                if (topics.TryGetValue(had.Id.Topic, out TopicOwnership? shared) && shared.Keep(member, had.Id.Partition))
-                    load[member]++;
+            foreach (GrantedPartition previous in members[member].Target)
+            {
+                if (!topics.TryGetValue(previous.Id.Topic, out TopicOwnership? ownership)) continue;
+                if (ownership.TryKeep(member, previous.Id.Partition)) load[member]++;
+            }
         }
 
         return [.. topics.Values];
@@ -60,39 +67,50 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
             if (_owners[partition] != Free) continue;
             int member = least.Dequeue();
             _owners[partition] = member;
-            least.Enqueue(member, (++load[member], member));
+            load[member]++;
+            least.Enqueue(member, (load[member], member));
         }
     }
 
-    /// <summary>Moves partitions from the most to the least loaded subscribers. Returns true when one has moved.</summary>
+    /// <summary>Reassigns partitions from the most to the least loaded subscribers. Returns true if an owner has changed.</summary>
     public bool Balance(int[] load)
     {
         Dictionary<int, Stack<int>> partitionsOf = [];
         for (int partition = 0; partition < _owners.Length; partition++)
         {
-            if (!partitionsOf.TryGetValue(_owners[partition], out Stack<int>? stack)) partitionsOf.Add(_owners[partition], stack = []);
+            if (!partitionsOf.TryGetValue(_owners[partition], out Stack<int>? stack))
+            {
+                stack = [];
+                partitionsOf.Add(_owners[partition], stack);
+            }
+
             stack.Push(partition);
         }
 
         SortedSet<(int Load, int Member)> all = [.. _subscribers.Select(member => (load[member], member))];
         SortedSet<(int Load, int Member)> givers = [.. partitionsOf.Keys.Select(member => (load[member], member))];
-        bool hasMoved = false;
+        bool hasChanged = false;
         while (givers.Count > 0 && givers.Max.Load - all.Min.Load > 1)
         {
             int from = givers.Max.Member;
             int to = all.Min.Member;
             int partition = partitionsOf[from].Pop();
-            if (!partitionsOf.TryGetValue(to, out Stack<int>? stack)) partitionsOf.Add(to, stack = []);
+            if (!partitionsOf.TryGetValue(to, out Stack<int>? stack))
+            {
+                stack = [];
+                partitionsOf.Add(to, stack);
+            }
+
             stack.Push(partition);
             _owners[partition] = to;
-            Change(from, -1);
-            Change(to, 1);
-            hasMoved = true;
+            AddLoad(from, -1);
+            AddLoad(to, 1);
+            hasChanged = true;
         }
 
-        return hasMoved;
+        return hasChanged;
 
-        void Change(int member, int by)
+        void AddLoad(int member, int by)
         {
             all.Remove((load[member], member));
             givers.Remove((load[member], member));
@@ -102,9 +120,10 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
         }
     }
 
-    private bool Keep(int member, int partition)
+    private bool TryKeep(int member, int partition)
     {
-        if (_subscribers[^1] != member || partition >= _owners.Length || _owners[partition] != Free) return false;
+        bool isSubscriber = _subscribers[^1] == member; // Members are added in order, so the current one is the last.
+        if (!isSubscriber || partition >= _owners.Length || _owners[partition] != Free) return false;
         _owners[partition] = member;
         return true;
     }

@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Gives all members about the same number of partitions, and moves as few as possible. When all subscribe to the same topics, the numbers
-/// differ by 1 at most.
+/// Gives all members about the same number of partitions, and reassigns as few as possible. When all subscribe to the same topics, the
+/// numbers differ by 1 at most.
 /// </summary>
 internal static class UniformAssignor
 {
@@ -17,8 +17,8 @@ internal static class UniformAssignor
     {
         if (members.Count == 0) return [];
         IReadOnlyList<CataloguedTopic> first = members[0].Topics;
-        bool isSame = members.All(member => ReferenceEquals(member.Topics, first) || member.Topics.SequenceEqual(first));
-        return isSame ? AssignSame(members, first) : AssignDifferent(members);
+        bool haveSameTopics = members.All(member => ReferenceEquals(member.Topics, first) || member.Topics.SequenceEqual(first));
+        return haveSameTopics ? AssignSame(members, first) : AssignDifferent(members);
     }
 
     private static PartitionSet[] AssignSame(IReadOnlyList<Subscriber> members, IReadOnlyList<CataloguedTopic> topics)
@@ -31,14 +31,15 @@ internal static class UniformAssignor
         for (int i = 0; i < members.Count; i++)
         {
             bool hasExtra = extra > 0;
-            int most = quota + (hasExtra ? 1 : 0);
-            assigned[i] = new List<PartitionId>(most);
-            foreach (GrantedPartition had in members[i].Target)
-                if (assigned[i].Count < most && free.Remove(had.Id))
-                    assigned[i].Add(had.Id);
+            int maxCount = quota + (hasExtra ? 1 : 0);
+            assigned[i] = new List<PartitionId>(maxCount);
+            foreach (GrantedPartition previous in members[i].Target)
+                if (assigned[i].Count < maxCount && free.Remove(previous.Id))
+                    assigned[i].Add(previous.Id);
 
-            // Leave the extra place to members that may fill it with what they had.
-            if (hasExtra && assigned[i].Count < most && members.Count - i > extra) hasExtra = false;
+            // A member without a previous partition for the extra slot leaves it to a later member, which may have one.
+            bool othersCanTakeExtra = members.Count - i > extra;
+            if (hasExtra && assigned[i].Count < maxCount && othersCanTakeExtra) hasExtra = false;
             if (hasExtra) extra--;
             room[i] = quota + (hasExtra ? 1 : 0) - assigned[i].Count;
         }
@@ -63,9 +64,9 @@ internal static class UniformAssignor
         foreach (TopicOwnership topic in topics) topic.AssignFree(load);
         for (int round = 0; round < BalancingRounds; round++)
         {
-            bool hasMoved = false;
-            foreach (TopicOwnership topic in topics) hasMoved |= topic.Balance(load);
-            if (!hasMoved) break;
+            bool hasChanged = false;
+            foreach (TopicOwnership topic in topics) hasChanged |= topic.Balance(load);
+            if (!hasChanged) break;
         }
 
         List<PartitionId>[] assigned = [.. load.Select(count => new List<PartitionId>(count))];
