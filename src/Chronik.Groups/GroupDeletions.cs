@@ -10,7 +10,7 @@ internal sealed class GroupDeletions(GroupTable table)
     public void DeleteGroups(GroupCall call, DeleteGroupsRequest request)
     {
         DeleteGroupsResponse response = new();
-        int open = 1; // This loop, and the groups that are being deleted.
+        int unfinished = 1; // This loop, and the groups that are being deleted.
         foreach (string groupId in request.GroupsNames)
         {
             DeleteGroupsResponse.DeletableGroupResult result = new() { GroupId = groupId };
@@ -20,7 +20,7 @@ internal sealed class GroupDeletions(GroupTable table)
             else if (!group.Membership.IsEmpty || group.Pending.Count > 0) result.ErrorCode = (short)KafkaError.NonEmptyGroup;
             else
             {
-                open++;
+                unfinished++;
                 group.Membership.Leave(error =>
                 {
                     if (error != KafkaError.None || group.IsDead) Finish(result, error);
@@ -34,7 +34,8 @@ internal sealed class GroupDeletions(GroupTable table)
         void Finish(DeleteGroupsResponse.DeletableGroupResult? result, KafkaError error)
         {
             if (result is not null) result.ErrorCode = (short)error;
-            if (--open == 0) table.Reply(call.Token, response);
+            unfinished--;
+            if (unfinished == 0) table.Reply(call.Token, response);
         }
     }
 
@@ -64,10 +65,11 @@ internal sealed class GroupDeletions(GroupTable table)
     public void DeleteOffsets(GroupCall call, OffsetDeleteRequest request)
     {
         object token = call.Token;
-        KafkaError error = request.GroupId.Length == 0 ? KafkaError.InvalidGroupId : KafkaError.None;
-        if (!table.TryFind(request.GroupId, out Group? group) || group.IsDead)
-            error = error == KafkaError.None ? KafkaError.GroupIdNotFound : error;
-        else if (error == KafkaError.None) error = group.Membership.AdmitOffsetDeletion();
+        table.TryFind(request.GroupId, out Group? group);
+        KafkaError error;
+        if (request.GroupId.Length == 0) error = KafkaError.InvalidGroupId;
+        else if (group is null || group.IsDead) error = KafkaError.GroupIdNotFound;
+        else error = group.Membership.AdmitOffsetDeletion();
         if (error != KafkaError.None)
         {
             table.Reply(token, new OffsetDeleteResponse { ErrorCode = (short)error });
@@ -75,7 +77,7 @@ internal sealed class GroupDeletions(GroupTable table)
         }
 
         OffsetDeleteResponse response = new();
-        List<TopicPartition> gone = new();
+        List<TopicPartition> toDelete = new();
         foreach (OffsetDeleteRequest.OffsetDeleteRequestTopic topic in request.Topics)
         {
             KafkaError refused = group!.Membership.IsSubscribedTo(topic.Name) ? KafkaError.GroupSubscribedToTopic : KafkaError.None;
@@ -83,18 +85,18 @@ internal sealed class GroupDeletions(GroupTable table)
             foreach (OffsetDeleteRequest.OffsetDeleteRequestPartition partition in topic.Partitions)
             {
                 answered.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)refused });
-                TopicPartition at = new(topic.Name, partition.PartitionIndex);
-                bool isThere = group!.Offsets.TryGet(at, out _) || group.Offsets.IsInFlight(at) || group.Pending.Holds(at);
-                if (refused == KafkaError.None && isThere) gone.Add(at);
+                TopicPartition key = new(topic.Name, partition.PartitionIndex);
+                bool hasOffset = group!.Offsets.TryGet(key, out _) || group.Offsets.IsInFlight(key) || group.Pending.Holds(key);
+                if (refused == KafkaError.None && hasOffset) toDelete.Add(key);
             }
 
             response.Topics.Add(answered);
         }
 
-        group!.AwaitsSweep |= gone.Count > 0;
-        if (gone.Count == 0) table.Reply(token, response);
+        group!.AwaitsSweep |= toDelete.Count > 0;
+        if (toDelete.Count == 0) table.Reply(token, response);
         else
-            AppendTombstones(group, gone, [], failure =>
+            AppendTombstones(group, toDelete, [], failure =>
                 table.Reply(token, failure == KafkaError.None ? response : new OffsetDeleteResponse { ErrorCode = (short)failure }));
     }
 
@@ -103,20 +105,20 @@ internal sealed class GroupDeletions(GroupTable table)
         foreach (Group group in table.Groups.Values)
         {
             if (group.IsDead) continue;
-            List<TopicPartition> gone = new();
+            List<TopicPartition> toDelete = new();
             if (group.Offsets.TryGetTopic(topic, out Dictionary<int, CommittedOffset>? offsets))
             {
                 foreach ((int partition, CommittedOffset offset) in offsets)
                 {
-                    bool isOther = offset.TopicId != TopicId.None && topicId != TopicId.None && offset.TopicId != topicId;
-                    TopicPartition at = new(topic, partition);
-                    if (!isOther && !group.Offsets.IsInFlight(at)) gone.Add(at);
+                    bool isOfOtherTopic = offset.TopicId != TopicId.None && topicId != TopicId.None && offset.TopicId != topicId;
+                    TopicPartition key = new(topic, partition);
+                    if (!isOfOtherTopic && !group.Offsets.IsInFlight(key)) toDelete.Add(key);
                 }
             }
 
-            gone.AddRange(group.Offsets.InFlight.Where(partition => partition.Topic == topic));
-            gone.AddRange(group.Pending.Of(topic).Where(partition => !gone.Contains(partition)));
-            if (gone.Count > 0) AppendTombstones(group, gone, [], _ => { });
+            toDelete.AddRange(group.Offsets.InFlight.Where(partition => partition.Topic == topic));
+            toDelete.AddRange(group.Pending.Of(topic).Where(partition => !toDelete.Contains(partition)));
+            if (toDelete.Count > 0) AppendTombstones(group, toDelete, [], _ => { });
         }
     }
 
@@ -129,18 +131,18 @@ internal sealed class GroupDeletions(GroupTable table)
         foreach (Group group in table.Groups.Values)
         {
             if (group.IsDead) continue;
-            List<TopicPartition> gone = [];
+            List<TopicPartition> toDelete = [];
             foreach ((string topic, Dictionary<int, CommittedOffset> offsets) in group.Offsets.ByTopic)
             {
                 foreach ((int partition, CommittedOffset offset) in offsets)
                 {
-                    TopicPartition at = new(topic, partition);
-                    bool isNew = offset.CommittedAtMs >= table.LoadedAt || group.Offsets.IsInFlight(at) || group.Pending.Holds(at);
-                    if (!isNew && !exists(topic, offset.TopicId)) gone.Add(at);
+                    TopicPartition key = new(topic, partition);
+                    bool isNew = offset.CommittedAtMs >= table.LoadedAt || group.Offsets.IsInFlight(key) || group.Pending.Holds(key);
+                    if (!isNew && !exists(topic, offset.TopicId)) toDelete.Add(key);
                 }
             }
 
-            if (gone.Count > 0) AppendTombstones(group, gone, [], _ => { });
+            if (toDelete.Count > 0) AppendTombstones(group, toDelete, [], _ => { });
         }
     }
 
@@ -171,8 +173,8 @@ internal sealed class GroupDeletions(GroupTable table)
             {
                 if (group.Membership.UnusedSinceMs(offset) is not { } since) continue;
                 long expiresAt = offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : since + table.Limits.OffsetsRetentionMs;
-                TopicPartition at = new(topic, partition);
-                if (expiresAt <= nowMs && !group.Offsets.IsInFlight(at) && !group.Pending.Holds(at)) expired.Add(at);
+                TopicPartition key = new(topic, partition);
+                if (expiresAt <= nowMs && !group.Offsets.IsInFlight(key) && !group.Pending.Holds(key)) expired.Add(key);
             }
         }
 
@@ -208,13 +210,13 @@ internal sealed class GroupDeletions(GroupTable table)
 
         void Flush(bool isLast)
         {
-            List<TopicPartition> mine = removed;
+            List<TopicPartition> removedByThisWrite = removed;
             void Done(KafkaError error)
             {
                 if (firstError == KafkaError.None) firstError = error;
                 if (error == KafkaError.None)
                 {
-                    foreach (TopicPartition partition in mine)
+                    foreach (TopicPartition partition in removedByThisWrite)
                     {
                         group.Pending.Remove(partition);
                         if (group.Offsets.Remove(partition)) table.OffsetCount--;

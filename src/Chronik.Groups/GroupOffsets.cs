@@ -40,7 +40,11 @@ internal sealed class GroupOffsets
     public bool Put(TopicPartition partition, CommittedOffset offset)
     {
         if (!_byTopic.TryGetValue(partition.Topic, out Dictionary<int, CommittedOffset>? offsets))
-            _byTopic.Add(partition.Topic, offsets = []);
+        {
+            offsets = [];
+            _byTopic.Add(partition.Topic, offsets);
+        }
+
         bool isNew = offsets.TryAdd(partition.Partition, offset);
         if (isNew) Count++;
         else offsets[partition.Partition] = offset;

@@ -37,12 +37,12 @@ internal abstract class Membership(Group group, GroupTable table)
     /// <summary>True when neither the log nor a client knows of this membership.</summary>
     public abstract bool IsUnused { get; }
 
-    /// <summary>Deletes the records of the membership before this one, whose type was another. Belongs into the next write.</summary>
+    /// <summary>After a change of the group's type: tombstones for the records of the former type. The next write includes them.</summary>
     public IReadOnlyList<CoordinatorRecord> Outdated { get; set; } = [];
 
     protected GroupTable Table { get; } = table;
 
-    /// <summary>True when an empty group without offsets is of no use. Memory is a sign that a client is about to join.</summary>
+    /// <summary>True if the group may be deleted once it has no members and no offsets. Used memory means that a join is pending.</summary>
     public virtual bool Expires => Bytes == 0;
 
     /// <summary>True when members read the topic, so that its offsets must stay.</summary>
@@ -72,7 +72,7 @@ internal abstract class Membership(Group group, GroupTable table)
     /// <summary>Deletes the records of an empty group.</summary>
     public abstract IEnumerable<CoordinatorRecord> Tombstones();
 
-    /// <summary>Called before an empty group is deleted: others may have to forget it first.</summary>
+    /// <summary>Called before an empty group is deleted. A share group first deletes its state at the partitions' leaders.</summary>
     public virtual void Leave(Action<KafkaError> left) => left(KafkaError.None);
 
     /// <summary>Cancels all timers and gives back the memory: the group is deleted or changes its type, or the coordinator ends.</summary>

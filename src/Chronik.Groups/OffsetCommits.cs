@@ -48,7 +48,7 @@ internal sealed class OffsetCommits(GroupTable table)
         long expiresAt = request.RetentionTimeMs < 0 ? -1 : table.Now + request.RetentionTimeMs;
         OffsetCommitResponse response = new();
         List<CoordinatorRecord> records = new();
-        List<(TopicPartition Partition, CommittedOffset Offset)> commits = new List<(TopicPartition Partition, CommittedOffset Offset)>();
+        List<(TopicPartition Partition, CommittedOffset Offset)> commits = [];
         string? refusal = null;
         foreach (OffsetCommitRequest.OffsetCommitRequestTopic topic in request.Topics)
         {

@@ -31,8 +31,9 @@ internal sealed class OffsetFetches(GroupTable table)
         OffsetFetchResponse response = new();
         GroupOffsets? offsets = ReadableOffsets(request.GroupId);
         PendingOffsets? pending = request.RequireStable ? PendingOf(request.GroupId) : null;
-        IEnumerable<(string, Guid, List<int>)>? named = request.Topics?.Select(topic => (topic.Name, Guid.Empty, topic.PartitionIndexes));
-        foreach ((string topic, Guid _, IEnumerable<int> partitions) in Wanted(offsets, named))
+        IEnumerable<RequestedTopic>? named = request.Topics?.Select(
+            topic => new RequestedTopic(topic.Name, Guid.Empty, topic.PartitionIndexes));
+        foreach ((string topic, Guid _, IEnumerable<int> partitions) in TopicsToFetch(offsets, named))
         {
             OffsetFetchResponse.OffsetFetchResponseTopic answered = new() { Name = topic };
             foreach (int partition in partitions)
@@ -66,9 +67,9 @@ internal sealed class OffsetFetches(GroupTable table)
             if (answeredGroup.ErrorCode != (short)KafkaError.None) continue;
             GroupOffsets? offsets = ReadableOffsets(group.GroupId);
             PendingOffsets? pending = request.RequireStable ? PendingOf(group.GroupId) : null;
-            IEnumerable<(string, Guid, List<int>)>? named =
-                group.Topics?.Select(topic => (topic.Name, topic.TopicId, topic.PartitionIndexes));
-            foreach ((string topic, Guid id, IEnumerable<int> partitions) in Wanted(offsets, named))
+            IEnumerable<RequestedTopic>? named = group.Topics?.Select(
+                topic => new RequestedTopic(topic.Name, topic.TopicId, topic.PartitionIndexes));
+            foreach ((string topic, Guid id, IEnumerable<int> partitions) in TopicsToFetch(offsets, named))
             {
                 OffsetFetchResponse.OffsetFetchResponseTopics answered = new() { Name = topic, TopicId = id };
                 foreach (int partition in partitions)
@@ -96,22 +97,25 @@ internal sealed class OffsetFetches(GroupTable table)
         table.TryFind(groupId, out Group? group) && !group.IsDead ? group.Offsets : null;
 
     /// <summary>The partitions in the request, or all partitions with an offset when the request names none.</summary>
-    private static IEnumerable<(string Topic, Guid Id, IEnumerable<int> Partitions)> Wanted(
-        GroupOffsets? offsets, IEnumerable<(string Topic, Guid Id, List<int> Partitions)>? named)
+    private static IEnumerable<RequestedTopic> TopicsToFetch(GroupOffsets? offsets, IEnumerable<RequestedTopic>? named)
     {
-        if (named is not null) return named.Select(topic => (topic.Topic, topic.Id, (IEnumerable<int>)topic.Partitions));
+        if (named is not null) return named;
         if (offsets is null) return [];
-        return offsets.ByTopic.Select(topic => (topic.Key, topic.Value.Values.First().TopicId.Value, (IEnumerable<int>)topic.Value.Keys));
+        return offsets.ByTopic.Select(topic =>
+        {
+            (string name, Dictionary<int, CommittedOffset> byPartition) = topic;
+            return new RequestedTopic(name, byPartition.Values.First().TopicId.Value, byPartition.Keys);
+        });
     }
 
     /// <summary>Returns UNSTABLE_OFFSET_COMMIT when an open transaction may still replace the offset.</summary>
-    private static (long Offset, int Epoch, string Metadata, KafkaError Error) Answer(
-        GroupOffsets? offsets, PendingOffsets? pending, string topic, Guid topicId, int partition)
+    private static FetchedOffset Answer(GroupOffsets? offsets, PendingOffsets? pending, string topic, Guid topicId, int partition)
     {
-        if (pending?.Holds(new TopicPartition(topic, partition)) == true) return (-1, -1, "", KafkaError.UnstableOffsetCommit);
+        bool isUnstable = pending is not null && pending.Holds(new TopicPartition(topic, partition));
+        if (isUnstable) return FetchedOffset.None with { Error = KafkaError.UnstableOffsetCommit };
         return Read(offsets, topic, topicId, partition) is { } found
-            ? (found.Offset.Value, found.LeaderEpoch.Value, found.Metadata, KafkaError.None)
-            : (-1, -1, "", KafkaError.None);
+            ? new FetchedOffset(found.Offset.Value, found.LeaderEpoch.Value, found.Metadata, KafkaError.None)
+            : FetchedOffset.None;
     }
 
     /// <summary>Ignores an offset of another topic with the same name.</summary>
@@ -123,4 +127,11 @@ internal sealed class OffsetFetches(GroupTable table)
     }
 
     private PendingOffsets? PendingOf(string groupId) => table.TryFind(groupId, out Group? group) ? group.Pending : null;
+
+    private readonly record struct RequestedTopic(string Name, Guid Id, IEnumerable<int> Partitions);
+
+    private readonly record struct FetchedOffset(long Offset, int Epoch, string Metadata, KafkaError Error)
+    {
+        public static FetchedOffset None => new(Offset: -1, Epoch: -1, Metadata: "", KafkaError.None);
+    }
 }

@@ -37,7 +37,11 @@ internal sealed class PartitionSet : IReadOnlyList<GrantedPartition>, IEquatable
     public bool Contains(PartitionId partition) => IndexOf(partition) >= 0;
 
     /// <summary>Null when the set does not have the partition.</summary>
-    public int? EpochOf(PartitionId partition) => IndexOf(partition) is >= 0 and int index ? _sorted[index].Epoch : null;
+    public int? EpochOf(PartitionId partition)
+    {
+        int index = IndexOf(partition);
+        return index >= 0 ? _sorted[index].Epoch : null;
+    }
 
     /// <summary>The partitions that the other set has, too.</summary>
     public PartitionSet Intersect(PartitionSet other) => Where(other, isIn: true);
@@ -64,14 +68,14 @@ internal sealed class PartitionSet : IReadOnlyList<GrantedPartition>, IEquatable
 
     public IEnumerable<(TopicId Topic, ArraySegment<GrantedPartition> Partitions)> ByTopic()
     {
-        for (int start = 0, end; start < _sorted.Length; start = end)
+        int start = 0;
+        while (start < _sorted.Length)
         {
             TopicId topic = _sorted[start].Id.Topic;
-            for (end = start + 1; end < _sorted.Length && _sorted[end].Id.Topic == topic; end++)
-            {
-            }
-
+            int end = start + 1;
+            while (end < _sorted.Length && _sorted[end].Id.Topic == topic) end++;
             yield return (topic, new ArraySegment<GrantedPartition>(_sorted, start, end - start));
+            start = end;
         }
     }
 

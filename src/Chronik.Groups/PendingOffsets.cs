@@ -32,7 +32,8 @@ internal sealed class PendingOffsets
         if (!_byProducer.TryGetValue(producerId, out PendingTransaction? transaction) || transaction.Epoch != epoch)
         {
             Take(producerId);
-            _byProducer.Add(producerId, transaction = new PendingTransaction(epoch));
+            transaction = new PendingTransaction(epoch);
+            _byProducer.Add(producerId, transaction);
         }
 
         if (transaction.Offsets.TryAdd(partition, offset)) Count++;

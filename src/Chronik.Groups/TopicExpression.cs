@@ -22,16 +22,16 @@ internal sealed partial class TopicExpression
         ["alnum"] = char.IsAsciiLetterOrDigit,
         ["alpha"] = char.IsAsciiLetter,
         ["ascii"] = _ => true,
-        ["blank"] = one => one is ' ' or '\t',
+        ["blank"] = c => c is ' ' or '\t',
         ["cntrl"] = char.IsControl,
         ["digit"] = char.IsAsciiDigit,
-        ["graph"] = one => one is >= '!' and <= '~',
+        ["graph"] = c => c is >= '!' and <= '~',
         ["lower"] = char.IsAsciiLetterLower,
-        ["print"] = one => one is >= ' ' and <= '~',
-        ["punct"] = one => char.IsPunctuation(one) || char.IsSymbol(one),
+        ["print"] = c => c is >= ' ' and <= '~',
+        ["punct"] = c => char.IsPunctuation(c) || char.IsSymbol(c),
         ["space"] = char.IsWhiteSpace,
         ["upper"] = char.IsAsciiLetterUpper,
-        ["word"] = one => char.IsAsciiLetterOrDigit(one) || one == '_',
+        ["word"] = c => char.IsAsciiLetterOrDigit(c) || c == '_',
         ["xdigit"] = char.IsAsciiHexDigit,
     };
 
@@ -60,8 +60,11 @@ internal sealed partial class TopicExpression
         }
     }
 
-    public static string? WhyTooLong(string text) =>
-        Encoding.UTF8.GetByteCount(text) is > BytesMax and int bytes ? $"It has {bytes} bytes, and may have {BytesMax}." : null;
+    public static string? WhyTooLong(string text)
+    {
+        int bytes = Encoding.UTF8.GetByteCount(text);
+        return bytes > BytesMax ? $"It has {bytes} bytes, and may have {BytesMax}." : null;
+    }
 
     /// <summary>The names that match, sorted.</summary>
     public static NameList Match(string text, IEnumerable<string> names) =>
@@ -131,7 +134,10 @@ internal sealed partial class TopicExpression
             case '(':
                 _depth++;
                 return Add("(?:", 1);
-            case ')': return --_depth < 0 ? throw new ArgumentException("A ) has no (.") : Add(")", 1);
+            case ')':
+                _depth--;
+                if (_depth < 0) throw new ArgumentException("A ) has no (.");
+                return Add(")", 1);
             case '|' when _depth == 0:
                 EndAlternative();
                 return 1;
@@ -146,7 +152,9 @@ internal sealed partial class TopicExpression
     /// <summary>The engines read hyphens and brackets in a class differently. So each character is written as its number.</summary>
     private int TranslateClass(string text, int start)
     {
-        int first = start + (text.AsSpan(start).StartsWith("[^") ? Add("[^", 2) : Add("[", 1));
+        string opening = text.AsSpan(start).StartsWith("[^") ? "[^" : "[";
+        _result.Append(opening);
+        int first = start + opening.Length; // A ] in this position is a character of the class.
         int at = first;
         while (at < text.Length && (text[at] != ']' || at == first)) at += TranslateInClass(text, at);
         return at < text.Length ? Add("]", at + 1 - start) : throw new ArgumentException("A [ has no ].");
@@ -164,19 +172,24 @@ internal sealed partial class TopicExpression
 
         if (ClassEscape(text, at) is (string characters, int escapeLength)) return Add(characters, escapeLength);
         int length = TranslateCharacter(text, at);
-        if (text.AsSpan(at + length) is not ['-', not ']', ..]) return length;
+        bool isRange = text.AsSpan(at + length) is ['-', not ']', ..];
+        if (!isRange) return length;
         length += Add("-", 1);
         return length + TranslateCharacter(text, at + length);
     }
 
-    /// <summary>The names of groups do not change what matches. Nor does RE2's flag U, so it becomes n, which does not either.</summary>
+    /// <summary>Drops a group's name, and replaces RE2's flag U by .NET's flag n. None of them changes which names match.</summary>
     private int TranslateGroup(Match start)
     {
         if (!start.Success) throw new ArgumentException("A group may begin with (?:, (?P<name> or flags of i, m, s and U.");
         string flags = start.Groups["flags"].Value;
-        if (!flags.EndsWith(')')) _depth++;
-        else if (_depth == 0 && flags.LastIndexOf('i') is >= 0 and int at) _ignoresCase = !flags.AsSpan(0, at).Contains('-');
-        if (start.Groups["name"] is not { Success: true, Value: var name }) return Add(start.Value.Replace('U', 'n'), start.Length);
+        bool opensGroup = !flags.EndsWith(')'); // (?i) only sets flags.
+        int caseFlag = flags.LastIndexOf('i');
+        if (opensGroup) _depth++;
+        else if (_depth == 0 && caseFlag >= 0) _ignoresCase = !flags.AsSpan(0, caseFlag).Contains('-');
+
+        if (!start.Groups["name"].Success) return Add(start.Value.Replace('U', 'n'), start.Length);
+        string name = start.Groups["name"].Value;
         return _groupNames.Add(name) ? Add("(?:", start.Length) : throw new ArgumentException($"Two groups have the name {name}.");
     }
 
@@ -185,9 +198,11 @@ internal sealed partial class TopicExpression
         if (ClassEscape(text, at) is (string characters, int length)) return Add($"[{characters}]", length);
         if (text.AsSpan(at + 1) is ['A' or 'z' or 'b' or 'B', ..]) return Add(text.Substring(at, 2), 2);
         if (text.AsSpan(at + 1) is not ['Q', ..]) return TranslateCharacter(text, at);
+
+        // The text from \Q to \E, or to the end, is literal.
         int end = text.IndexOf(@"\E", at, StringComparison.Ordinal);
         string quoted = text[(at + 2)..(end < 0 ? text.Length : end)];
-        return Add(string.Concat(quoted.Select(one => Character(one))), end < 0 ? text.Length - at : end + 2 - at);
+        return Add(string.Concat(quoted.Select(c => Character(c))), end < 0 ? text.Length - at : end + 2 - at);
     }
 
     /// <summary>Translates one character, which may be an escape. Refuses the escapes that only .NET knows.</summary>
@@ -210,23 +225,24 @@ internal sealed partial class TopicExpression
     {
         if (text.AsSpan(at) is ['\\', 'd' or 'D' or 's' or 'S' or 'w' or 'W', ..]) return (text.Substring(at, 2), 2);
         if (UnicodeClass.Match(text, at) is not { Success: true } unicode) return null;
-        bool isNot = unicode.Groups["not"].Success != (text[at + 1] == 'P');
+        bool isNegated = unicode.Groups["not"].Success != (text[at + 1] == 'P');
         string name = unicode.Groups["name"].Value;
         string characters = name switch
         {
-            "Any" => CharactersOf(NamedClasses["ascii"], isNot),
-            "Latin" => CharactersOf(NamedClasses["alpha"], isNot),
-            _ => $@"\{(isNot ? 'P' : 'p')}{{{name}}}",
+            "Any" => CharactersOf(NamedClasses["ascii"], isNegated),
+            "Latin" => CharactersOf(NamedClasses["alpha"], isNegated),
+            _ => $@"\{(isNegated ? 'P' : 'p')}{{{name}}}",
         };
         return (characters, unicode.Length);
     }
 
-    private static string CharactersOf(Func<char, bool> has, bool isNot)
+    private static string CharactersOf(Func<char, bool> has, bool isNegated)
     {
         // The last character keeps the class from being empty.
-        return string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNot).Append(NotAscii).Select(Character));
+        return string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNegated).Append(NotAscii).Select(Character));
     }
 
+    /// <summary>Appends a translation. Returns <paramref name="length"/>, the number of source characters that it stands for.</summary>
     private int Add(string translated, int length)
     {
         _result.Append(translated);

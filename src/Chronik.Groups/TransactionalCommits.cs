@@ -23,7 +23,11 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         else if (table.TryFind(request.GroupId, out group))
             error = group.IsDead ? KafkaError.CoordinatorNotAvailable : group.Membership.AdmitCommit(request);
         else if (request.GenerationId >= 0) error = KafkaError.IllegalGeneration;
-        else if ((group = table.Create(request.GroupId, out refusal)) is null) error = KafkaError.CoordinatorNotAvailable;
+        else
+        {
+            group = table.Create(request.GroupId, out refusal);
+            if (group is null) error = KafkaError.CoordinatorNotAvailable;
+        }
 
         if (error != KafkaError.None) table.Reply(token, GroupResponses.CommitError(request, error), refusal);
         else CommitOffsets(token, group!, request, call.ConfirmedAt);
@@ -76,7 +80,12 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     private void AddPendingOffset(Group group, CoordinatorTransaction transaction, TopicPartition partition, CommittedOffset offset)
     {
         group.Pending.Put(transaction.ProducerId, transaction.ProducerEpoch, partition, offset);
-        if (!_open.TryGetValue(transaction.ProducerId, out HashSet<string>? groups)) _open.Add(transaction.ProducerId, groups = []);
+        if (!_open.TryGetValue(transaction.ProducerId, out HashSet<string>? groups))
+        {
+            groups = [];
+            _open.Add(transaction.ProducerId, groups);
+        }
+
         groups.Add(group.Id);
     }
 
@@ -84,7 +93,11 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     {
         if (value is not { } bytes) return;
         if (!table.Groups.TryGetValue(groupId, out Group? group))
-            table.Groups.Add(groupId, group = new Group(groupId, table));
+        {
+            group = new Group(groupId, table);
+            table.Groups.Add(groupId, group);
+        }
+
         AddPendingOffset(group, transaction, partition, GroupRecords.ReadOffset(bytes));
     }
 

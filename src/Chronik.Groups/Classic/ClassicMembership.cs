@@ -94,9 +94,9 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public bool TryGetStatic(string instanceId, [MaybeNullWhen(false)] out string memberId) =>
         _staticMembers.TryGetValue(instanceId, out memberId);
 
-    public void MoveTo(GroupState next, long nowMs)
+    public void TransitionTo(GroupState next, long nowMs)
     {
-        Invariant.Require(IsStep(State, next));
+        Invariant.Require(IsValidTransition(State, next));
         PreviousState = _state;
         _state = next;
         StateSinceMs = nowMs;
@@ -285,8 +285,8 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public override KafkaError AdmitCommit(TxnOffsetCommitRequest request)
     {
         // Old producers do not name a member, nor do producers whose consumer is in no group.
-        bool isNobody = request.MemberId.Length == 0 && request.GroupInstanceId is null;
-        if (request.GenerationId < 0 && (State == GroupState.Empty || isNobody)) return KafkaError.None;
+        bool namesNoMember = request.MemberId.Length == 0 && request.GroupInstanceId is null;
+        if (request.GenerationId < 0 && (State == GroupState.Empty || namesNoMember)) return KafkaError.None;
         KafkaError error = Validate(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (request.GenerationId != Generation) return KafkaError.IllegalGeneration;
@@ -349,7 +349,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         }
     }
 
-    private static bool IsStep(GroupState from, GroupState to) => to switch
+    private static bool IsValidTransition(GroupState from, GroupState to) => to switch
     {
         GroupState.Empty => from == GroupState.PreparingRebalance,
         GroupState.PreparingRebalance => from is GroupState.Empty or GroupState.CompletingRebalance or GroupState.Stable,

@@ -43,10 +43,13 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             }
         }
 
-        bool changesType = found is { IsDead: false, Membership: (ConsumerMembership or StreamsMembership) and { IsEmpty: true } };
-        if (changesType && request.MemberId.Length == 0) found.Become(new ClassicMembership(found, table));
+        // An empty group of a newer protocol becomes classic when a new classic member joins.
+        bool hasNewerProtocol = found.Membership is ConsumerMembership or StreamsMembership;
+        bool mayBecomeClassic = !found.IsDead && hasNewerProtocol && found.Membership.IsEmpty;
+        if (mayBecomeClassic && request.MemberId.Length == 0) found.Become(new ClassicMembership(found, table));
+
         if (found.Membership is ClassicMembership group) Join(group, join);
-        else if (changesType) Refuse(join, request.MemberId, KafkaError.UnknownMemberId);
+        else if (mayBecomeClassic) Refuse(join, request.MemberId, KafkaError.UnknownMemberId);
         else if (found is { IsDead: false, Membership: ConsumerMembership consumers }) mixed.Join(consumers, join);
         else Refuse(join, request.MemberId, KafkaError.InconsistentGroupProtocol);
         table.DropIfUnused(found);
@@ -55,10 +58,20 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     private void Join(ClassicMembership group, JoinAttempt join)
     {
         string memberId = join.Request.MemberId;
-        if (group.State == GroupState.Dead) Refuse(join, memberId, KafkaError.CoordinatorNotAvailable);
-        else if (!HasRoom(group, memberId)) RefuseForSize(group, join);
-        else if (table.Limits.Memory.Refuse(group, BytesNeeded(group, join), out string? refusal) is var error and not KafkaError.None)
-            Refuse(join, memberId, error, refusal);
+        if (group.State == GroupState.Dead)
+        {
+            Refuse(join, memberId, KafkaError.CoordinatorNotAvailable);
+            return;
+        }
+
+        if (!HasRoom(group, memberId))
+        {
+            RefuseForSize(group, join);
+            return;
+        }
+
+        KafkaError memoryError = table.Limits.Memory.Refuse(group, BytesNeeded(group, join), out string? refusal);
+        if (memoryError != KafkaError.None) Refuse(join, memberId, memoryError, refusal);
         else if (!group.Accepts(join.Request.ProtocolType, join.Protocols)) Refuse(join, memberId, KafkaError.InconsistentGroupProtocol);
         else if (memberId.Length == 0) JoinNew(group, join);
         else if (group.PendingMembers.Contains(memberId)) JoinPending(group, join);
@@ -82,10 +95,10 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     {
         string id = join.Request.MemberId;
         string? instanceId = join.Request.GroupInstanceId;
-        if (id.Length == 0 && instanceId is not null) group.TryGetStatic(instanceId, out id!);
-        group.TryGetMember(id ?? "", out GroupMember? now);
-        return GroupMember.BytesOf(id ?? "", instanceId, join.Call.Origin.ClientId, join.Call.Origin.ClientHost, join.Protocols)
-            - (now is null ? 0 : now.Bytes - now.Assignment.Length);
+        if (id.Length == 0 && instanceId is not null && group.TryGetStatic(instanceId, out string? staticId)) id = staticId;
+        long bytesBefore = group.TryGetMember(id, out GroupMember? member) ? member.Bytes - member.Assignment.Length : 0;
+        long bytesAfter = GroupMember.BytesOf(id, instanceId, join.Call.Origin.ClientId, join.Call.Origin.ClientHost, join.Protocols);
+        return bytesAfter - bytesBefore;
     }
 
     private void RefuseForSize(ClassicMembership group, JoinAttempt join)
@@ -145,17 +158,17 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         }
 
         GroupMember member = group.Members[memberId];
-        bool asBefore = member.Supports(join.Protocols);
+        bool hasSameProtocols = member.Supports(join.Protocols);
         switch (group.State)
         {
             // The member may have missed the answer to its join, so repeat it.
-            case GroupState.CompletingRebalance when asBefore:
+            case GroupState.CompletingRebalance when hasSameProtocols:
                 bool leads = group.IsLeader(memberId);
                 table.Reply(join.Call.Token, Rebalances.JoinResponse(group, member, join.Call.Version, withMembers: leads));
                 break;
 
             // An unchanged follower gets its assignment with SyncGroup. A leader that joins again wants a new assignment.
-            case GroupState.Stable when asBefore && !group.IsLeader(memberId):
+            case GroupState.Stable when hasSameProtocols && !group.IsLeader(memberId):
                 table.Reply(join.Call.Token, Rebalances.JoinResponse(group, member, join.Call.Version, withMembers: false));
                 break;
 
@@ -227,7 +240,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     {
         // Another change may have answered the join meanwhile: the member left, or is part of a rebalance.
         bool isCurrent = group.State == GroupState.Stable && group.Generation == generation
-            && group.TryGetMember(member.Id, out GroupMember? now) && now == member;
+            && group.TryGetMember(member.Id, out GroupMember? current) && current == member;
         if (!isCurrent || member.Join is not { } join) return;
         group.SetWaitingJoin(member, null);
         if (error == KafkaError.None)

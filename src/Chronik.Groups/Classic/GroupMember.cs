@@ -17,6 +17,7 @@ internal readonly record struct MemberProtocol(string Name, byte[] Metadata)
     }
 }
 
+/// <summary>A member of a classic group.</summary>
 internal sealed class GroupMember
 {
     private const int Overhead = 512;

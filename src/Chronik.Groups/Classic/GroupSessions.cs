@@ -42,12 +42,12 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         KafkaError error = group.Validate(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (request.GenerationId != group.Generation) return KafkaError.IllegalGeneration;
-        if (IsOther(request.ProtocolType, group.ProtocolType) || IsOther(request.ProtocolName, group.ProtocolName))
+        if (Contradicts(request.ProtocolType, group.ProtocolType) || Contradicts(request.ProtocolName, group.ProtocolName))
             return KafkaError.InconsistentGroupProtocol;
         return group.State == GroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
-    private static bool IsOther(string? named, string? actual) => named is not null && actual is not null && named != actual;
+    private static bool Contradicts(string? named, string? actual) => named is not null && actual is not null && named != actual;
 
     /// <summary>Members get the assignment once it is committed, so that no restart can give it to another generation.</summary>
     private void StoreAssignments(ClassicMembership group, SyncGroupRequest request)
@@ -92,7 +92,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
             return;
         }
 
-        group.MoveTo(GroupState.Stable, table.Now);
+        group.TransitionTo(GroupState.Stable, table.Now);
         foreach (GroupMember member in group.Members.Values)
         {
             group.Assign(member, assignments.GetValueOrDefault(member.Id, []));

@@ -47,7 +47,7 @@ internal sealed class Rebalances(GroupTable table)
 
         group.PendingSync.Clear();
         table.Timers.Cancel(GroupTimerKey.SyncOf(group));
-        group.MoveTo(GroupState.PreparingRebalance, table.Now);
+        group.TransitionTo(GroupState.PreparingRebalance, table.Now);
         if (isFirst && table.Limits.InitialRebalanceDelayMs > 0)
         {
             // Members of a new group arrive one by one: wait for more, at most for the rebalance timeout in total.
@@ -119,7 +119,7 @@ internal sealed class Rebalances(GroupTable table)
         group.Generation++;
         group.ProtocolName = group.SelectProtocol();
         group.LearnSubscriptions();
-        group.MoveTo(GroupState.CompletingRebalance, table.Now);
+        group.TransitionTo(GroupState.CompletingRebalance, table.Now);
         group.PendingSync.Clear();
         foreach (GroupMember member in group.Members.Values)
         {
@@ -138,7 +138,7 @@ internal sealed class Rebalances(GroupTable table)
         group.Generation++;
         group.ProtocolName = null;
         group.LearnSubscriptions();
-        group.MoveTo(GroupState.Empty, table.Now);
+        group.TransitionTo(GroupState.Empty, table.Now);
         group.PendingSync.Clear();
 
         // If this write is lost, a restart restores the previous generation, and its members time out.

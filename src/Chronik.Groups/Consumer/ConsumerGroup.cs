@@ -23,10 +23,11 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
         .FirstOrDefault()?.Key ?? UniformAssignor.Name;
 
     /// <summary>The topics that a member reads, by name or by expression.</summary>
-    public NameList TopicsOf(ConsumerMember member) =>
-        member.Expression is { } expression && Expressions.TryGetValue(expression, out ResolvedTopics? found) && found.Topics.Count > 0
-            ? NameList.From(member.Topics.Concat(found.Topics))
-            : member.Topics;
+    public NameList TopicsOf(ConsumerMember member)
+    {
+        if (member.Expression is null || !Expressions.TryGetValue(member.Expression, out ResolvedTopics? matched)) return member.Topics;
+        return matched.Topics.Count > 0 ? NameList.From(member.Topics.Concat(matched.Topics)) : member.Topics;
+    }
 
     /// <summary>Checks that the sender is a classic member. A static member must also use its current member id.</summary>
     public KafkaError ValidateClassic(string memberId, string? instanceId)
@@ -51,10 +52,13 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
     public override ConsumerGroup Without(string memberId) =>
         base.Without(memberId) with { StaticMembers = StaticMembersWithout(memberId) };
 
-    private ImmutableDictionary<string, string> StaticMembersWithout(string memberId) =>
-        Members.GetValueOrDefault(memberId)?.InstanceId is { } instanceId && StaticMembers.GetValueOrDefault(instanceId) == memberId
-            ? StaticMembers.Remove(instanceId)
-            : StaticMembers;
+    private ImmutableDictionary<string, string> StaticMembersWithout(string memberId)
+    {
+        string? instanceId = Members.GetValueOrDefault(memberId)?.InstanceId;
+        if (instanceId is null) return StaticMembers;
+        bool holdsInstanceId = StaticMembers.GetValueOrDefault(instanceId) == memberId;
+        return holdsInstanceId ? StaticMembers.Remove(instanceId) : StaticMembers;
+    }
 }
 
 /// <summary>The topics that an expression matched.</summary>

@@ -12,22 +12,38 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
 
     private const int QuotedMax = 200; // The message must fit into a response.
 
-    private readonly List<(GroupCall Call, ConsumerGroupHeartbeatRequest Request)> _waiting = []; // The first one's expression is checked.
-    private ExpressionCheck? _lastCheck; // Members join with the same expression, and a refused client may repeat it.
+    /// <summary>Heartbeats that wait while the regular expression of the first one is compiled on another thread.</summary>
+    private readonly List<(GroupCall Call, ConsumerGroupHeartbeatRequest Request)> _waiting = [];
+
+    /// <summary>Cached, because members join with the same expression, and a refused client may repeat it.</summary>
+    private ExpressionCheck? _lastCheck;
 
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
-        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
+        string? problem = ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request);
+        if (problem is not null)
+        {
             Refuse(call, request, KafkaError.InvalidRequest, problem);
-        else if (request.ServerAssignor is { } assignor and not UniformAssignor.Name and not RangeAssignor.Name)
+            return;
+        }
+
+        if (request.ServerAssignor is not (null or UniformAssignor.Name or RangeAssignor.Name))
         {
             Refuse(call, request, KafkaError.UnsupportedAssignor,
-                $"There is no assignor {assignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
+                $"There is no assignor {request.ServerAssignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
+            return;
         }
-        else if (MustWait(request)) AwaitCheck(call, request);
+
+        if (MustWait(request)) AwaitCheck(call, request);
         else if (ValidateExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
-        else if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
+        else PassToGroup(call, request);
+    }
+
+    /// <summary>A classic group takes only a joining member, and only when the coordinator knows all topics of the group.</summary>
+    private void PassToGroup(GroupCall call, ConsumerGroupHeartbeatRequest request)
+    {
+        if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
             Take(call, request, request.GroupId, request.MemberEpoch);
         else if (request.MemberEpoch != 0)
             Refuse(call, request, KafkaError.UnknownMemberId, $"Group {classic.Id} is a classic group: the member has to join it first.");
@@ -57,9 +73,10 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         _ => null,
     };
 
-    /// <summary>A member's heartbeats keep their order. Otherwise it could leave before it joins, and so stay.</summary>
+    /// <summary>A member's heartbeats keep their order. If its leave overtook its join, the member would stay in the group.</summary>
     private bool MustWait(ConsumerGroupHeartbeatRequest request) =>
-        NeedsCheck(request) || _waiting.Exists(one => one.Request.MemberId == request.MemberId && one.Request.GroupId == request.GroupId);
+        NeedsCheck(request)
+        || _waiting.Exists(earlier => earlier.Request.MemberId == request.MemberId && earlier.Request.GroupId == request.GroupId);
 
     private bool NeedsCheck(ConsumerGroupHeartbeatRequest request)
     {
@@ -98,7 +115,8 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     {
         ConsumerMember? known = (membership as ConsumerMembership)?.Image.Members.GetValueOrDefault(request.MemberId);
         NameList topics = request.SubscribedTopicNames is { } names ? NameList.From(names) : known?.Topics ?? NameList.Empty;
-        return (known is null ? new ConsumerMember { Id = request.MemberId }.Bytes : -known.Topics.Bytes) + topics.Bytes
-            + (sizeof(char) * (request.SubscribedTopicRegex?.Length ?? 0));
+        long newBytes = topics.Bytes + (sizeof(char) * (request.SubscribedTopicRegex?.Length ?? 0));
+        if (known is not null) return newBytes - known.Topics.Bytes;
+        return newBytes + new ConsumerMember { Id = request.MemberId }.Bytes;
     }
 }

@@ -15,14 +15,17 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     private HashSet<string>? _topics; // The topics that members read; null until they are asked for.
     private NameList _expressions = NameList.Empty; // Of all members.
-    private TopicSearch? _search; // The last one.
+    private TopicSearch? _lastSearch;
     private long _searchedAtMs;
-    private bool _mayBeClassic; // Its members need no consumer group.
+    private bool _isDowngradeDue;
 
     public override string TypeName => "consumer";
 
-    public override bool IsSubscribedTo(string topic) =>
-        (_topics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)]).Contains(topic);
+    public override bool IsSubscribedTo(string topic)
+    {
+        _topics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)];
+        return _topics.Contains(topic);
+    }
 
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version)
     {
@@ -52,13 +55,16 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private void SearchTopics(in RequestOrigin origin)
     {
         if (_expressions.Count == 0) return;
-        bool isNew = _search is null || _expressions.Any(expression => !_search.Expressions.Contains(expression));
-        bool isOutdated = _search?.Covers(Table.Topics) != true || Table.Now >= _searchedAtMs + SearchAgainAfterMs
+        bool hasNewExpression = _lastSearch is null || _expressions.Any(expression => !_lastSearch.Expressions.Contains(expression));
+        bool haveTopicsChanged = _lastSearch is null || !_lastSearch.Covers(Table.Topics);
+        bool isOutdated = haveTopicsChanged
+            || Table.Now >= _searchedAtMs + SearchAgainAfterMs
             || _expressions.Any(expression => !Image.Expressions.ContainsKey(expression));
-        if (!isNew && !(isOutdated && Table.Now >= _searchedAtMs + SearchPauseMs)) return;
-        _search = new TopicSearch(Id, _expressions, Table.Topics!, origin.MaySee);
+        bool isDue = hasNewExpression || (isOutdated && Table.Now >= _searchedAtMs + SearchPauseMs);
+        if (!isDue) return;
+        _lastSearch = new TopicSearch(Id, _expressions, Table.Topics!, origin.MaySee);
         _searchedAtMs = Table.Now;
-        Table.Effects.Searches.Add(_search);
+        Table.Effects.Searches.Add(_lastSearch);
     }
 
     protected override int SessionTimeoutOf(ConsumerMember member) => member.Classic?.SessionTimeoutMs ?? Config.Consumer.SessionTimeoutMs;
@@ -72,7 +78,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     protected override void OnImageChanged(ConsumerGroup before)
     {
         _topics = null;
-        _mayBeClassic = Downgrade.IsDue(Image);
+        _isDowngradeDue = Downgrade.IsDue(Image);
         _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
         base.OnImageChanged(before);
     }
@@ -85,7 +91,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     protected override void Settled()
     {
-        if (_mayBeClassic && Outdated.Count == 0 && Config.Migration.HasFlag(GroupMigration.Downgrade)) Downgrade.Run(this, Table);
+        if (_isDowngradeDue && Outdated.Count == 0 && Config.Migration.HasFlag(GroupMigration.Downgrade)) Downgrade.Run(this, Table);
     }
 
     /// <summary>
@@ -103,8 +109,8 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
         {
             if (topics.FindTopic(topic) is not { } known) return KafkaError.StaleMemberEpoch;
             PartitionId id = new(known.Id, partition);
-            int? since = member.Assigned.EpochOf(id) ?? member.Revoked.EpochOf(id);
-            if (since is null || epoch < since) return KafkaError.StaleMemberEpoch;
+            int? assignedAtEpoch = member.Assigned.EpochOf(id) ?? member.Revoked.EpochOf(id);
+            if (assignedAtEpoch is null || epoch < assignedAtEpoch) return KafkaError.StaleMemberEpoch;
         }
 
         return KafkaError.None;

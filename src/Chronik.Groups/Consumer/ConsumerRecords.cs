@@ -4,7 +4,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Consumer groups as records. Each expression has one, with its topics.</summary>
+/// <summary>Writes and reads the log records of consumer groups. Each regular expression has a record with its matching topics.</summary>
 internal sealed class ConsumerRecords()
     : ImageRecords<ConsumerGroup, ConsumerMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, ExpressionType))
 {

@@ -3,7 +3,8 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Decides about inputs of a consumer group.</summary>
+/// <summary>Computes a consumer group's next image and its responses from a batch of requests, timers and topic searches.</summary>
+/// <remarks>In a heartbeat, epoch 0 joins, and a negative epoch leaves. A classic member's JoinGroup counts as a heartbeat.</remarks>
 internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ConsumerGroup, ConsumerMember>(before, table, timings)
 {
@@ -35,7 +36,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
                     return Refuse(input, KafkaError.FencedInstanceId, $"Instance {instanceId} is member {holder}.");
 
                 // Static members of the classic protocol do not say that they leave.
-                if (!former.IsAway && former.Classic is null && input.Join is null)
+                bool isClassicInvolved = former.Classic is not null || input.Join is not null;
+                if (!former.IsAway && !isClassicInvolved)
                     return Refuse(input, KafkaError.UnreleasedInstanceId, $"Instance {instanceId} is still member {holder}.");
                 Image = Image.Without(holder);
                 member = former with { Id = heartbeat.MemberId, Epoch = 0 };
@@ -50,12 +52,12 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (heartbeat.MemberEpoch > 0)
         {
             if (member is null) return RefuseUnknown(input);
-            if (input.Join is null && !IsCurrent(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
+            if (input.Join is null && !HasValidEpoch(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
         }
 
         if (member is null)
         {
-            // Only a classic member can say this. The group has removed it, and others may read these partitions.
+            // Only a classic member can join with partitions. The group has removed it, and others may read these partitions.
             if (heartbeat.TopicPartitions is { Count: > 0 })
                 return Refuse(input, KafkaError.UnknownMemberId, $"Member {heartbeat.MemberId} has lost its partitions.");
             if (RefuseIfFull(input) is { } full) return full;
@@ -68,7 +70,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         ConsumerMember updated = Update(member, input, heartbeat);
         MustRebalance |= !updated.Topics.Equals(member.Topics) || updated.Expression != member.Expression
             || updated.Classic?.Names != member.Classic?.Names;
-        Put(updated);
+        PutMember(updated);
         return null;
     }
 
@@ -76,10 +78,13 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     /// A client that missed a response still uses the previous epoch. It need not name its partitions: the epoch rose only after it had
     /// given back the revoked ones. A late heartbeat of an away member is refused, because it would block the member's successor.
     /// </summary>
-    private static bool IsCurrent(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat) =>
-        heartbeat.MemberEpoch == member.Epoch
-        || (heartbeat.MemberEpoch == member.PreviousEpoch && !member.IsAway
-            && ConsumerMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) != false);
+    private static bool HasValidEpoch(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
+    {
+        if (heartbeat.MemberEpoch == member.Epoch) return true;
+        if (heartbeat.MemberEpoch != member.PreviousEpoch || member.IsAway) return false;
+        PartitionSet? reported = ConsumerMessages.OwnedBy(heartbeat);
+        return reported is null || reported.IsSubsetOf(member.Assigned);
+    }
 
     private static ConsumerMember Update(
         ConsumerMember member, GroupInput input, ConsumerGroupHeartbeatRequest heartbeat) => member with
@@ -127,17 +132,18 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         return new GroupAnswer(response);
     }
 
-    protected override void Note(GroupInput input)
+    protected override void ApplyEvent(GroupInput input)
     {
         if (input.Result is TopicSearch search) ApplySearch(search);
-        else base.Note(input);
+        else base.ApplyEvent(input);
     }
 
     private void ApplySearch(TopicSearch search)
     {
         foreach ((string expression, NameList topics) in search.Results)
         {
-            if (!IsUsed(expression) || Image.Expressions.GetValueOrDefault(expression)?.Topics.Equals(topics) == true) continue;
+            if (!IsUsed(expression)) continue;
+            if (Image.Expressions.TryGetValue(expression, out ResolvedTopics? known) && known.Topics.Equals(topics)) continue;
             Image = Image with { Expressions = Image.Expressions.SetItem(expression, new ResolvedTopics(topics, Now)) };
             MustRebalance = true;
         }
@@ -149,19 +155,24 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     {
         if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
         if (MustRebalance && !Image.Expressions.IsEmpty)
-            Image = Image with { Expressions = Image.Expressions.RemoveRange(Image.Expressions.Keys.Where(one => !IsUsed(one))) };
+        {
+            IEnumerable<string> unused = Image.Expressions.Keys.Where(expression => !IsUsed(expression));
+            Image = Image with { Expressions = Image.Expressions.RemoveRange(unused) };
+        }
+
         Image = Image with { ComparedWith = Topics };
-        RaiseEpoch(TopicsHash.Of(Existing(NameList.From(Image.Members.Values.SelectMany(Image.TopicsOf)))));
+        NameList subscribed = NameList.From(Image.Members.Values.SelectMany(Image.TopicsOf));
+        RaiseEpoch(TopicsHash.Of(ExistingTopics(subscribed)));
     }
 
     protected override void Assign()
     {
         ConsumerMember[] members = [.. Image.Members.Values];
-        Subscriber[] subscribers =
-            [.. members.Select(one => new Subscriber(one.Id, one.InstanceId, Existing(Image.TopicsOf(one)), one.Target))];
+        Subscriber[] subscribers = Array.ConvertAll(
+            members, member => new Subscriber(member.Id, member.InstanceId, ExistingTopics(Image.TopicsOf(member)), member.Target));
         PartitionSet[] targets =
             Image.AssignorName == RangeAssignor.Name ? RangeAssignor.Assign(subscribers) : UniformAssignor.Assign(subscribers);
-        for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
+        for (int i = 0; i < members.Length; i++) PutMember(members[i] with { Target = targets[i] });
     }
 
     private HashSet<PartitionId> OwnedPartitions()
@@ -179,17 +190,17 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     protected override GroupAnswer Answer(GroupInput input)
     {
         if (input.Heartbeat is not { } heartbeat)
-            return new GroupAnswer(new HeartbeatResponse { ErrorCode = (short)Check((HeartbeatRequest)input.Request!) });
+            return new GroupAnswer(new HeartbeatResponse { ErrorCode = (short)CheckClassicHeartbeat((HeartbeatRequest)input.Request!) });
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ConsumerMember? member)) return RefuseUnknown(input);
         if (!Image.IsAtTarget(member))
             member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat), input.Join is null ? heartbeat.MemberEpoch : null);
-        return new GroupAnswer(input.Join is null
-            ? Accept(member, heartbeat)
-            : (_classic ??= new ClassicSubgroup(Image)).JoinResponseOf(member, input.Call!.Version));
+        if (input.Join is null) return new GroupAnswer(HeartbeatResponseOf(member, heartbeat));
+        _classic ??= new ClassicSubgroup(Image);
+        return new GroupAnswer(_classic.JoinResponseOf(member, input.Call!.Version));
     }
 
     /// <summary>Answers the heartbeat of a classic member. Such a member must join again to give partitions back, or to get some.</summary>
-    private KafkaError Check(HeartbeatRequest heartbeat)
+    private KafkaError CheckClassicHeartbeat(HeartbeatRequest heartbeat)
     {
         KafkaError error = Image.ValidateClassic(heartbeat.MemberId, heartbeat.GroupInstanceId);
         if (error != KafkaError.None) return error;
@@ -197,11 +208,10 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (heartbeat.GenerationId != member.Epoch) return KafkaError.IllegalGeneration;
         if (Image.IsAtTarget(member)) return KafkaError.None;
 
-        // From now on, the member has its rebalance timeout to give them back.
+        // From now on, the member has its rebalance timeout to give back the partitions outside its target.
         if (!member.Assigned.IsSubsetOf(member.Target)) member = Reconcile(member, reported: null, usedEpoch: null);
-        return Reconciliation.IsDue(member, Image.AssignmentEpoch, _owned ??= OwnedPartitions())
-            ? KafkaError.RebalanceInProgress
-            : KafkaError.None;
+        _owned ??= OwnedPartitions();
+        return Reconciliation.IsDue(member, Image.AssignmentEpoch, _owned) ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
     /// <param name="member">The member.</param>
@@ -211,28 +221,31 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     {
         if (Limits.PlantedFault == GroupFault.TrustSilence) reported ??= PartitionSet.Empty;
         int epoch = Limits.PlantedFault == GroupFault.RunAhead ? Image.Epoch : Image.AssignmentEpoch;
-        return Advance(member, Reconciliation.Advance(member, epoch, reported, _owned ??= OwnedPartitions()), usedEpoch);
+        _owned ??= OwnedPartitions();
+        ConsumerMember next = Reconciliation.Advance(member, epoch, reported, _owned);
+        return Advance(member, next, usedEpoch);
     }
 
     /// <summary>
     /// Names the assignment when it has changed or the client has sent everything, and then until the client acknowledges it. librdkafka
     /// drops a response that takes longer than the heartbeat interval, and does not ask for the assignment again.
     /// </summary>
-    private ConsumerGroupHeartbeatResponse Accept(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
+    private ConsumerGroupHeartbeatResponse HeartbeatResponseOf(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
     {
-        bool isFull = heartbeat is { RebalanceTimeoutMs: >= 0, TopicPartitions: not null }
-            && (heartbeat.SubscribedTopicNames ?? (object?)heartbeat.SubscribedTopicRegex) is not null;
-        bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.HasSamePartitions(member.Assigned) != true;
-        bool isAcknowledged =
-            ConsumerMessages.OwnedBy(heartbeat)?.HasSamePartitions(member.Assigned) ?? (member.IsAcknowledged && !isChanged);
-        if (isAcknowledged != member.IsAcknowledged) Put(member with { IsAcknowledged = isAcknowledged });
+        bool hasSubscription = heartbeat.SubscribedTopicNames is not null || heartbeat.SubscribedTopicRegex is not null;
+        bool isFullRequest = hasSubscription && heartbeat.RebalanceTimeoutMs >= 0 && heartbeat.TopicPartitions is not null;
+        ConsumerMember? previous = Before.Members.GetValueOrDefault(member.Id);
+        bool isChanged = previous is null || !previous.Assigned.HasSamePartitions(member.Assigned);
+        PartitionSet? reported = ConsumerMessages.OwnedBy(heartbeat);
+        bool isAcknowledged = reported is null ? member.IsAcknowledged && !isChanged : reported.HasSamePartitions(member.Assigned);
+        if (isAcknowledged != member.IsAcknowledged) PutMember(member with { IsAcknowledged = isAcknowledged });
         bool isSearching = member.Expression is { } expression && !Image.Expressions.ContainsKey(expression);
         return new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
             HeartbeatIntervalMs = HeartbeatIntervalMs(waits: !member.IsReconciled || isSearching),
-            Assignment = isFull || isChanged || !isAcknowledged ? ConsumerMessages.AssignmentOf(member.Assigned) : null,
+            Assignment = isFullRequest || isChanged || !isAcknowledged ? ConsumerMessages.AssignmentOf(member.Assigned) : null,
         };
     }
 

@@ -26,13 +26,28 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     /// <summary>Takes a well-formed request.</summary>
     protected void Take(GroupCall call, TRequest request, string groupId, int memberEpoch)
     {
-        string? refusal = table.WhyWritesAreFull;
-        if (table.Topics is null) Refuse(call, request, KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
-        else if (refusal is not null) Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal, isLimit: true);
-        else if (!table.TryFind(groupId, out Group? group) && memberEpoch != 0)
+        if (table.Topics is null)
+        {
+            Refuse(call, request, KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
+            return;
+        }
+
+        if (table.WhyWritesAreFull is { } overload)
+        {
+            Refuse(call, request, KafkaError.CoordinatorNotAvailable, overload, isLimit: true);
+            return;
+        }
+
+        bool isJoining = memberEpoch == 0;
+        if (!table.TryFind(groupId, out Group? group) && !isJoining)
+        {
             Refuse(call, request, KafkaError.UnknownMemberId, $"There is no group {groupId}.");
-        else if (group is null && (group = table.Create(groupId, out refusal)) is null)
-            Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal!, isLimit: true);
+            return;
+        }
+
+        string? refusal = null;
+        group ??= table.Create(groupId, out refusal);
+        if (group is null) Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal!, isLimit: true);
         else if (group.IsDead) Refuse(call, request, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
         else Take(call, request, group);
     }
@@ -42,8 +57,8 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
 
     private void Take(GroupCall call, TRequest request, Group group)
     {
-        KafkaError full = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
-        if (full != KafkaError.None) Refuse(call, request, full, refusal!, isLimit: true);
+        KafkaError error = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
+        if (error != KafkaError.None) Refuse(call, request, error, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
         else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");
         table.DropIfUnused(group);

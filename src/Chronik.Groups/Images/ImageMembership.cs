@@ -54,7 +54,8 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         {
             if (_config is not null && Table.Now < _configReadAtMs + ConfigAgeMs) return _config;
             _configReadAtMs = Table.Now;
-            return _config = Table.ConfigOf(Id);
+            _config = Table.ConfigOf(Id);
+            return _config;
         }
     }
 
@@ -99,13 +100,15 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             return;
         }
 
-        GroupDecision<TImage> alone = NewStep().Decide([input]);
+        // A write is in flight. Try the input on the committed image: if it changes nothing, it need not wait.
+        GroupDecision<TImage> tentative = NewStep().Decide([input]);
 
         // A member's earlier request may give up partitions that the committed image would grant to this one.
         bool overtakes = input.MemberId.Length > 0 && _unanswered.Contains(input.MemberId);
-        if (!overtakes && Changes(Image, alone.Image).Count == 0 && !HasUnloggedChanges(Image, alone.Image))
+        bool canAnswerNow = !overtakes && Changes(Image, tentative.Image).Count == 0 && !HasUnloggedChanges(Image, tentative.Image);
+        if (canAnswerNow)
         {
-            Answer([input], alone.Answers, KafkaError.None);
+            Answer([input], tentative.Answers, KafkaError.None);
             return;
         }
 
@@ -209,14 +212,15 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             }
 
             Answer(inputs, decision.Answers, error);
-            // A timer that was set again has not expired: its member sent a request while the timer waited.
-            List<GroupInput> next = _waiting.FindAll(
-                input => input.Call is not null || input.Result is not null || !Table.Timers.Contains(input.TimerKey));
+            List<GroupInput> next = _waiting.FindAll(input => !IsRestartedTimer(input));
             _waiting = [];
             if (next.Count > 0) Decide(next);
             else Settled();
         });
     }
+
+    /// <summary>A timer that was set again has not expired: its member sent a request while the timer waited for the write.</summary>
+    private bool IsRestartedTimer(GroupInput input) => input.Call is null && input.Result is null && Table.Timers.Contains(input.TimerKey);
 
     private void Answer(IReadOnlyList<GroupInput> inputs, IReadOnlyList<GroupAnswer> answers, KafkaError error)
     {

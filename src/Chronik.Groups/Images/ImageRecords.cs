@@ -42,11 +42,18 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     }
 
     /// <summary>Deletes the records of members that are gone.</summary>
-    public List<CoordinatorRecord> Removals(string groupId, TImage before, TImage after) =>
-    [
-        .. before.Members.Keys.Where(memberId => !after.Members.ContainsKey(memberId)).SelectMany(
-            memberId => Enumerable.Reverse(types.OfMember).Select(type => new GroupRecordKey(type, groupId, memberId).Tombstone())),
-    ];
+    public List<CoordinatorRecord> Removals(string groupId, TImage before, TImage after)
+    {
+        List<CoordinatorRecord> tombstones = [];
+        foreach (string memberId in before.Members.Keys)
+        {
+            if (after.Members.ContainsKey(memberId)) continue;
+            foreach (short type in Enumerable.Reverse(types.OfMember))
+                tombstones.Add(new GroupRecordKey(type, groupId, memberId).Tombstone());
+        }
+
+        return tombstones;
+    }
 
     /// <summary>Deletes all records of a group.</summary>
     public List<CoordinatorRecord> Tombstones(string groupId, TImage group) =>
@@ -66,9 +73,9 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
             return key.Type == types.Member ? group.Without(key.Item!) : group;
         }
 
-        return types.OfMember.Contains(key.Type)
-            ? group.With(Read(group.Members.GetValueOrDefault(key.Item!) ?? NewMember(key.Item!), key.Type, bytes))
-            : Read(group, key, bytes);
+        if (!types.OfMember.Contains(key.Type)) return Read(group, key, bytes);
+        TMember member = group.Members.GetValueOrDefault(key.Item!) ?? NewMember(key.Item!);
+        return group.With(Read(member, key.Type, bytes));
     }
 
     protected abstract TMember NewMember(string id);

@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Decides about inputs of a group, all together: first what they change, then whether the work must be assigned again, and last what each
-/// member gets. Pure: it only reads the table.
+/// Computes a group's next image and its responses from a batch of inputs. It first applies the inputs, then computes a new target
+/// assignment if one is due, and last answers each member. Pure: it only reads the table.
 /// </summary>
 internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable table, GroupTimings timings)
     where TImage : GroupImage<TImage, TMember>, new()
@@ -42,13 +42,16 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
 
     public GroupDecision<TImage> Decide(IReadOnlyList<GroupInput> inputs)
     {
-        GroupAnswer?[] answers = [.. inputs.Select(input => input.Call is null ? default(GroupAnswer) : Admit(input))];
+        // The answer of an admitted request stays null until the assignment is known. Other inputs than requests get an empty answer.
+        GroupAnswer?[] answers = new GroupAnswer?[inputs.Count];
+        for (int i = 0; i < inputs.Count; i++) answers[i] = inputs[i].Call is null ? new GroupAnswer(Response: null) : Admit(inputs[i]);
         foreach (GroupInput input in inputs)
             if (input.Call is null)
-                Note(input);
+                ApplyEvent(input);
 
         CompareTopics();
-        if (Image.Epoch != Image.AssignmentEpoch && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs))
+        bool isAssignmentStale = Image.Epoch != Image.AssignmentEpoch;
+        if (isAssignmentStale && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs))
         {
             Assign();
             Image = Image with { AssignmentEpoch = Image.Epoch, AssignedAtMs = Now };
@@ -63,7 +66,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected abstract GroupAnswer? Admit(GroupInput input);
 
     /// <summary>Takes an input that is no request. A timer removes its member, unless the member was in time.</summary>
-    protected virtual void Note(GroupInput input)
+    protected virtual void ApplyEvent(GroupInput input)
     {
         if (!Image.Members.TryGetValue(input.TimerKey.MemberId, out TMember? member)) return;
         bool isLate = input.TimerKey.Kind == GroupTimerKind.Session ? !SeenMembers.Contains(member.Id) : member.Revocation is not null;
@@ -96,20 +99,26 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// A member learns of changes only when it asks, so a member that waits for work asks soon. It asks less often the longer that takes,
     /// and the members of a group together at most 1,000 times a second.
     /// </summary>
-    protected int HeartbeatIntervalMs(bool waits) => waits || Image.Epoch != Image.AssignmentEpoch
-        ? (int)Math.Min(timings.HeartbeatIntervalMs, Math.Max(Math.Max(ShortIntervalMs, Image.Members.Count), SinceAssignmentMs / 8))
-        : timings.HeartbeatIntervalMs;
+    protected int HeartbeatIntervalMs(bool waits)
+    {
+        if (!waits && Image.Epoch == Image.AssignmentEpoch) return timings.HeartbeatIntervalMs;
+        int shortestMs = Math.Max(ShortIntervalMs, Image.Members.Count);
+        long backoffMs = Math.Max(shortestMs, SinceAssignmentMs / 8);
+        return (int)Math.Min(timings.HeartbeatIntervalMs, backoffMs);
+    }
 
-    protected void Put(TMember member)
+    protected void PutMember(TMember member)
     {
         if (member != Image.Members.GetValueOrDefault(member.Id)) Image = Image.With(member);
     }
 
-    /// <summary>A client that has missed a response may miss the next one, too. So the epoch that it still uses stays valid.</summary>
+    /// <summary>
+    /// Stores a member's next state. A client that has missed a response may miss the next one, too, so the epoch that it used stays valid.
+    /// </summary>
     protected TMember Advance(TMember member, TMember next, int? usedEpoch)
     {
         if (usedEpoch == member.PreviousEpoch) next = next with { PreviousEpoch = member.PreviousEpoch };
-        Put(next);
+        PutMember(next);
         return next;
     }
 
@@ -120,10 +129,15 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     }
 
     /// <summary>The topics that exist. Members with the same names get the same array.</summary>
-    protected CataloguedTopic[] Existing(NameList names)
+    protected CataloguedTopic[] ExistingTopics(NameList names)
     {
-        if (!(_existing ??= []).TryGetValue(names, out CataloguedTopic[]? topics))
-            _existing.Add(names, topics = [.. names.Select(Topics.FindTopic).OfType<CataloguedTopic>()]);
+        _existing ??= [];
+        if (!_existing.TryGetValue(names, out CataloguedTopic[]? topics))
+        {
+            topics = [.. names.Select(Topics.FindTopic).OfType<CataloguedTopic>()];
+            _existing.Add(names, topics);
+        }
+
         return topics;
     }
 

@@ -3,8 +3,8 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// The classic members of a consumer group, as their clients see each other. One of them leads. Its assignment is ignored, but clients
-/// leave it to their leader to notice new partitions, and that matters once the group is classic.
+/// The classic members of a consumer group, which JoinGroup responses present as a group with a leader. The coordinator ignores that
+/// leader's assignment. But only a leader watches for new partitions, so the group needs one after a downgrade.
 /// </summary>
 /// <remarks>The leader and the protocol change only with the group's epoch. So each member knows them when it has that epoch.</remarks>
 internal sealed class ClassicSubgroup
@@ -32,12 +32,10 @@ internal sealed class ClassicSubgroup
         string memberId = join.Heartbeat.MemberId;
         string? instanceId = join.Heartbeat.InstanceId;
         if (group.Members.GetValueOrDefault(memberId)?.Classic?.Names == join.Client.Names) return true;
-        List<ConsumerMember> others =
-        [
-            .. group.Members.Values.Where(other =>
-                other.Classic is not null && other.Id != memberId && (instanceId is null || other.InstanceId != instanceId)),
-        ];
+        List<ConsumerMember> others = [.. group.Members.Values.Where(member => member.Classic is not null && !IsJoining(member))];
         return join.Client.Protocols.Exists(protocol => others.TrueForAll(other => other.Classic!.Supports(protocol.Name)));
+
+        bool IsJoining(ConsumerMember member) => member.Id == memberId || (instanceId is not null && member.InstanceId == instanceId);
     }
 
     /// <summary>The answer to the JoinGroup of a member.</summary>

@@ -34,8 +34,12 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
     /// A topic that a member reads, and that is new or deleted. The upgrade must wait until the coordinator knows the topic, or the members
     /// have given it up: the consumer group would not know who has its partitions.
     /// </summary>
-    public string? FindUnknownTopic(ClassicMembership classic) => !classic.IsConsumerGroup ? null : classic.Members.Values
-        .SelectMany(member => ClassicMessages.TopicsOf(member.Assignment)).FirstOrDefault(topic => table.Topics?.FindTopic(topic) is null);
+    public string? FindUnknownTopic(ClassicMembership classic)
+    {
+        if (!classic.IsConsumerGroup) return null;
+        IEnumerable<string> assignedTopics = classic.Members.Values.SelectMany(member => ClassicMessages.TopicsOf(member.Assignment));
+        return assignedTopics.FirstOrDefault(topic => table.Topics?.FindTopic(topic) is null);
+    }
 
     private string? Refusal(ClassicMembership classic, ConsumerGroupHeartbeatRequest joining)
     {
@@ -43,8 +47,8 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
         if (!policy.HasFlag(GroupMigration.Upgrade))
             return $"Group {classic.Id} has classic members, and {GroupConfig.MigrationKey} = {policy.ToString().ToLowerInvariant()}.";
         if (!classic.IsConsumerGroup) return $"Group {classic.Id} has members of the protocol type {classic.ProtocolType}.";
-        bool returns = joining.InstanceId is { } instanceId && classic.TryGetStatic(instanceId, out _);
-        return classic.Members.Count + (returns ? 0 : 1) > table.Limits.GroupSizeMax
+        bool replacesStaticMember = joining.InstanceId is { } instanceId && classic.TryGetStatic(instanceId, out _);
+        return classic.Members.Count + (replacesStaticMember ? 0 : 1) > table.Limits.GroupSizeMax
             ? $"Group {classic.Id} has group.max.size = {table.Limits.GroupSizeMax} members."
             : null;
     }
@@ -61,7 +65,8 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
             if (member.Protocols.Count == 0) return null;
             if (ClassicMessages.ReadSubscription(member.Protocols[0].Metadata) is not { } subscription) return null;
             if (ClassicMessages.ReadAssignment(member.Assignment, epoch, table.Topics!) is not { } assigned) return null;
-            if (!assigned.All(partition => owned.Add(partition.Id))) return null;
+            foreach (GrantedPartition partition in assigned)
+                if (!owned.Add(partition.Id)) return null; // Two members have the same partition.
             members.Add((new ConsumerMember
             {
                 Id = member.Id,
@@ -81,7 +86,10 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
         foreach ((ConsumerMember member, ConsumerProtocolSubscription subscription) in members)
         {
             // During a rebalance, members may still read their old partitions, although these are assigned to no member.
-            PartitionSet kept = PartitionSet.From(ClassicMessages.OwnedBy(subscription, table.Topics!).Where(owned.Add), epoch);
+            List<PartitionId> stillRead = [];
+            foreach (PartitionId partition in ClassicMessages.OwnedBy(subscription, table.Topics!))
+                if (owned.Add(partition)) stillRead.Add(partition);
+            PartitionSet kept = PartitionSet.From(stillRead, epoch);
             PartitionSet all = table.Limits.PlantedFault == GroupFault.ForgetOwners ? PartitionSet.Empty : member.Assigned.Union(kept);
             image = image.With(member with { Assigned = all, Target = all });
         }

@@ -3,6 +3,7 @@ namespace Chronik.Groups;
 /// <summary>The state of a share group (KIP-932). Partitions may have several members, so no member has to give one back first.</summary>
 internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
 {
+    /// <summary>A marker in <see cref="GrantedPartition.Epoch"/>: the group reads this partition from its earliest offset.</summary>
     public const int FromStart = 1;
 
     /// <summary>

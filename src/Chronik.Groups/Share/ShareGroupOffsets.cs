@@ -13,15 +13,16 @@ internal sealed class ShareGroupOffsets(GroupTable table)
     public void Describe(GroupCall call, DescribeShareGroupOffsetsRequest request)
     {
         DescribeShareGroupOffsetsResponse response = new();
-        int open = request.Groups.Count;
-        if (open == 0) table.Reply(call.Token, response);
-        foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked in request.Groups)
+        int unfinished = request.Groups.Count;
+        if (unfinished == 0) table.Reply(call.Token, response);
+        foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup requested in request.Groups)
         {
-            DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group = new() { GroupId = asked.GroupId };
+            DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group = new() { GroupId = requested.GroupId };
             response.Groups.Add(group);
-            Describe(asked, group, () =>
+            Describe(requested, group, () =>
             {
-                if (--open == 0) table.Reply(call.Token, response);
+                unfinished--;
+                if (unfinished == 0) table.Reply(call.Token, response);
             });
         }
     }
@@ -44,13 +45,13 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             foreach (AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestPartition partition in topic.Partitions)
             {
                 result.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex });
-                if (known is not { } there || (uint)partition.PartitionIndex >= (uint)there.PartitionCount || partition.StartOffset < 0)
+                if (known is not { } found || (uint)partition.PartitionIndex >= (uint)found.PartitionCount || partition.StartOffset < 0)
                 {
                     result.Partitions[^1].ErrorCode = (short)KafkaError.UnknownTopicOrPartition;
                     continue;
                 }
 
-                places.Add(new SharePlace(new PartitionId(there.Id, partition.PartitionIndex), partition.StartOffset));
+                places.Add(new SharePlace(new PartitionId(found.Id, partition.PartitionIndex), partition.StartOffset));
                 answered.Add(result.Partitions[^1]);
             }
         }
@@ -58,9 +59,9 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         membership.SendAdminRequest(ShareOrderKind.Reset, places, answers =>
         {
             for (int i = 0; i < answers.Count; i++) answered[i].ErrorCode = (short)answers[i].Error;
-            PartitionSet begun =
-                PartitionSet.From(places.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Partition));
-            membership.Note(begun, PartitionSet.Empty);
+            PartitionSet initialized =
+                PartitionSet.From(places.Where((_, i) => answers[i].Error == KafkaError.None).Select(place => place.Partition));
+            membership.RecordShareState(initialized, PartitionSet.Empty);
             ReplyAfterWrite(membership, call, request, response);
         });
     }
@@ -70,34 +71,35 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         if (FindEmpty(call, request, request.GroupId) is not { } membership) return;
         DeleteShareGroupOffsetsResponse response = new();
         HashSet<Guid> topics = [];
-        HashSet<TopicId> read = [.. membership.Image.Known.Select(one => one.Id.Topic)];
+        HashSet<TopicId> topicsWithState = [.. membership.Image.Known.Select(partition => partition.Id.Topic)];
         foreach (DeleteShareGroupOffsetsRequest.DeleteShareGroupOffsetsRequestTopic topic in request.Topics)
         {
             CataloguedTopic? known = table.Topics!.FindTopic(topic.TopicName);
+            bool hasState = topicsWithState.Contains(known?.Id ?? TopicId.None);
             response.Responses.Add(new()
             {
                 TopicName = topic.TopicName,
                 TopicId = known?.Id.Value ?? Guid.Empty,
-                ErrorCode = (short)(read.Contains(known?.Id ?? TopicId.None) ? KafkaError.None : KafkaError.UnknownTopicOrPartition),
+                ErrorCode = (short)(hasState ? KafkaError.None : KafkaError.UnknownTopicOrPartition),
             });
-            if (known is { } there) topics.Add(there.Id.Value);
+            if (known is { } found) topics.Add(found.Id.Value);
         }
 
-        PartitionSet gone = PartitionSet.From(membership.Image.Known.Where(one => topics.Contains(one.Id.Topic.Value)));
-        membership.End(gone, errors =>
+        PartitionSet toDelete = PartitionSet.From(membership.Image.Known.Where(partition => topics.Contains(partition.Id.Topic.Value)));
+        membership.DeleteShareState(toDelete, errors =>
         {
             for (int i = 0; i < errors.Count; i++)
                 if (errors[i] != KafkaError.None)
-                    response.Responses.Find(topic => topic.TopicId == gone[i].Id.Topic.Value)!.ErrorCode = (short)errors[i];
-            PartitionSet ended = PartitionSet.From(gone.Where((_, i) => errors[i] == KafkaError.None));
-            membership.Note(PartitionSet.Empty, ended);
+                    response.Responses.Find(topic => topic.TopicId == toDelete[i].Id.Topic.Value)!.ErrorCode = (short)errors[i];
+            PartitionSet ended = PartitionSet.From(toDelete.Where((_, i) => errors[i] == KafkaError.None));
+            membership.RecordShareState(PartitionSet.Empty, ended);
             ReplyAfterWrite(membership, call, request, response);
         });
     }
 
     /// <summary>As in Kafka, an unknown group or partition is no error: the group has not begun there.</summary>
     private void Describe(
-        DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked,
+        DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup requested,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group, Action done)
     {
         if (table.Topics is not { } topics)
@@ -108,13 +110,12 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             return;
         }
 
-        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership)
+        PartitionSet initialized = table.TryFind(requested.GroupId, out ShareMembership? membership)
             ? membership.Image.Initialized
             : PartitionSet.Empty;
-        IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = asked.Topics is { } named
+        IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = requested.Topics is { } named
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
-            : begun.ByTopic()
-                .Select(topic => (topics.FindTopic(topic.Topic)?.Name ?? "", topic.Partitions.Select(one => one.Id.Partition)));
+            : WithTopicNames(initialized, topics);
         List<SharePlace> places = [];
         List<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> answered = [];
         foreach ((string name, IEnumerable<int> partitions) in wanted)
@@ -126,13 +127,13 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             foreach (int partition in partitions)
             {
                 topic.Partitions.Add(new() { PartitionIndex = partition, StartOffset = -1 });
-                if (known is not { } there || (uint)partition >= (uint)there.PartitionCount) continue;
-                places.Add(new SharePlace(new PartitionId(there.Id, partition)));
+                if (known is not { } found || (uint)partition >= (uint)found.PartitionCount) continue;
+                places.Add(new SharePlace(new PartitionId(found.Id, partition)));
                 answered.Add(topic.Partitions[^1]);
             }
         }
 
-        table.Shares.Send(asked.GroupId, ShareOrderKind.Describe, places, answers =>
+        table.Shares.Send(requested.GroupId, ShareOrderKind.Describe, places, answers =>
         {
             for (int i = 0; i < answers.Count; i++)
             {
@@ -146,19 +147,25 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         });
     }
 
-    /// <summary>Returns null after a refusal.</summary>
+    private static IEnumerable<(string Name, IEnumerable<int> Partitions)> WithTopicNames(PartitionSet set, ITopicCatalogue topics)
+    {
+        foreach ((TopicId topic, ArraySegment<GrantedPartition> partitions) in set.ByTopic())
+            yield return (topics.FindTopic(topic)?.Name ?? "", partitions.Select(partition => partition.Id.Partition));
+    }
+
+    /// <summary>Finds a share group without members. Otherwise answers the request with an error, and returns null.</summary>
     private ShareMembership? FindEmpty(GroupCall call, IRequestMessage request, string groupId)
     {
-        if (table.Find<ShareMembership>(groupId, "share", out KafkaError error, out string? message) is { } membership)
-        {
-            if (membership.Group.IsDead) (error, message) = (KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
-            else if (membership.WhyBusy is { } reason) (error, message) = (KafkaError.CoordinatorLoadInProgress, reason);
-            else if (!membership.IsEmpty) (error, message) = (KafkaError.NonEmptyGroup, $"Group {groupId} has members.");
-            else return membership;
-        }
-
-        table.Reply(call.Token, GroupResponses.Error(request, call.Version, error, message));
+        ShareMembership? membership = table.Find<ShareMembership>(groupId, "share", out KafkaError findError, out string? findMessage);
+        if (membership is null) Refuse(findError, findMessage);
+        else if (membership.Group.IsDead) Refuse(KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
+        else if (membership.WhyBusy is { } reason) Refuse(KafkaError.CoordinatorLoadInProgress, reason);
+        else if (!membership.IsEmpty) Refuse(KafkaError.NonEmptyGroup, $"Group {groupId} has members.");
+        else return membership;
         return null;
+
+        void Refuse(KafkaError error, string? message) =>
+            table.Reply(call.Token, GroupResponses.Error(request, call.Version, error, message));
     }
 
     /// <summary>Answers once the log has what the group must remember.</summary>

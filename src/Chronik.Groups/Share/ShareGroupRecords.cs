@@ -4,8 +4,11 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Share groups as records. One of them has the partitions whose leaders know the group.</summary>
-/// <remarks>That record lists a partition that is to begin at its start as initializing, and as initialized, too.</remarks>
+/// <summary>Writes and reads the log records of share groups.</summary>
+/// <remarks>
+/// Kafka's record of a group's partitions has no field for <see cref="ShareGroup.FromStart"/>. So a partition with that marker is listed
+/// twice: as initializing, and as initialized.
+/// </remarks>
 internal sealed class ShareGroupRecords()
     : ImageRecords<ShareGroup, ShareGroupMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, PartitionsType))
 {
@@ -21,7 +24,7 @@ internal sealed class ShareGroupRecords()
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ShareGroup before, ShareGroup after)
     {
         if (before.Initializing.Equals(after.Initializing) && before.Initialized.Equals(after.Initialized)) yield break;
-        PartitionSet fromStart = PartitionSet.From(after.Initializing.Where(one => one.Epoch == ShareGroup.FromStart));
+        PartitionSet fromStart = PartitionSet.From(after.Initializing.Where(partition => partition.Epoch == ShareGroup.FromStart));
         yield return key.With(new ShareGroupStatePartitionMetadataValue
         {
             InitializingTopics = Write(after.Initializing, after.ComparedWith),
@@ -54,9 +57,9 @@ internal sealed class ShareGroupRecords()
                 ShareGroupStatePartitionMetadataValue partitions =
                     CoordinatorRecords.DecodeValue<ShareGroupStatePartitionMetadataValue>(bytes);
                 PartitionSet initialized = PartitionSet.From(partitions.InitializedTopics.SelectMany(Read));
-                PartitionSet beginning = PartitionSet.From(partitions.InitializingTopics.SelectMany(Read)
-                    .Select(one => new GrantedPartition(one, initialized.Contains(one) ? ShareGroup.FromStart : 0)));
-                return group with { Initialized = initialized.Except(beginning), Initializing = beginning };
+                PartitionSet initializing = PartitionSet.From(partitions.InitializingTopics.SelectMany(Read)
+                    .Select(partition => new GrantedPartition(partition, initialized.Contains(partition) ? ShareGroup.FromStart : 0)));
+                return group with { Initialized = initialized.Except(initializing), Initializing = initializing };
         }
     }
 

@@ -10,8 +10,8 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
 
     public void Heartbeat(GroupCall call, ShareGroupHeartbeatRequest request)
     {
-        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
-            Refuse(call, request, KafkaError.InvalidRequest, problem);
+        string? problem = ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request);
+        if (problem is not null) Refuse(call, request, KafkaError.InvalidRequest, problem);
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
@@ -52,14 +52,18 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
         ],
     };
 
-    protected override IImageMembership? MembershipOf(Group group, ShareGroupHeartbeatRequest request, ref string? refusal) =>
-        group.Membership as ShareMembership
-        ?? (group.IsUnused && request.MemberEpoch == 0 ? group.Become(new ShareMembership(group, Table)) : null);
+    protected override IImageMembership? MembershipOf(Group group, ShareGroupHeartbeatRequest request, ref string? refusal)
+    {
+        if (group.Membership is ShareMembership membership) return membership;
+        bool joinsNewGroup = group.IsUnused && request.MemberEpoch == 0;
+        return joinsNewGroup ? group.Become(new ShareMembership(group, Table)) : null;
+    }
 
     protected override long BytesNeeded(Membership membership, GroupCall call, ShareGroupHeartbeatRequest request)
     {
         ShareGroupMember? known = (membership as ShareMembership)?.Image.Members.GetValueOrDefault(request.MemberId);
         NameList topics = request.SubscribedTopicNames is { } names ? NameList.From(names) : known?.Topics ?? NameList.Empty;
-        return (known is null ? new ShareGroupMember { Id = request.MemberId }.Bytes : -known.Topics.Bytes) + topics.Bytes;
+        if (known is not null) return topics.Bytes - known.Topics.Bytes;
+        return topics.Bytes + new ShareGroupMember { Id = request.MemberId }.Bytes;
     }
 }

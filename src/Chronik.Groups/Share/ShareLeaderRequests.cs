@@ -6,7 +6,7 @@ namespace Chronik.Groups;
 internal sealed class ShareLeaderRequests(GroupTable table)
 {
     private readonly Dictionary<long, Action<IReadOnlyList<ShareAnswer>>> _waiting = [];
-    private long _last;
+    private long _lastId;
 
     /// <param name="answered">Gets one answer for each partition.</param>
     public void Send(
@@ -18,8 +18,9 @@ internal sealed class ShareLeaderRequests(GroupTable table)
             return;
         }
 
-        _waiting.Add(++_last, answered);
-        table.Effects.Orders.Add(new ShareOrder(_last, groupId, kind, partitions));
+        _lastId++;
+        _waiting.Add(_lastId, answered);
+        table.Effects.Orders.Add(new ShareOrder(_lastId, groupId, kind, partitions));
     }
 
     public void Answered(long id, IReadOnlyList<ShareAnswer> answers)

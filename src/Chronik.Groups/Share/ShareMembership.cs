@@ -7,8 +7,8 @@ namespace Chronik.Groups;
 internal sealed class ShareMembership(Group group, GroupTable table)
     : ImageMembership<ShareGroup, ShareGroupMember>(group, table, ShareGroupRecords.Instance)
 {
-    private PartitionSet _unconfirmed = PartitionSet.Empty; // Their leaders have answered only an earlier coordinator.
-    private bool _hasAdminRequest; // Leaders carry out an administrator's request.
+    private PartitionSet _unconfirmed = PartitionSet.Empty; // Partitions that their leaders confirmed only to an earlier coordinator.
+    private bool _hasAdminRequest; // True while the leaders carry out an administrator's request.
 
     /// <summary>Why the group can take no member and no admin request now; null when it can.</summary>
     public string? WhyBusy
@@ -26,7 +26,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     /// <summary>The leaders of existing partitions remember the group until an administrator deletes it.</summary>
     public override bool Expires =>
-        !_hasAdminRequest && Table.Topics is { } topics && !Image.Known.Any(one => topics.FindTopic(one.Id.Topic) is not null);
+        !_hasAdminRequest && Table.Topics is { } topics && !Image.Known.Any(partition => topics.FindTopic(partition.Id.Topic) is not null);
 
     public override bool IsSubscribedTo(string topic) => Image.Members.Values.Any(member => member.Topics.Contains(topic));
 
@@ -42,10 +42,10 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     public override void Leave(Action<KafkaError> left)
     {
         if (WhyBusy is not null) left(KafkaError.CoordinatorLoadInProgress);
-        else End(Image.Known, errors => left(errors.FirstOrDefault(error => error != KafkaError.None)));
+        else DeleteShareState(Image.Known, errors => left(errors.FirstOrDefault(error => error != KafkaError.None)));
     }
 
-    /// <summary>Sends an admin request to the leaders. No member joins meanwhile: it would lose what the leaders forget.</summary>
+    /// <summary>Sends an admin request to the leaders. No member may join meanwhile, because the leaders may drop its state.</summary>
     public void SendAdminRequest(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
     {
         _hasAdminRequest = true;
@@ -58,9 +58,15 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     /// <summary>Makes the leaders of partitions forget the group.</summary>
     /// <param name="ended">Gets an error for each partition, in the order of the set.</param>
-    public void End(PartitionSet partitions, Action<IReadOnlyList<KafkaError>> ended) =>
-        SendAdminRequest(ShareOrderKind.Delete, [.. partitions.Select(one => new SharePlace(one.Id))], answers =>
-            ended([.. answers.Select(answer => answer.Error == KafkaError.UnknownTopicOrPartition ? KafkaError.None : answer.Error)]));
+    public void DeleteShareState(PartitionSet partitions, Action<IReadOnlyList<KafkaError>> ended)
+    {
+        SharePlace[] places = [.. partitions.Select(partition => new SharePlace(partition.Id))];
+        SendAdminRequest(ShareOrderKind.Delete, places, answers => ended([.. answers.Select(ErrorOf)]));
+
+        // A deleted partition has no state left, which counts as a success.
+        static KafkaError ErrorOf(ShareAnswer answer) =>
+            answer.Error == KafkaError.UnknownTopicOrPartition ? KafkaError.None : answer.Error;
+    }
 
     public override void Unload()
     {
@@ -88,14 +94,15 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         else base.Take(input);
     }
 
-    /// <summary>The leaders of some partitions have begun or ended to deliver records.</summary>
-    public void Note(PartitionSet begun, PartitionSet ended) => Take(new GroupInput(null, null, default, new SharesChanged(begun, ended)));
+    /// <summary>Records that the leaders of some partitions have initialized or deleted their state of the group.</summary>
+    public void RecordShareState(PartitionSet initialized, PartitionSet deleted) =>
+        Take(new GroupInput(Call: null, Request: null, TimerKey: default, new SharesChanged(initialized, deleted)));
 
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
     private void Begin()
     {
-        PartitionSet asked = Image.Initializing.Union(_unconfirmed.Intersect(Image.Initialized));
-        if (asked.Count == 0) return;
+        PartitionSet requested = Image.Initializing.Union(_unconfirmed.Intersect(Image.Initialized));
+        if (requested.Count == 0) return;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + (10 * RetryMs)); // The leaders may never answer.
         if (_hasAdminRequest) return;
         GroupConfig config = Table.ConfigOf(Id);
@@ -105,17 +112,22 @@ internal sealed class ShareMembership(Group group, GroupTable table)
             ShareOffsetReset.ByDuration => Table.Now - (long)config.ShareResetAge.TotalMilliseconds,
             _ => SharePlace.Latest,
         };
-        SharePlace[] places =
-            [.. asked.Select(one => new SharePlace(one.Id, SinceMs: one.Epoch == ShareGroup.FromStart ? SharePlace.Earliest : since))];
-        Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers =>
-        {
-            if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
-            PartitionSet begun = PartitionSet.From(asked.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Id));
-            if (begun.Count < asked.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
-            _unconfirmed = _unconfirmed.Except(begun);
-            PartitionSet initialized = begun.Intersect(Image.Initializing);
-            if (initialized.Count > 0) Note(initialized, PartitionSet.Empty);
-        });
+        SharePlace[] places = [.. requested.Select(StartOf)];
+        Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers => OnLeadersAnswered(requested, answers));
+
+        SharePlace StartOf(GrantedPartition partition) =>
+            new(partition.Id, SinceMs: partition.Epoch == ShareGroup.FromStart ? SharePlace.Earliest : since);
+    }
+
+    private void OnLeadersAnswered(PartitionSet requested, IReadOnlyList<ShareAnswer> answers)
+    {
+        if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
+        IEnumerable<GrantedPartition> succeeded = requested.Where((_, i) => answers[i].Error == KafkaError.None);
+        PartitionSet confirmed = PartitionSet.From(succeeded.Select(partition => partition.Id));
+        if (confirmed.Count < requested.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
+        _unconfirmed = _unconfirmed.Except(confirmed);
+        PartitionSet initialized = confirmed.Intersect(Image.Initializing);
+        if (initialized.Count > 0) RecordShareState(initialized, PartitionSet.Empty);
     }
 
     protected override int SessionTimeoutOf(ShareGroupMember member) => Config.Share.SessionTimeoutMs;

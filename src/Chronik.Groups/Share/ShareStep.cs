@@ -3,7 +3,10 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Decides about inputs of a share group.</summary>
+/// <summary>Computes a share group's next image and its responses from a batch of heartbeats, timers and answers of leaders.</summary>
+/// <remarks>
+/// A subscribed partition is first initializing. It is initialized once its leader has state for the group, and only then assigned.
+/// </remarks>
 internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ShareGroup, ShareGroupMember>(before, table, timings)
 {
@@ -13,20 +16,28 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     {
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;
         ShareGroupMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
-        if (member is null && heartbeat.MemberEpoch != 0) return RefuseUnknown(input);
-        if (heartbeat.MemberEpoch < 0)
+        bool isJoining = heartbeat.MemberEpoch == 0;
+        bool isLeaving = heartbeat.MemberEpoch < 0;
+        if (member is null && !isJoining) return RefuseUnknown(input);
+        if (isLeaving)
         {
             Remove(heartbeat.MemberId);
             return new GroupAnswer(new ShareGroupHeartbeatResponse { MemberId = heartbeat.MemberId, MemberEpoch = heartbeat.MemberEpoch });
         }
 
-        if (heartbeat.MemberEpoch > 0 && heartbeat.MemberEpoch != member!.Epoch && heartbeat.MemberEpoch != member.PreviousEpoch)
-            return RefuseEpoch(input, member, heartbeat.MemberEpoch);
-        if (member is null && RefuseIfFull(input) is { } full) return full;
+        if (member is null)
+        {
+            if (RefuseIfFull(input) is { } refusal) return refusal;
+            member = new ShareGroupMember { Id = heartbeat.MemberId };
+            MustRebalance = true;
+        }
+
+        // A client that has missed a response still uses its previous epoch.
+        bool hasValidEpoch = heartbeat.MemberEpoch == member.Epoch || heartbeat.MemberEpoch == member.PreviousEpoch;
+        if (!isJoining && !hasValidEpoch) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
+
         SeenMembers.Add(heartbeat.MemberId);
-        MustRebalance |= member is null;
-        member ??= new ShareGroupMember { Id = heartbeat.MemberId };
-        List<string>? names = heartbeat.SubscribedTopicNames;
+        List<string>? names = heartbeat.SubscribedTopicNames; // Null if the subscription is unchanged.
         ShareGroupMember updated = member with
         {
             ClientId = input.Call!.Origin.ClientId,
@@ -35,17 +46,17 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
             Topics = names is null || names.SequenceEqual(member.Topics) ? member.Topics : NameList.From(names),
         };
         MustRebalance |= !updated.Topics.Equals(member.Topics);
-        Put(updated);
+        PutMember(updated);
         return null;
     }
 
-    protected override void Note(GroupInput input)
+    protected override void ApplyEvent(GroupInput input)
     {
-        if (input.Result is SharesChanged change) Note(change);
-        else base.Note(input);
+        if (input.Result is SharesChanged change) ApplyEvent(change);
+        else base.ApplyEvent(input);
     }
 
-    private void Note(SharesChanged change)
+    private void ApplyEvent(SharesChanged change)
     {
         Image = Image with
         {
@@ -59,54 +70,72 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     {
         if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
         Image = Image with { ComparedWith = Topics };
-        CataloguedTopic[] subscribed = Existing(NameList.From(Image.Members.Values.SelectMany(member => member.Topics)));
-        if (RaiseEpoch(TopicsHash.Of(subscribed))) Begin(subscribed);
+        NameList names = NameList.From(Image.Members.Values.SelectMany(member => member.Topics));
+        CataloguedTopic[] subscribed = ExistingTopics(names);
+        bool hasNewEpoch = RaiseEpoch(TopicsHash.Of(subscribed));
+        if (hasNewEpoch) UpdatePartitions(subscribed);
     }
 
-    /// <summary>
-    /// Notes the partitions that the group does not read yet. After a time without members, all leaders are asked again: one may have
-    /// forgotten the group, when its deletion did not succeed everywhere.
-    /// </summary>
-    private void Begin(CataloguedTopic[] subscribed)
+    /// <summary>Drops the partitions of deleted topics, and marks the subscribed partitions that need state as initializing.</summary>
+    private void UpdatePartitions(CataloguedTopic[] subscribed)
     {
-        PartitionSet known = PartitionSet.From(Image.Known.Where(one => Topics.FindTopic(one.Id.Topic) is not null));
-        HashSet<TopicId> read = [.. known.Select(one => one.Id.Topic)];
-        bool beginsAgain = Before.Members.IsEmpty && !Image.Members.IsEmpty;
-        List<GrantedPartition> beginning = [.. Image.Initializing.Where(one => known.Contains(one.Id))];
+        PartitionSet known = PartitionSet.From(Image.Known.Where(partition => Topics.FindTopic(partition.Id.Topic) is not null));
+        PartitionSet initializing = PartitionsToInitialize(subscribed, known);
+        PartitionSet initialized = Image.Initialized.Intersect(known).Except(initializing);
+        bool isUnchanged = initializing.Equals(Image.Initializing) && initialized.Equals(Image.Initialized);
+        if (!isUnchanged) Image = Image with { Initializing = initializing, Initialized = initialized };
+    }
+
+    /// <param name="subscribed">The topics of all members.</param>
+    /// <param name="known">The partitions of existing topics that are initializing or initialized already.</param>
+    private PartitionSet PartitionsToInitialize(CataloguedTopic[] subscribed, PartitionSet known)
+    {
+        HashSet<TopicId> knownTopics = [.. known.Select(partition => partition.Id.Topic)];
+        bool hasFirstMember = Before.Members.IsEmpty && !Image.Members.IsEmpty;
+        List<GrantedPartition> initializing = [.. Image.Initializing.Intersect(known)];
         foreach (CataloguedTopic topic in subscribed)
         {
             for (int i = 0; i < topic.PartitionCount; i++)
             {
                 PartitionId partition = new(topic.Id, i);
-                bool isKnown = known.Contains(partition);
-                if (!isKnown) beginning.Add(new GrantedPartition(partition, read.Contains(topic.Id) ? ShareGroup.FromStart : 0));
-                else if (beginsAgain && Image.Initialized.Contains(partition)) beginning.Add(new GrantedPartition(partition));
+                if (!known.Contains(partition))
+                {
+                    // The group must not miss the first records of a partition that was added to one of its topics.
+                    int marker = knownTopics.Contains(topic.Id) ? ShareGroup.FromStart : 0;
+                    initializing.Add(new GrantedPartition(partition, marker));
+                }
+                else if (hasFirstMember && Image.Initialized.Contains(partition))
+                {
+                    // While the group was empty, a deletion that failed halfway may have removed this leader's state.
+                    initializing.Add(new GrantedPartition(partition));
+                }
             }
         }
 
-        PartitionSet all = PartitionSet.From(beginning);
-        PartitionSet begun = PartitionSet.From(Image.Initialized.Where(one => known.Contains(one.Id))).Except(all);
-        if (!all.Equals(Image.Initializing) || !begun.Equals(Image.Initialized))
-            Image = Image with { Initializing = all, Initialized = begun };
+        return PartitionSet.From(initializing);
     }
 
     protected override void Assign()
     {
         ShareGroupMember[] members = [.. Image.Members.Values];
-        PartitionSet[] targets = SimpleAssignor.Assign(
-            [.. members.Select(member => new Subscriber(member.Id, null, Existing(member.Topics), member.Target))],
-            Image.Initialized.Contains);
-        for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
+        Subscriber[] subscribers =
+            [.. members.Select(member => new Subscriber(member.Id, InstanceId: null, ExistingTopics(member.Topics), member.Target))];
+        PartitionSet[] targets = SimpleAssignor.Assign(subscribers, mayAssign: Image.Initialized.Contains);
+        for (int i = 0; i < members.Length; i++) PutMember(members[i] with { Target = targets[i] });
     }
 
-    /// <summary>Names the assignment when the member does not have it yet, or joins.</summary>
+    /// <summary>The response includes the assignment only when the member joins, or does not have it yet.</summary>
     protected override GroupAnswer Answer(GroupInput input)
     {
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ShareGroupMember? member)) return RefuseUnknown(input);
         bool hasNewAssignment = heartbeat.MemberEpoch != Image.AssignmentEpoch;
         if (!Image.IsAtTarget(member))
-            member = Advance(member, member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch }, heartbeat.MemberEpoch);
+        {
+            ShareGroupMember next = member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch };
+            member = Advance(member, next, heartbeat.MemberEpoch);
+        }
+
         return new GroupAnswer(new ShareGroupHeartbeatResponse
         {
             MemberId = member.Id,

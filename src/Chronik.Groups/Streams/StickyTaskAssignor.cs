@@ -7,7 +7,7 @@ namespace Chronik.Groups;
 internal readonly record struct StreamsWorker(string ProcessId, TaskSets PreviousTarget);
 
 /// <summary>
-/// Gives each task to the member that had it, as long as no member gets more than its share; then to a member with a copy of its state; and
+/// Gives each task to the member that had it, as long as no member gets more than its quota; then to a member that had it as a standby; and
 /// else to the process with the least work for each of its members.
 /// </summary>
 internal sealed class StickyTaskAssignor
@@ -30,13 +30,22 @@ internal sealed class StickyTaskAssignor
         for (int i = 0; i < workers.Count; i++)
         {
             if (!processes.TryGetValue(workers[i].ProcessId, out StreamsProcess? process))
-                processes.Add(workers[i].ProcessId, process = new StreamsProcess());
+            {
+                process = new StreamsProcess();
+                processes.Add(workers[i].ProcessId, process);
+            }
+
             process.Workers.Add(i);
             _processOf[i] = process;
             foreach (StreamsTask task in workers[i].PreviousTarget.Active) _lastOwner[task] = i;
             foreach (StreamsTask task in workers[i].PreviousTarget.Standby)
             {
-                if (!_lastStandbys.TryGetValue(task, out List<int>? standbys)) _lastStandbys.Add(task, standbys = []);
+                if (!_lastStandbys.TryGetValue(task, out List<int>? standbys))
+                {
+                    standbys = [];
+                    _lastStandbys.Add(task, standbys);
+                }
+
                 standbys.Add(i);
             }
         }
@@ -61,36 +70,38 @@ internal sealed class StickyTaskAssignor
 
     private void AssignActive(StreamsTask[] tasks)
     {
-        int share = Share(tasks.Length);
+        int quota = QuotaPerWorker(tasks.Length);
         List<StreamsTask> free = [];
         foreach (StreamsTask task in tasks)
         {
-            if (_lastOwner.TryGetValue(task, out int owner) && _active[owner].Count < share) Give(_active, owner, task);
+            if (_lastOwner.TryGetValue(task, out int owner) && _active[owner].Count < quota) Give(_active, owner, task);
             else free.Add(task);
         }
 
         foreach (StreamsTask task in free)
         {
-            int? standby = Least(_lastStandbys.GetValueOrDefault(task, []).Where(worker => _active[worker].Count < share));
-            Give(_active, standby ?? Least(LeastLoaded(_processes)!.Workers)!.Value, task);
+            List<int> standbys = _lastStandbys.GetValueOrDefault(task, []);
+            int? chosen = LeastLoadedWorker(standbys.Where(worker => _active[worker].Count < quota));
+            chosen ??= LeastLoadedWorker(LeastLoadedProcess(_processes)!.Workers);
+            Give(_active, chosen!.Value, task);
         }
     }
 
     private void AssignStandbys(StreamsTask[] tasks)
     {
-        int share = Share(_active.Sum(set => set.Count) + _standby.Sum(set => set.Count) + tasks.Length);
+        int quota = QuotaPerWorker(_active.Sum(set => set.Count) + _standby.Sum(set => set.Count) + tasks.Length);
         foreach (StreamsTask task in tasks)
         {
-            List<int> before = [.. _lastStandbys.GetValueOrDefault(task, [])];
-            if (_lastOwner.TryGetValue(task, out int owner)) before.Insert(0, owner);
-            int known = before.FindIndex(worker => !_processOf[worker].Tasks.Contains(task) && CountOf(worker) < share);
-            if (known >= 0) Give(_standby, before[known], task);
-            else if (LeastLoaded(_processes.Where(process => !process.Tasks.Contains(task))) is { } process)
-                Give(_standby, Least(process.Workers)!.Value, task);
+            List<int> previousHolders = [.. _lastStandbys.GetValueOrDefault(task, [])];
+            if (_lastOwner.TryGetValue(task, out int owner)) previousHolders.Insert(0, owner);
+            int index = previousHolders.FindIndex(worker => !_processOf[worker].Tasks.Contains(task) && CountOf(worker) < quota);
+            if (index >= 0) Give(_standby, previousHolders[index], task);
+            else if (LeastLoadedProcess(_processes.Where(process => !process.Tasks.Contains(task))) is { } process)
+                Give(_standby, LeastLoadedWorker(process.Workers)!.Value, task);
         }
     }
 
-    private int Share(int tasks) => (tasks + _workers.Count - 1) / _workers.Count;
+    private int QuotaPerWorker(int tasks) => (tasks + _workers.Count - 1) / _workers.Count;
 
     private int CountOf(int worker) => _active[worker].Count + _standby[worker].Count;
 
@@ -100,7 +111,7 @@ internal sealed class StickyTaskAssignor
         _processOf[worker].Tasks.Add(task);
     }
 
-    private int? Least(IEnumerable<int> workers)
+    private int? LeastLoadedWorker(IEnumerable<int> workers)
     {
         int? least = null;
         foreach (int worker in workers)
@@ -109,7 +120,7 @@ internal sealed class StickyTaskAssignor
     }
 
     /// <summary>Compares tasks per worker, without rounding.</summary>
-    private static StreamsProcess? LeastLoaded(IEnumerable<StreamsProcess> processes)
+    private static StreamsProcess? LeastLoadedProcess(IEnumerable<StreamsProcess> processes)
     {
         StreamsProcess? least = null;
         foreach (StreamsProcess process in processes)

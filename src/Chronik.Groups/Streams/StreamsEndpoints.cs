@@ -22,7 +22,8 @@ internal static class StreamsEndpoints
             text.Append('\n');
         }
 
-        return (int)(Crc32C.Compute(Encoding.UTF8.GetBytes(text.ToString())) & int.MaxValue) | 1;
+        uint checksum = Crc32C.Compute(Encoding.UTF8.GetBytes(text.ToString()));
+        return (int)(checksum & int.MaxValue) | 1;
     }
 
     public static List<StreamsGroupHeartbeatResponse.EndpointToPartitions> Of(StreamsGroup group, ITopicCatalogue topics)
@@ -30,8 +31,10 @@ internal static class StreamsEndpoints
         if (group.Topology is not { } topology) return [];
         return
         [
-            .. group.Members.Values.Where(member => member.Endpoint is not null).GroupBy(member => member.Endpoint!.Value).Select(
-                process => new StreamsGroupHeartbeatResponse.EndpointToPartitions
+            .. group.Members.Values
+                .Where(member => member.Endpoint is not null)
+                .GroupBy(member => member.Endpoint!.Value)
+                .Select(process => new StreamsGroupHeartbeatResponse.EndpointToPartitions
                 {
                     UserEndpoint = new() { Host = process.Key.Host, Port = (ushort)process.Key.Port },
                     ActivePartitions = PartitionsOf(process.SelectMany(member => member.Assigned.Active)),
@@ -39,16 +42,23 @@ internal static class StreamsEndpoints
                 }),
         ];
 
-        List<StreamsGroupHeartbeatResponse.TopicPartition> PartitionsOf(IEnumerable<StreamsTask> tasks) =>
-        [
-            .. from part in tasks.GroupBy(task => task.Subtopology)
-               from source in topology.Subtopologies.Where(one => one.SubtopologyId == part.Key).SelectMany(TopologyPlan.SourcesOf)
-               let count = topics.FindTopic(source)?.PartitionCount ?? 0
-               select new StreamsGroupHeartbeatResponse.TopicPartition
-               {
-                   Topic = source,
-                   Partitions = [.. part.Select(task => task.Partition).Where(partition => partition < count)],
-               },
-        ];
+        // A task reads the partition with its own number from each source topic that has one.
+        List<StreamsGroupHeartbeatResponse.TopicPartition> PartitionsOf(IEnumerable<StreamsTask> tasks)
+        {
+            List<StreamsGroupHeartbeatResponse.TopicPartition> result = [];
+            foreach (IGrouping<string, int> partitions in tasks.GroupBy(task => task.Subtopology, task => task.Partition))
+            {
+                foreach (string source in SourceTopicsOf(partitions.Key))
+                {
+                    int count = topics.FindTopic(source)?.PartitionCount ?? 0;
+                    result.Add(new() { Topic = source, Partitions = [.. partitions.Where(partition => partition < count)] });
+                }
+            }
+
+            return result;
+        }
+
+        IEnumerable<string> SourceTopicsOf(string subtopologyId) =>
+            topology.Subtopologies.Where(subtopology => subtopology.SubtopologyId == subtopologyId).SelectMany(TopologyPlan.SourcesOf);
     }
 }

@@ -6,7 +6,7 @@ namespace Chronik.Groups;
 /// <summary>The state of a streams group (KIP-1071). The hash of its topics is 0 while no tasks can be assigned.</summary>
 internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
 {
-    /// <summary>That of the first member. Never changed.</summary>
+    /// <summary>The topology that the first member sent. It stays while the group has members.</summary>
     public StreamsGroupTopologyValue? Topology { get; init; }
 
     /// <summary>What the topology needs. Not in the log.</summary>

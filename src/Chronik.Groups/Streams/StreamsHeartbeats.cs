@@ -11,8 +11,8 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     public void Heartbeat(GroupCall call, StreamsGroupHeartbeatRequest request)
     {
-        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
-            Refuse(call, request, KafkaError.InvalidRequest, problem);
+        string? problem = ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request);
+        if (problem is not null) Refuse(call, request, KafkaError.InvalidRequest, problem);
         else if (request.Topology is { } topology && Validate(topology) is { } wrong)
             Refuse(call, request, KafkaError.StreamsInvalidTopology, wrong);
         else Take(call, request, request.GroupId, request.MemberEpoch);

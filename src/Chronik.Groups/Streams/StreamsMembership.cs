@@ -43,8 +43,8 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     }
 
     /// <summary>
-    /// The epoch before also passes, for tasks that the member still has: a rebalance must not refuse the offsets of what a member keeps.
-    /// At that epoch the client had none of the tasks that came later.
+    /// Accepts the member's epoch. Also accepts its previous epoch for tasks that it still has, so that a rebalance does not fail their
+    /// commits. That is safe: at the previous epoch, the client had none of the tasks that came later.
     /// </summary>
     private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<TopicPartition> partitions)
     {

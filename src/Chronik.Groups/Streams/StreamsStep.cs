@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Decides about inputs of a streams group.</summary>
+/// <summary>Computes a streams group's next image and its responses from a batch of heartbeats and timers.</summary>
 internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupConfig config)
     : ImageStep<StreamsGroup, StreamsMember>(before, table, config.Streams)
 {
@@ -15,57 +16,66 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     protected override GroupAnswer? Admit(GroupInput input)
     {
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
-        if (heartbeat.Topology is { } asked) ForgetFormerRun(asked);
+        bool isJoining = heartbeat.MemberEpoch == 0;
+        if (heartbeat.Topology is { } requested) RemoveStoppedMembers(requested);
         StreamsMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
         if (member is not null && heartbeat.InstanceId is { } instance && instance != member.InstanceId)
             return Refuse(input, KafkaError.FencedInstanceId, $"Member {member.Id} is in the group, but not as instance {instance}.");
         if (member is null && Image.MemberOfInstance(heartbeat.InstanceId) is { } holder)
         {
-            KafkaError error = heartbeat.MemberEpoch == 0 ? KafkaError.UnreleasedInstanceId : KafkaError.FencedInstanceId;
-            if (heartbeat.MemberEpoch != 0 || !holder.IsAway)
-                return Refuse(input, error, $"Instance {holder.InstanceId} is member {holder.Id}.");
+            // A new member may take over an instance id only by joining, and only after its holder has left.
+            KafkaError error = isJoining ? KafkaError.UnreleasedInstanceId : KafkaError.FencedInstanceId;
+            if (!isJoining || !holder.IsAway) return Refuse(input, error, $"Instance {holder.InstanceId} is member {holder.Id}.");
             member = holder;
         }
 
-        if (heartbeat.MemberEpoch != 0)
+        if (!isJoining)
         {
             if (member is null) return RefuseUnknown(input);
             if (heartbeat.MemberEpoch < 0) return Leave(member, heartbeat);
-            if (member.IsAway || !IsCurrent(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
+            if (member.IsAway || !HasValidEpoch(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
         }
 
         if (member is null && RefuseIfFull(input) is { } full) return full;
         if (heartbeat.Topology is { } topology && TakeTopology(topology) is { } refusal)
             return Refuse(input, KafkaError.InvalidRequest, refusal);
+
         if (Image.Members.IsEmpty)
             Image = Image with { DelayedUntilMs = Now + config.StreamsInitialRebalanceDelayMs, ShutdownRequester = null };
         if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = heartbeat.MemberId };
-        MustRebalance |= member is null || (heartbeat.MemberEpoch == 0 && heartbeat.ProcessId != member.ProcessId);
-        if (member is { IsAway: true }) member = Succeed(member, heartbeat);
+        MustRebalance |= member is null || (isJoining && heartbeat.ProcessId != member.ProcessId);
+        if (member is { IsAway: true }) member = ReplaceStaticMember(member, heartbeat);
         SeenMembers.Add(heartbeat.MemberId);
-        Put(Update(member ?? new StreamsMember { Id = heartbeat.MemberId }, input.Call!.Origin, heartbeat));
+        member ??= new StreamsMember { Id = heartbeat.MemberId };
+        PutMember(Update(member, input.Call!.Origin, heartbeat));
         return null;
     }
 
     private GroupAnswer Leave(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat)
     {
         if (heartbeat.MemberEpoch == StreamsMember.StaticLeaveEpoch && member.InstanceId is not null)
-            Put(member with { Epoch = StreamsMember.StaticLeaveEpoch, Revoked = TaskSets.None });
+            PutMember(member with { Epoch = StreamsMember.StaticLeaveEpoch, Revoked = TaskSets.None });
         else Remove(member.Id);
         if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = member.Id };
         return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
     }
 
-    /// <summary>A successor in another process gets its tasks again, because that process may have them in another role.</summary>
-    private StreamsMember Succeed(StreamsMember away, StreamsGroupHeartbeatRequest join)
+    /// <summary>
+    /// Gives the place of a static member that has left to its successor. A successor in another process starts without tasks, because that
+    /// process may have the same tasks in another role.
+    /// </summary>
+    private StreamsMember ReplaceStaticMember(StreamsMember away, StreamsGroupHeartbeatRequest join)
     {
         Image = Image.Without(away.Id);
         TaskSets kept = join.ProcessId == away.ProcessId ? away.Assigned : TaskSets.None;
         return away with { Id = join.MemberId, Epoch = 0, PreviousEpoch = 0, Endpoint = null, Assigned = kept };
     }
 
-    /// <summary>Members that are all away must not keep a changed application out, or pass their shutdown on to the next run.</summary>
-    private void ForgetFormerRun(StreamsGroupHeartbeatRequest.GroupTopology topology)
+    /// <summary>
+    /// Removes the static members of a stopped application that restarts with another topology, or after a shutdown request. Otherwise the
+    /// group would refuse the new topology, or shut the new members down.
+    /// </summary>
+    private void RemoveStoppedMembers(StreamsGroupHeartbeatRequest.GroupTopology topology)
     {
         if (Image.Topology is not { } known || !Image.IsStopped) return;
         if (Image.ShutdownRequester is null && AreEqual(known, TaskMessages.ReadTopology(topology))) return;
@@ -76,23 +86,27 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         CoordinatorRecords.EncodeValue(one, 0).AsSpan().SequenceEqual(CoordinatorRecords.EncodeValue(other, 0));
 
     /// <summary>A client that missed a response still uses the epoch before. It cannot have more than it was given.</summary>
-    private static bool IsCurrent(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat) =>
-        heartbeat.MemberEpoch == member.Epoch
-        || (heartbeat.MemberEpoch == member.PreviousEpoch && TaskMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) == true);
+    private static bool HasValidEpoch(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat)
+    {
+        if (heartbeat.MemberEpoch == member.Epoch) return true;
+        if (heartbeat.MemberEpoch != member.PreviousEpoch) return false;
+        TaskSets? reported = TaskMessages.OwnedBy(heartbeat);
+        return reported is not null && reported.IsSubsetOf(member.Assigned);
+    }
 
     /// <summary>
     /// The first member's topology is the group's, until the group is empty. Returns the reason why a member with another one cannot join.
     /// </summary>
     private string? TakeTopology(StreamsGroupHeartbeatRequest.GroupTopology topology)
     {
-        StreamsGroupTopologyValue asked = TaskMessages.ReadTopology(topology);
+        StreamsGroupTopologyValue requested = TaskMessages.ReadTopology(topology);
         if (Image.Topology is not { } known || Image.Members.IsEmpty)
         {
-            Image = Image with { Topology = asked, Plan = null };
+            Image = Image with { Topology = requested, Plan = null };
             return null;
         }
 
-        return asked.Epoch < known.Epoch || AreEqual(asked, known)
+        return requested.Epoch < known.Epoch || AreEqual(requested, known)
             ? null
             : "The group has another topology. Stop all its members before you change the application.";
     }
@@ -108,10 +122,16 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         TopologyEpoch = heartbeat.Topology?.Epoch ?? member.TopologyEpoch,
         ProcessId = heartbeat.ProcessId ?? member.ProcessId,
         Endpoint = heartbeat.UserEndpoint is { } at ? (at.Host, at.Port) : member.Endpoint,
-        Tags = heartbeat.ClientTags is { } tags && TaskMessages.ReadTags(tags) is var read && !read.SequenceEqual(member.Tags)
-            ? read
-            : member.Tags,
+        Tags = UpdatedTags(member, heartbeat),
     };
+
+    /// <summary>Keeps the same dictionary for equal tags, because members compare it by reference.</summary>
+    private static ImmutableSortedDictionary<string, string> UpdatedTags(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat)
+    {
+        if (heartbeat.ClientTags is null) return member.Tags;
+        ImmutableSortedDictionary<string, string> tags = TaskMessages.ReadTags(heartbeat.ClientTags);
+        return tags.SequenceEqual(member.Tags) ? member.Tags : tags;
+    }
 
     /// <summary>Compares the topology with the cluster's topics. The hash is 0 while no tasks can be assigned.</summary>
     protected override void CompareTopics()
@@ -119,7 +139,8 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         if (Image.Topology is not { } topology) return;
         if (Image.Plan is null || !ReferenceEquals(Image.ComparedWith, Topics))
             Image = Image with { Plan = TopologyPlan.Of(topology, Topics), ComparedWith = Topics };
-        long hash = (Image.Plan!.Problem is null || Limits.PlantedFault == GroupFault.AssignWithoutTopics) && !IsDelayed
+        bool areTopicsReady = Image.Plan!.Problem is null || Limits.PlantedFault == GroupFault.AssignWithoutTopics;
+        long hash = areTopicsReady && !IsDelayed
             ? unchecked(Image.Plan.Hash + config.StreamsStandbyReplicas) // Both change the assignment.
             : 0;
         RaiseEpoch(hash);
@@ -131,7 +152,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         TaskSets[] targets = StickyTaskAssignor.Assign(
             [.. members.Select(member => new StreamsWorker(member.ProcessId, member.Target))],
             Image.TopicsHash == 0 ? [] : Image.Plan!.Subtopologies, config.StreamsStandbyReplicas);
-        for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
+        for (int i = 0; i < members.Length; i++) PutMember(members[i] with { Target = targets[i] });
     }
 
     /// <summary>Each answer names the endpoints of all members, so their tasks must be known first.</summary>
@@ -144,7 +165,8 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             if (member.IsAway) continue;
             reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
             StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
-            Advance(member, reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat)), heartbeat.MemberEpoch);
+            StreamsMember next = reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat));
+            Advance(member, next, heartbeat.MemberEpoch);
         }
 
         if (Image.EndpointsEpoch == 0 || !ReferenceEquals(Image.Members, Before.Members))
@@ -160,12 +182,14 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member) || member.IsAway) return RefuseUnknown(input);
         TaskSets? owned = TaskMessages.OwnedBy(heartbeat);
-        bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.Equals(member.Assigned) != true;
+        StreamsMember? previous = Before.Members.GetValueOrDefault(member.Id);
+        bool isChanged = previous is null || !previous.Assigned.Equals(member.Assigned);
         bool mustAcknowledge = owned is null ? member.MustAcknowledge || isChanged : !owned.Equals(member.Assigned);
-        if (mustAcknowledge != member.MustAcknowledge) Put(member with { MustAcknowledge = mustAcknowledge });
-        bool namesTasks = (owned is not null || mustAcknowledge) && (Limits.PlantedFault != GroupFault.NameTasksOnce || isChanged);
+        if (mustAcknowledge != member.MustAcknowledge) PutMember(member with { MustAcknowledge = mustAcknowledge });
+        bool includesTasks = owned is not null || mustAcknowledge;
+        if (Limits.PlantedFault == GroupFault.NameTasksOnce && !isChanged) includesTasks = false;
 
-        // An application ends when a source topic is missing for two intervals.
+        // An application ends when a source topic is missing for two intervals, so the interval is not shortened then.
         bool lacksTopics = Image.Plan?.Problem is not null;
         return new GroupAnswer(new StreamsGroupHeartbeatResponse
         {
@@ -173,9 +197,9 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             MemberEpoch = member.Epoch,
             HeartbeatIntervalMs = lacksTopics ? config.Streams.HeartbeatIntervalMs : HeartbeatIntervalMs(waits: !member.IsReconciled),
             Status = [.. StatusOf(member)],
-            ActiveTasks = namesTasks ? TaskMessages.ForMember(member.Assigned.Active) : null,
-            StandbyTasks = namesTasks ? TaskMessages.ForMember(member.Assigned.Standby) : null,
-            WarmupTasks = namesTasks ? [] : null,
+            ActiveTasks = includesTasks ? TaskMessages.ForMember(member.Assigned.Active) : null,
+            StandbyTasks = includesTasks ? TaskMessages.ForMember(member.Assigned.Standby) : null,
+            WarmupTasks = includesTasks ? [] : null,
             EndpointInformationEpoch = Image.EndpointsEpoch,
             PartitionsByUserEndpoint =
                 Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.Of(Image, Topics),

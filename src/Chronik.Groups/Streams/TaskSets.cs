@@ -12,7 +12,7 @@ internal readonly record struct StreamsTask(string Subtopology, int Partition) :
     }
 }
 
-/// <summary>The tasks of a member: those that it works on, and those of whose state it keeps a copy.</summary>
+/// <summary>The tasks of a member: the active ones, which it runs, and the standby ones, of whose state it keeps a replica.</summary>
 internal sealed class TaskSets(ImmutableSortedSet<StreamsTask> active, ImmutableSortedSet<StreamsTask> standby) : IEquatable<TaskSets>
 {
     public static readonly TaskSets None = new([], []);

@@ -68,27 +68,27 @@ internal sealed record TopologyPlan(
                 return Fail(StreamsStatus.IncorrectlyPartitionedTopics, $"Nothing says how many partitions {unknown} needs.");
             foreach (StreamsGroupTopologyValue.Subtopology part in topology.Subtopologies)
                 foreach (StreamsGroupTopologyValue.CopartitionGroup group in part.CopartitionGroups)
-                    if (Equalize(part, group) is { } unequal)
+                    if (Copartition(part, group) is { } unequal)
                         return Fail(StreamsStatus.IncorrectlyPartitionedTopics, unequal);
 
             List<PlannedSubtopology> subtopologies = [];
             foreach (StreamsGroupTopologyValue.Subtopology part in topology.Subtopologies)
             {
-                int tasks = SourcesOf(part).Max(CountOf);
+                int tasks = SourcesOf(part).Max(PartitionCountOf);
                 subtopologies.Add(new PlannedSubtopology(part.SubtopologyId, tasks, part.StateChangelogTopics.Count > 0));
                 foreach (StreamsGroupTopologyValue.TopicInfo changelog in part.StateChangelogTopics) _internal[changelog.Name] = tasks;
             }
 
             long all = subtopologies.Sum(part => (long)part.TaskCount);
             return all <= TasksMax
-                ? Compare(subtopologies)
+                ? CheckInternalTopics(subtopologies)
                 : Fail(StreamsStatus.IncorrectlyPartitionedTopics, $"The application has {all} tasks, at most {TasksMax} are allowed.");
         }
 
         private TopologyPlan Fail(StreamsStatus problem, string detail) => new(problem, detail, [], _internal);
 
         /// <summary>Compares the internal topics that exist with those that are needed.</summary>
-        private TopologyPlan Compare(List<PlannedSubtopology> subtopologies)
+        private TopologyPlan CheckInternalTopics(List<PlannedSubtopology> subtopologies)
         {
             List<string> absent = [];
             foreach ((string name, int partitions) in _internal)
@@ -110,7 +110,7 @@ internal sealed record TopologyPlan(
             topology.Subtopologies.SelectMany(SourcesOf).Concat(_internal.Keys).Distinct().Order(StringComparer.Ordinal)
                 .Select(topics.FindTopic).OfType<CataloguedTopic>());
 
-        private int CountOf(string topic) =>
+        private int PartitionCountOf(string topic) =>
             _internal.TryGetValue(topic, out int count) ? count : topics.FindTopic(topic)?.PartitionCount ?? 0;
 
         /// <summary>
@@ -124,36 +124,44 @@ internal sealed record TopologyPlan(
             foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned)
                 if (topic.Partitions > 0) _internal[topic.Name] = topic.Partitions;
             foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned)
-                if ((topic.Partitions <= 0 && !_writers.Contains(topic.Name)) || SizeOf(topic.Name) == 0) return topic.Name;
+            {
+                bool hasNoSizeAndNoWriter = topic.Partitions <= 0 && !_writers.Contains(topic.Name);
+                if (hasNoSizeAndNoWriter || SizeOf(topic.Name) == 0) return topic.Name;
+            }
+
             return null;
         }
 
         private int SizeOf(string topic)
         {
-            if (_internal.ContainsKey(topic) || !_writers.Contains(topic)) return CountOf(topic);
-            return _internal[topic] = _writers[topic].Max(LargestSourceOf);
+            if (_internal.ContainsKey(topic) || !_writers.Contains(topic)) return PartitionCountOf(topic);
+            int partitions = _writers[topic].Max(LargestSourceOf);
+            _internal[topic] = partitions;
+            return partitions;
         }
 
-        /// <summary>0 while it is being asked for: then the subtopology reads what it writes.</summary>
+        /// <summary>The number of partitions of a subtopology's largest source topic.</summary>
         private int LargestSourceOf(StreamsGroupTopologyValue.Subtopology part)
         {
             if (_largestSources.TryGetValue(part.SubtopologyId, out int known)) return known;
-            _largestSources[part.SubtopologyId] = 0;
-            return _largestSources[part.SubtopologyId] = SourcesOf(part).Max(SizeOf);
+            _largestSources[part.SubtopologyId] = 0; // Ends the recursion if the subtopology reads what it writes.
+            int partitions = SourcesOf(part).Max(SizeOf);
+            _largestSources[part.SubtopologyId] = partitions;
+            return partitions;
         }
 
         /// <summary>Topics that are joined need the same number of partitions. Returns the reason if they cannot have it.</summary>
-        private string? Equalize(StreamsGroupTopologyValue.Subtopology part, StreamsGroupTopologyValue.CopartitionGroup group)
+        private string? Copartition(StreamsGroupTopologyValue.Subtopology part, StreamsGroupTopologyValue.CopartitionGroup group)
         {
             StreamsGroupTopologyValue.TopicInfo[] repartitioned =
                 [.. group.RepartitionSourceTopics.Select(index => part.RepartitionSourceTopics[index])];
-            List<string> given =
+            List<string> fixedTopics =
             [
                 .. group.SourceTopics.Select(index => part.SourceTopics[index]),
                 .. repartitioned.Where(topic => topic.Partitions > 0).Select(topic => topic.Name),
             ];
-            int[] counts = [.. given.Select(CountOf).Distinct()];
-            if (counts.Length > 1) return $"These topics must have the same number of partitions: {Names(given)}";
+            int[] counts = [.. fixedTopics.Select(PartitionCountOf).Distinct()];
+            if (counts.Length > 1) return $"These topics must have the same number of partitions: {Names(fixedTopics)}";
             int count = counts.Length == 1 ? counts[0] : repartitioned.Select(topic => _internal[topic.Name]).DefaultIfEmpty().Max();
             foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned) _internal[topic.Name] = count;
             return null;
