@@ -137,14 +137,12 @@ public static class Balancer
     {
         BalancerModel model = new(image, input);
         BalancerSteps steps = new(model);
-        while (steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas() || steps.SpreadRacks() || steps.SpreadReplicas())
-        {
-        }
+        bool more = true;
+        while (more) more = steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas() || steps.SpreadRacks() || steps.SpreadReplicas();
 
         steps.LeaveDraining();
-        while (steps.MoveLeaderToDataCenter() || steps.SpreadLeaders())
-        {
-        }
+        more = true;
+        while (more) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
 
         return new BalancerPlan(model.Moves(), model.Stuck());
     }
@@ -168,12 +166,12 @@ public static class Balancer
                 || (scope == BalancerScope.All && (steps.SpreadRacks() || steps.SpreadReplicas()));
         }
 
-        if (model.Changed > 0 || moves == 0 || model.IsMoving || scope == BalancerScope.Dead) return model.Moves();
+        bool areReplicasSettled = model.Changed == 0 && moves != 0 && !model.IsMoving;
+        if (!areReplicasSettled || scope == BalancerScope.Dead) return model.Moves();
         steps.LeaveDraining();
         model.MovesEachOnce = false;
-        while (scope == BalancerScope.All && model.Changed < leaders && (steps.MoveLeaderToDataCenter() || steps.SpreadLeaders()))
-        {
-        }
+        more = scope == BalancerScope.All;
+        while (more && model.Changed < leaders) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
 
         return model.Moves();
     }
@@ -188,7 +186,8 @@ public static class Balancer
         {
             if (partition.Isr.Contains(replica) || partition.Adding.Contains(replica)) continue;
             bool isLeaving = image.Brokers.TryGetValue(replica, out BrokerImage? broker) && broker.IsDraining;
-            if (!isLeaving && !(input.Down.TryGetValue(replica, out TimeSpan time) && time >= DownGrace)) return replica;
+            bool isLongDown = input.Down.TryGetValue(replica, out TimeSpan time) && time >= DownGrace;
+            if (!isLeaving && !isLongDown) return replica;
         }
 
         return null;

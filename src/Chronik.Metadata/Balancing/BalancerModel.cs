@@ -21,14 +21,14 @@ internal sealed class BalancerModel
         ];
         string[] racks = [.. ids.Select(RackOf).Distinct()];
         string[] centers = [.. ids.Select(CenterOf).Distinct()];
-        Brokers = [.. ids.Select((id, at) => new BalancerBroker(
-            at, id, Array.IndexOf(racks, RackOf(id)), Array.IndexOf(centers, CenterOf(id)))
+        Brokers = [.. ids.Select((id, index) => new BalancerBroker(
+            index, id, Array.IndexOf(racks, RackOf(id)), Array.IndexOf(centers, CenterOf(id)))
         {
             IsDraining = image.Brokers.GetValueOrDefault(id) is { IsDraining: true },
             IsDead = image.Brokers.GetValueOrDefault(id) is not { IsLive: true } || input.Down.ContainsKey(id),
         })];
         ReplicasMax = input.MaxReplicasPerBroker;
-        Dictionary<NodeId, int> at = ids.Select((id, i) => (id, i)).ToDictionary(pair => pair.id, pair => pair.i);
+        Dictionary<NodeId, int> indexOf = Brokers.ToDictionary(broker => broker.Id, broker => broker.Index);
         TopicImage[] topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
         _topics = [.. topics.Select(topic => topic.Name)];
         TopicReplicas = [.. topics.Select(_ => new int[ids.Length])];
@@ -42,7 +42,7 @@ internal sealed class BalancerModel
             for (int i = 0; i < topics[topic].Partitions.Length; i++)
             {
                 PartitionImage current = topics[topic].Partitions[i];
-                int[] replicas = [.. current.Target.Select(replica => at[replica])];
+                int[] replicas = [.. current.Target.Select(replica => indexOf[replica])];
                 bool hasMajority = 2 * replicas.Count(replica => !Brokers[replica].IsDead) > replicas.Length;
                 BalancerPartition partition = new(topic, i, replicas, current.IsMoving, hasMajority)
                 {
@@ -51,8 +51,8 @@ internal sealed class BalancerModel
                 };
                 IsMoving |= partition.IsMoving;
                 Partitions.Add(partition);
-                foreach (int broker in replicas) Enter(partition, broker);
-                SetLeader(partition, +1);
+                foreach (int broker in replicas) AddReplica(partition, broker);
+                CountLeader(partition, +1);
             }
         }
 
@@ -104,37 +104,37 @@ internal sealed class BalancerModel
             .Select(broker => new StuckReplica(_topics[partition.Topic], partition.Index, Brokers[broker].Id, partition.Replicas.Length))),
     ];
 
-    public bool IsFree(BalancerPartition partition) => !partition.IsFixed && !(MovesEachOnce && partition.Reason is not null);
+    public bool MayMove(BalancerPartition partition) => !partition.IsFixed && !(MovesEachOnce && partition.Reason is not null);
 
     public void Replace(BalancerPartition partition, int from, int to, string reason)
     {
-        SetLeader(partition, -1);
+        CountLeader(partition, -1);
         partition.Replicas[Array.IndexOf(partition.Replicas, from)] = to;
         Brokers[from].Partitions.Remove(partition);
         TopicReplicas[partition.Topic][from]--;
-        Enter(partition, to);
-        SetLeader(partition, +1);
-        Note(partition, reason);
+        AddReplica(partition, to);
+        CountLeader(partition, +1);
+        MarkChanged(partition, reason);
     }
 
     public void Add(BalancerPartition partition, int broker, string reason)
     {
-        SetLeader(partition, -1);
+        CountLeader(partition, -1);
         partition.Replicas = [.. partition.Replicas, broker];
         TopicTotals[partition.Topic]++;
-        Enter(partition, broker);
-        SetLeader(partition, +1);
-        Note(partition, reason);
+        AddReplica(partition, broker);
+        CountLeader(partition, +1);
+        MarkChanged(partition, reason);
     }
 
     public void Prefer(BalancerPartition partition, int broker, string reason)
     {
-        SetLeader(partition, -1);
-        int at = Array.IndexOf(partition.Replicas, broker);
-        Array.Copy(partition.Replicas, 0, partition.Replicas, 1, at);
+        CountLeader(partition, -1);
+        int index = Array.IndexOf(partition.Replicas, broker);
+        Array.Copy(partition.Replicas, 0, partition.Replicas, 1, index);
         partition.Replicas[0] = broker;
-        SetLeader(partition, +1);
-        Note(partition, reason);
+        CountLeader(partition, +1);
+        MarkChanged(partition, reason);
     }
 
     /// <summary>Whether a broker may become the preferred leader. A leader in the topic's leader data centre must not leave it.</summary>
@@ -143,27 +143,27 @@ internal sealed class BalancerModel
 
     /// <summary>
     /// How badly a partition's replicas are spread. In order of weight: pairs in the same data centre, replicas outside the topic's leader
-    /// data centre, and pairs in the same rack.
+    /// data centre, and pairs in the same rack. With two brokers given, it is the penalty after a move between them.
     /// </summary>
     public long SpreadPenalty(BalancerPartition partition, int from = -1, int to = -1)
     {
-        const int next = 20; // Bits per count, enough for all pairs of 1,000 replicas.
-        long crowding = 0;
+        const int bitsPerCount = 20; // Enough for all pairs of 1,000 replicas.
+        long penalty = 0;
         for (int i = 0; i < partition.Replicas.Length; i++)
         {
-            BalancerBroker one = At(i);
-            if (partition.LeaderCenter >= 0 && one.Center != partition.LeaderCenter) crowding += 1L << next;
+            BalancerBroker broker = BrokerOf(i);
+            if (partition.LeaderCenter >= 0 && broker.Center != partition.LeaderCenter) penalty += 1L << bitsPerCount;
             for (int j = i + 1; j < partition.Replicas.Length; j++)
             {
-                BalancerBroker other = At(j);
-                if (one.Center == other.Center) crowding += 1L << (2 * next);
-                if (one.Rack == other.Rack) crowding++;
+                BalancerBroker other = BrokerOf(j);
+                if (broker.Center == other.Center) penalty += 1L << (2 * bitsPerCount);
+                if (broker.Rack == other.Rack) penalty++;
             }
         }
 
-        return crowding;
+        return penalty;
 
-        BalancerBroker At(int i) => Brokers[partition.Replicas[i] == from ? to : partition.Replicas[i]];
+        BalancerBroker BrokerOf(int i) => Brokers[partition.Replicas[i] == from ? to : partition.Replicas[i]];
     }
 
     public static int Tolerance(int total, int brokers) => Math.Max(1, total / Math.Max(1, brokers) / TolerancePart);
@@ -174,19 +174,19 @@ internal sealed class BalancerModel
 
     private ImmutableArray<NodeId> Ids(int[] brokers) => [.. brokers.Select(broker => Brokers[broker].Id)];
 
-    private void Note(BalancerPartition partition, string reason)
+    private void MarkChanged(BalancerPartition partition, string reason)
     {
         if (partition.Reason is null) Changed++;
         partition.Reason ??= reason;
     }
 
-    private void Enter(BalancerPartition partition, int broker)
+    private void AddReplica(BalancerPartition partition, int broker)
     {
         Brokers[broker].Partitions.Add(partition);
         TopicReplicas[partition.Topic][broker]++;
     }
 
-    private void SetLeader(BalancerPartition partition, int by)
+    private void CountLeader(BalancerPartition partition, int by)
     {
         int leader = partition.Replicas[0];
         Brokers[leader].Leaders += by;

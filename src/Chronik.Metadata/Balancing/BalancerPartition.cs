@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>A partition while the balancer plans. Topics, brokers and data centres are indexes in <see cref="BalancerModel"/>.</summary>
 internal sealed class BalancerPartition(int topic, int index, int[] replicas, bool isMoving, bool hasMajority)
 {
     public int Topic { get; } = topic;
@@ -31,9 +32,10 @@ internal sealed class BalancerPartition(int topic, int index, int[] replicas, bo
     public bool Holds(int broker) => Array.IndexOf(Replicas, broker) >= 0;
 }
 
-internal sealed class BalancerBroker(int at, NodeId id, int rack, int center)
+/// <summary>A broker while the balancer plans. Its rack and its data centre are numbers, too.</summary>
+internal sealed class BalancerBroker(int index, NodeId id, int rack, int center)
 {
-    public int At { get; } = at;
+    public int Index { get; } = index;
 
     public NodeId Id { get; } = id;
 

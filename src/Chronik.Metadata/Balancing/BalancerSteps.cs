@@ -16,12 +16,12 @@ internal sealed class BalancerSteps(BalancerModel model)
         for (; next < model.Partitions.Count; next++)
         {
             BalancerPartition partition = model.Partitions[next];
-            if (!model.IsFree(partition)) continue;
+            if (!model.MayMove(partition)) continue;
             foreach (int from in partition.Replicas)
             {
                 BalancerBroker broker = model.Brokers[from];
-                if (!broker.IsDraining || (onlyDead && !broker.IsDead) || BestFor(partition, from) is not { } to) continue;
-                model.Replace(partition, from, to.At, broker.IsDead ? $"broker {broker.Id} is gone" : $"broker {broker.Id} drains");
+                if (!broker.IsDraining || (onlyDead && !broker.IsDead) || BestTarget(partition, from) is not { } to) continue;
+                model.Replace(partition, from, to.Index, broker.IsDead ? $"broker {broker.Id} is gone" : $"broker {broker.Id} drains");
                 return true;
             }
         }
@@ -36,17 +36,17 @@ internal sealed class BalancerSteps(BalancerModel model)
         for (; _nextOfFactors < model.Partitions.Count; _nextOfFactors++)
         {
             BalancerPartition partition = model.Partitions[_nextOfFactors];
-            if (partition.Replicas.Length >= partition.WantedFactor || !model.IsFree(partition)) continue;
+            if (partition.Replicas.Length >= partition.WantedFactor || !model.MayMove(partition)) continue;
             int factor = Math.Min(partition.WantedFactor, partition.Replicas.Length + Takers(partition).Count());
             if (factor < partition.WantedFactor && factor % 2 == 0) factor--; // With 2 replicas, the failure of either stops writes.
             if (factor <= partition.Replicas.Length) continue;
             while (partition.Replicas.Length < factor)
             {
                 BalancerBroker emptiest = Takers(partition).MinBy(broker => broker.Partitions.Count)!;
-                model.Add(partition, emptiest.At, Reason);
-                if (BestFor(partition, emptiest.At) is not { } other) continue;
-                if (model.SpreadPenalty(partition, emptiest.At, other.At) < model.SpreadPenalty(partition))
-                    model.Replace(partition, emptiest.At, other.At, Reason);
+                model.Add(partition, emptiest.Index, Reason);
+                if (BestTarget(partition, emptiest.Index) is not { } other) continue;
+                if (model.SpreadPenalty(partition, emptiest.Index, other.Index) < model.SpreadPenalty(partition))
+                    model.Replace(partition, emptiest.Index, other.Index, Reason);
             }
 
             return true;
@@ -61,19 +61,19 @@ internal sealed class BalancerSteps(BalancerModel model)
         for (; _nextOfRacks < model.Partitions.Count; _nextOfRacks++)
         {
             BalancerPartition partition = model.Partitions[_nextOfRacks];
-            long crowding = model.IsFree(partition) ? model.SpreadPenalty(partition) : 0;
-            if (crowding == 0) continue;
+            long penalty = model.MayMove(partition) ? model.SpreadPenalty(partition) : 0;
+            if (penalty == 0) continue;
             (int From, BalancerBroker To, long SpreadPenalty)? best = null;
             // Try the last replicas first, so that the leader stays if possible.
             foreach (int from in partition.Replicas.Where(replica => model.Brokers[replica].IsOpen).Reverse())
             {
-                if (BestFor(partition, from) is not { } to) continue;
-                long after = model.SpreadPenalty(partition, from, to.At);
-                if (after < (best?.SpreadPenalty ?? crowding)) best = (from, to, after);
+                if (BestTarget(partition, from) is not { } to) continue;
+                long after = model.SpreadPenalty(partition, from, to.Index);
+                if (after < (best?.SpreadPenalty ?? penalty)) best = (from, to, after);
             }
 
             if (best is not { } found) continue;
-            model.Replace(partition, found.From, found.To.At, "racks");
+            model.Replace(partition, found.From, found.To.Index, "racks");
             return true;
         }
 
@@ -92,32 +92,33 @@ internal sealed class BalancerSteps(BalancerModel model)
             from source in open
             from target in open
             where source.Partitions.Count > target.Partitions.Count && target.Partitions.Count < model.ReplicasMax
-            orderby source.Partitions.Count - target.Partitions.Count descending, source.At, target.At
+            orderby source.Partitions.Count - target.Partitions.Count descending, source.Index, target.Index
             select (source, target);
         foreach ((BalancerBroker source, BalancerBroker target) in pairs)
         {
             bool isUneven = source.Partitions.Count - target.Partitions.Count > tolerance;
             BalancerPartition? best = null;
-            (int, double, int, int, int) bestRank = default;
+            MoveRank bestRank = default;
             foreach (BalancerPartition partition in source.Partitions)
             {
                 int[] topic = model.TopicReplicas[partition.Topic];
-                int difference = topic[source.At] - topic[target.At];
+                int difference = topic[source.Index] - topic[target.Index];
                 if (!isUneven && difference <= BalancerModel.Tolerance(model.TopicTotals[partition.Topic], open.Length)) continue;
-                if (!model.IsFree(partition) || partition.Holds(target.At)) continue;
-                if (model.SpreadPenalty(partition, source.At, target.At) > model.SpreadPenalty(partition)) continue;
-                bool leads = partition.Replicas[0] == source.At;
+                if (!model.MayMove(partition) || partition.Holds(target.Index)) continue;
+                if (model.SpreadPenalty(partition, source.Index, target.Index) > model.SpreadPenalty(partition)) continue;
+
+                bool leads = partition.Replicas[0] == source.Index;
                 bool helpsLeaders = leads && source.Leaders - target.Leaders >= 2;
-                double share = (double)difference / model.TopicTotals[partition.Topic];
+                double topicImbalance = (double)difference / model.TopicTotals[partition.Topic];
                 bool harmsLeaders = leads && !helpsLeaders;
-                (int, double, int, int, int) rank = (harmsLeaders ? 1 : 0, -share, helpsLeaders ? 0 : 1, partition.Topic, partition.Index);
-                if (best is not null && rank.CompareTo(bestRank) >= 0) continue;
+                MoveRank rank = new(harmsLeaders, topicImbalance, helpsLeaders, partition.Topic, partition.Index);
+                if (best is not null && !rank.IsBetterThan(bestRank)) continue;
                 best = partition;
                 bestRank = rank;
             }
 
             if (best is null) continue;
-            model.Replace(best, source.At, target.At, "replicas");
+            model.Replace(best, source.Index, target.Index, "replicas");
             return true;
         }
 
@@ -132,14 +133,14 @@ internal sealed class BalancerSteps(BalancerModel model)
             BalancerBroker leader = model.Brokers[partition.Replicas[0]];
             if (partition.IsFixed || !leader.IsDraining) continue;
             BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica]).Where(broker => broker.IsOpen)
-                .OrderBy(broker => broker.Center != partition.LeaderCenter).ThenBy(broker => broker.Leaders).ThenBy(broker => broker.At)
+                .OrderBy(broker => broker.Center != partition.LeaderCenter).ThenBy(broker => broker.Leaders).ThenBy(broker => broker.Index)
                 .FirstOrDefault();
-            if (other is not null) model.Prefer(partition, other.At, $"broker {leader.Id} drains");
+            if (other is not null) model.Prefer(partition, other.Index, $"broker {leader.Id} drains");
         }
     }
 
     /// <summary>Selects a preferred leader in the topic's leader data centre.</summary>
-    public bool MoveLeaderToDataCenter()
+    public bool PreferLeaderInDataCenter()
     {
         for (; _nextOfDataCenters < model.Partitions.Count; _nextOfDataCenters++)
         {
@@ -148,9 +149,9 @@ internal sealed class BalancerSteps(BalancerModel model)
             if (model.Brokers[partition.Replicas[0]].Center == partition.LeaderCenter) continue;
             BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica])
                 .Where(broker => broker.IsOpen && broker.Center == partition.LeaderCenter)
-                .OrderBy(broker => broker.Leaders).ThenBy(broker => broker.At).FirstOrDefault();
+                .OrderBy(broker => broker.Leaders).ThenBy(broker => broker.Index).FirstOrDefault();
             if (other is null) continue;
-            model.Prefer(partition, other.At, "data centre");
+            model.Prefer(partition, other.Index, "data centre");
             return true;
         }
 
@@ -164,7 +165,7 @@ internal sealed class BalancerSteps(BalancerModel model)
     public bool SpreadLeaders()
     {
         BalancerBroker[] open = [.. model.Brokers.Where(broker => broker.IsOpen)];
-        foreach (BalancerBroker source in open.OrderByDescending(broker => broker.Leaders).ThenBy(broker => broker.At))
+        foreach (BalancerBroker source in open.OrderByDescending(broker => broker.Leaders).ThenBy(broker => broker.Index))
         {
             if (PathFrom(source) is not { } path) continue;
 
@@ -200,23 +201,23 @@ internal sealed class BalancerSteps(BalancerModel model)
     {
         int[] from = new int[model.Brokers.Length];
         Array.Fill(from, -1);
-        from[source.At] = source.At;
-        Queue<int> queue = new([source.At]);
+        from[source.Index] = source.Index;
+        Queue<int> queue = new([source.Index]);
         BalancerBroker? best = null;
-        while (queue.TryDequeue(out int at))
+        while (queue.TryDequeue(out int index))
         {
             foreach (BalancerBroker next in model.Brokers)
             {
-                if (from[next.At] >= 0 || !next.IsOpen || model.CanLead[at][next.At] == 0) continue;
-                from[next.At] = at;
-                queue.Enqueue(next.At);
+                if (from[next.Index] >= 0 || !next.IsOpen || model.CanLead[index][next.Index] == 0) continue;
+                from[next.Index] = index;
+                queue.Enqueue(next.Index);
                 if (source.Leaders - next.Leaders >= 2 && next.Leaders < (best?.Leaders ?? int.MaxValue)) best = next;
             }
         }
 
         if (best is null) return null;
-        List<int> path = [best.At];
-        while (path[^1] != source.At) path.Add(from[path[^1]]);
+        List<int> path = [best.Index];
+        while (path[^1] != source.Index) path.Add(from[path[^1]]);
         path.Reverse();
         return path;
     }
@@ -229,13 +230,26 @@ internal sealed class BalancerSteps(BalancerModel model)
         .First();
 
     private IEnumerable<BalancerBroker> Takers(BalancerPartition partition) =>
-        model.Brokers.Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.At));
+        model.Brokers.Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
 
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
-    private BalancerBroker? BestFor(BalancerPartition partition, int from) => Takers(partition)
-        .OrderBy(broker => model.SpreadPenalty(partition, from, broker.At))
+    private BalancerBroker? BestTarget(BalancerPartition partition, int from) => Takers(partition)
+        .OrderBy(broker => model.SpreadPenalty(partition, from, broker.Index))
         .ThenBy(broker => broker.Partitions.Count)
-        .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.At])
-        .ThenBy(broker => broker.At)
+        .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.Index])
+        .ThenBy(broker => broker.Index)
         .FirstOrDefault();
+
+    /// <summary>How good it is to move a partition's replica. The criteria are in order of weight; the last two only break ties.</summary>
+    /// <param name="TopicImbalance">How many more replicas of the topic the source has than the target, as a fraction of all.</param>
+    private readonly record struct MoveRank(bool HarmsLeaders, double TopicImbalance, bool HelpsLeaders, int Topic, int Partition)
+    {
+        public bool IsBetterThan(MoveRank other)
+        {
+            if (HarmsLeaders != other.HarmsLeaders) return !HarmsLeaders;
+            if (TopicImbalance != other.TopicImbalance) return TopicImbalance > other.TopicImbalance;
+            if (HelpsLeaders != other.HelpsLeaders) return HelpsLeaders;
+            return Topic != other.Topic ? Topic < other.Topic : Partition < other.Partition;
+        }
+    }
 }

@@ -18,9 +18,15 @@ internal static class Placement
     {
         Candidate[] nodes =
         [
-            .. image.Brokers.Values.Where(broker => !broker.IsDraining).OrderBy(broker => broker.Id.Value).Select(broker => new Candidate(
-                broker, isAway(broker), broker.DataCenter != leaderCenter, image.ReplicaCounts.GetValueOrDefault(broker.Id),
-                image.PreferredCounts.GetValueOrDefault(broker.Id))),
+            .. image.Brokers.Values
+                .Where(broker => !broker.IsDraining)
+                .OrderBy(broker => broker.Id.Value)
+                .Select(broker => new Candidate(
+                    broker,
+                    isAway(broker),
+                    isOutsideLeaderCenter: broker.DataCenter != leaderCenter,
+                    replicas: image.ReplicaCounts.GetValueOrDefault(broker.Id),
+                    preferred: image.PreferredCounts.GetValueOrDefault(broker.Id))),
         ];
         Invariant.Require(factor >= 1 && factor <= nodes.Length);
         ImmutableArray<PartitionImage>.Builder partitions = ImmutableArray.CreateBuilder<PartitionImage>(count);
@@ -34,11 +40,14 @@ internal static class Placement
             racks.Clear();
             for (int j = 0; j < factor; j++)
             {
-                Candidate best = nodes.Where(node => !chosen.Contains(node))
-                    .MinBy(node => (
-                        node.IsAway, centers.GetValueOrDefault(node.DataCenter), node.IsOutsideLeaderCenter,
-                        racks.GetValueOrDefault(node.Rack),
-                        node.Replicas, node.Id.Value))!;
+                // Tuples compare item by item, and false comes before true.
+                Candidate best = nodes.Where(node => !chosen.Contains(node)).MinBy(node => (
+                    node.IsAway,
+                    ChosenInSameCenter: centers.GetValueOrDefault(node.DataCenter),
+                    node.IsOutsideLeaderCenter,
+                    ChosenInSameRack: racks.GetValueOrDefault(node.Rack),
+                    node.Replicas,
+                    node.Id.Value))!;
                 chosen.Add(best);
                 centers[best.DataCenter] = centers.GetValueOrDefault(best.DataCenter) + 1;
                 racks[best.Rack] = racks.GetValueOrDefault(best.Rack) + 1;
@@ -46,10 +55,12 @@ internal static class Placement
 
             foreach (Candidate node in chosen) node.Replicas++;
             chosen.Sort((a, b) => a.Id.Value.CompareTo(b.Id.Value));
-            int leader = chosen.IndexOf(chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.Preferred, node.Id.Value))!);
-            chosen[leader].Preferred++;
-            NodeId[] others = [.. InTurn(chosen, leader, i).OrderBy(node => node.IsOutsideLeaderCenter).Select(node => node.Id)];
-            partitions.Add(On(image, [chosen[leader].Id, .. others]));
+            Candidate leader = chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.Preferred, node.Id.Value))!;
+            leader.Preferred++;
+            IEnumerable<NodeId> followers = RotatedFollowers(chosen, chosen.IndexOf(leader), i)
+                .OrderBy(node => node.IsOutsideLeaderCenter)
+                .Select(node => node.Id);
+            partitions.Add(On(image, [leader.Id, .. followers]));
         }
 
         return partitions.MoveToImmutable();
@@ -65,7 +76,7 @@ internal static class Placement
         while (kept.Count < factor) kept.Add(partition.Target.Except(kept).MinBy(Rank));
         return [.. partition.Target.Where(kept.Contains)];
 
-        (bool, bool, int, int) Rank(NodeId node)
+        (bool IsBehind, bool IsDraining, int KeptInSameCenter, int KeptInSameRack) Rank(NodeId node)
         {
             BrokerImage? broker = image.Brokers.GetValueOrDefault(node);
             bool isBehind = broker is null || isAway(broker) || !partition.Isr.Contains(node) || partition.Adding.Contains(node);
@@ -90,11 +101,15 @@ internal static class Placement
     /// All replicas but the leader. The first one changes from partition to partition, so that other brokers share the leaderships of a
     /// broker that fails.
     /// </summary>
-    private static IEnumerable<Candidate> InTurn(List<Candidate> chosen, int leader, int partition)
+    private static IEnumerable<Candidate> RotatedFollowers(List<Candidate> chosen, int leader, int partition)
     {
-        int others = chosen.Count - 1;
-        for (int i = 0; i < others; i++)
-            yield return chosen[(leader + 1 + ((partition / chosen.Count + i) % others)) % chosen.Count];
+        int followers = chosen.Count - 1;
+        int rotation = partition / chosen.Count;
+        for (int i = 0; i < followers; i++)
+        {
+            int stepsAfterLeader = 1 + ((rotation + i) % followers);
+            yield return chosen[(leader + stepsAfterLeader) % chosen.Count];
+        }
     }
 
     private sealed class Candidate(BrokerImage broker, bool isAway, bool isOutsideLeaderCenter, int replicas, int preferred)
