@@ -18,38 +18,38 @@ public static class MetadataMachine
     {
         Draft draft = new(image, context);
         List<ItemResult> results = [];
-        bool validateOnly = false;
+        bool dropsRecords = false;
         switch (command)
         {
             case FormCluster form:
                 results.Add(ClusterCommands.Form(draft, form));
                 break;
             case ChangeLevel change:
-                validateOnly = change.ValidateOnly;
+                dropsRecords = change.ValidateOnly;
                 results.Add(ClusterCommands.ChangeLevel(draft, change));
                 break;
             case CreateTopics create:
-                validateOnly = create.ValidateOnly;
+                dropsRecords = create.ValidateOnly;
                 results.AddRange(TopicCommands.Create(draft, create));
                 break;
             case RestoreTopics restore:
-                validateOnly = restore.ValidateOnly;
+                dropsRecords = restore.ValidateOnly;
                 results.Add(RestoreCommands.Restore(draft, restore));
-                validateOnly |= results[0].Error != KafkaError.None;
+                dropsRecords |= results[0].Error != KafkaError.None;
                 break;
             case DeleteTopics delete:
                 results.AddRange(TopicCommands.Delete(draft, delete));
                 break;
             case CreatePartitions extend:
-                validateOnly = extend.ValidateOnly;
+                dropsRecords = extend.ValidateOnly;
                 results.AddRange(TopicCommands.AddPartitions(draft, extend));
                 break;
             case AlterConfigs alter:
-                validateOnly = alter.ValidateOnly;
+                dropsRecords = alter.ValidateOnly;
                 results.AddRange(ConfigCommands.Alter(draft, alter));
                 break;
             case IncrementalAlterConfigs alter:
-                validateOnly = alter.ValidateOnly;
+                dropsRecords = alter.ValidateOnly;
                 results.AddRange(ConfigCommands.Alter(draft, alter));
                 break;
             case AllocateProducerIds allocate:
@@ -66,14 +66,14 @@ public static class MetadataMachine
                 break;
             case DrainBroker drain:
                 results.Add(BrokerCommands.Drain(draft, drain));
-                validateOnly = results[0].Error != KafkaError.None;
+                dropsRecords = results[0].Error != KafkaError.None;
                 break;
             case AlterReassignments alter:
                 results.AddRange(ReassignmentCommands.Alter(draft, alter));
                 break;
             case ChangeReplicationFactor change:
                 results.Add(FactorCommands.Change(draft, change));
-                validateOnly = change.ValidateOnly || results[0].Error != KafkaError.None;
+                dropsRecords = change.ValidateOnly || results[0].Error != KafkaError.None;
                 break;
             case CompleteReassignment complete:
                 results.Add(ReassignmentCommands.Complete(draft, complete));
@@ -82,13 +82,13 @@ public static class MetadataMachine
                 results.Add(BrokerCommands.Unregister(draft, unregister));
                 break;
             case SecurityCommand security:
-                validateOnly = security is AlterQuotas { ValidateOnly: true };
+                dropsRecords = security is AlterQuotas { ValidateOnly: true };
                 results.AddRange(SecurityCommands.Decide(draft, security));
                 break;
             default:
                 throw new ArgumentException($"no rule for {command.GetType().Name}", nameof(command));
         }
 
-        return new Decision(validateOnly ? [] : draft.Records, results);
+        return new Decision(dropsRecords ? [] : draft.Records, results);
     }
 }

@@ -3,6 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>Chooses the voters of the metadata's Raft group: replaces those that leave, and adds some as the cluster grows.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetadataVoters
 {
@@ -26,11 +27,12 @@ public static class MetadataVoters
         List<NodeId> irreplaceable = [];
         foreach (NodeId voter in voters)
         {
-            bool isForgotten = image.Unregistered.Contains(voter);
-            bool leaves = isForgotten || image.Brokers.GetValueOrDefault(voter) is { IsLeaving: true } or { IsStandby: true };
-            if (leaves && spare.Count > 0) chosen.Add(Take(image.Brokers.GetValueOrDefault(voter)?.DataCenter));
-            else if (!leaves) chosen.Add(voter);
-            else if (!isForgotten) irreplaceable.Add(voter);
+            bool isUnregistered = image.Unregistered.Contains(voter);
+            BrokerImage? registered = image.Brokers.GetValueOrDefault(voter);
+            bool leaves = isUnregistered || registered is { IsLeaving: true } or { IsStandby: true };
+            if (!leaves) chosen.Add(voter);
+            else if (spare.Count > 0) chosen.Add(TakeSpare(registered?.DataCenter));
+            else if (!isUnregistered) irreplaceable.Add(voter);
         }
 
         if (chosen.Count == 0) chosen = irreplaceable; // Keep leaving voters until another broker can replace them.
@@ -41,12 +43,12 @@ public static class MetadataVoters
         int size = Math.Min(wanted, oddLive);
         int added = Math.Min(size - chosen.Count, spare.Count);
         if ((chosen.Count + added) % 2 == 0) added--; // An even number of voters tolerates no more failures than one voter fewer.
-        for (int i = 0; i < added; i++) chosen.Add(Take(null));
+        for (int i = 0; i < added; i++) chosen.Add(TakeSpare(null));
         return [.. chosen];
 
         // Prefer a broker in the same data centre. The centre with the most voters can still change metadata when it is cut off from the
         // others.
-        NodeId Take(string? center)
+        NodeId TakeSpare(string? center)
         {
             int at = Math.Max(0, spare.FindIndex(broker => broker.DataCenter == center));
             NodeId taken = spare[at].Id;

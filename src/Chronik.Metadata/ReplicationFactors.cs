@@ -5,7 +5,7 @@ namespace Chronik.Metadata;
 /// <summary>How many replicas a topic should have.</summary>
 internal static class ReplicationFactors
 {
-    /// <summary>The fewest replicas that work without any one of them.</summary>
+    /// <summary>The smallest replication factor that survives the loss of one replica.</summary>
     public const int Safe = 3;
 
     /// <summary>
@@ -23,11 +23,13 @@ internal static class ReplicationFactors
     public static void StopGrowth(Draft draft, TopicId id)
     {
         TopicImage topic = draft.Image.TopicsById[id];
-        int satisfied = GrowsWithCluster(draft.Image, topic.Name) ? 1 : 0; // For these topics, 0 stands for the default.
-        if (topic.WantedFactor != satisfied) draft.Add(new FactorWanted(id, satisfied));
+
+        // The balancer never removes replicas, so a wanted factor of 1 changes nothing. With 0, an internal topic would grow by default.
+        int wanted = GrowsWithCluster(draft.Image, topic.Name) ? 1 : 0;
+        if (topic.WantedFactor != wanted) draft.Add(new FactorWanted(id, wanted));
     }
 
-    /// <summary>True if a topic gets more replicas by itself, so that a record of this factor would only hold it back.</summary>
+    /// <summary>True if a topic grows beyond this factor by default. Recording the factor as wanted would stop that growth.</summary>
     public static bool GrowsBeyond(MetadataImage image, string topic, int factor) => factor < Safe && GrowsWithCluster(image, topic);
 
     /// <summary>True if a topic has its replicas only because the cluster has grown. It gives them back when brokers leave.</summary>
@@ -38,7 +40,9 @@ internal static class ReplicationFactors
     /// <summary>The brokers that may get replicas, also those that are down.</summary>
     public static int UsableBrokers(MetadataImage image) => image.Brokers.Values.Count(broker => !broker.IsDraining);
 
-    /// <summary>Lower levels cannot record that an operator wants fewer replicas.</summary>
+    /// <summary>
+    /// True for the topics that get more replicas as brokers join. Not below level 6, which cannot record that an operator wants fewer.
+    /// </summary>
     private static bool GrowsWithCluster(MetadataImage image, string topic) =>
         image.Level >= FeatureLevel.Recoverable && (TopicNames.IsInternal(topic) || topic == TopicNames.Schemas);
 }

@@ -40,7 +40,10 @@ internal static class SchemasTopic
         };
     }
 
-    /// <summary>The schema ids that all recoveries leave out together. The metadata say it, because the topic may be lost.</summary>
+    /// <summary>
+    /// How many schema ids all recoveries together have skipped. Each recovery also skips producer ids, so the number follows from the
+    /// metadata, even if the topic is lost.
+    /// </summary>
     public static int SkippedIds(MetadataImage image) =>
         (int)Math.Min((long)RecoveryGaps.CountBefore(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
 
@@ -49,10 +52,14 @@ internal static class SchemasTopic
         IsOfRegistry(topic.Name, draft.Context.Settings) && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
     /// <summary>True if too few brokers of the topic are left to elect a leader.</summary>
-    public static bool HasLostMajority(MetadataImage image, TopicImage topic) =>
-        image.Level >= FeatureLevel.Recoverable // The registry of an older version would give the ids again.
-        && topic is { Name: Name, Partitions: [{ Origin: var replicas }] }
-        && 2 * replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true }) <= replicas.Length;
+    public static bool HasLostMajority(MetadataImage image, TopicImage topic)
+    {
+        if (image.Level < FeatureLevel.Recoverable) return false; // The registry of an older version would give the ids again.
+        if (topic.Name != Name || topic.Partitions.Length != 1) return false;
+        IReadOnlyList<NodeId> replicas = topic.Partitions[0].Origin;
+        int live = replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true });
+        return 2 * live <= replicas.Count;
+    }
 
     public static string? RefuseNew(TopicChange change)
     {

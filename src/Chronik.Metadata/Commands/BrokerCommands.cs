@@ -3,6 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>Decides on the commands that register, drain and remove brokers, or mark them as live or down.</summary>
 internal static class BrokerCommands
 {
     public static ItemResult Register(Draft draft, RegisterBroker register)
@@ -55,7 +56,8 @@ internal static class BrokerCommands
         if (drain.IsDraining)
         {
             if (leaves || standsBy) FactorCommands.UndoGrowth(draft, drain.Id);
-            string? reason = RefuseToDrain(image, drain.Id) ?? (leaves ? RefuseToRemove(draft.Image, broker) : null);
+            string? reason = RefuseToDrain(image, drain.Id);
+            if (leaves) reason ??= RefuseToRemove(draft.Image, broker);
             if (reason is not null) return new ItemResult(KafkaError.PolicyViolation, reason);
         }
 

@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>Decides on the commands for the whole cluster: its id, its feature level, and producer ids.</summary>
 internal static class ClusterCommands
 {
     public static ItemResult Form(Draft draft, FormCluster form)

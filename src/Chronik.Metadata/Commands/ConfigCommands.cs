@@ -4,6 +4,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>Decides on AlterConfigs and IncrementalAlterConfigs. All changes of a resource succeed, or none.</summary>
 internal static class ConfigCommands
 {
     private const int GroupsMax = 100_000;
@@ -12,22 +13,22 @@ internal static class ConfigCommands
 
     public static IEnumerable<ConfigResult> Alter(Draft draft, AlterConfigs alter)
     {
-        HashSet<ConfigResource> twice = Duplicates.Of(alter.Resources.Select(resource => resource.Resource));
+        HashSet<ConfigResource> duplicates = Duplicates.Of(alter.Resources.Select(resource => resource.Resource));
         foreach (ConfigReplacement replacement in alter.Resources)
         {
             List<ConfigChange> changes =
             [
                 .. replacement.Configs.Select(config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value)),
             ];
-            yield return AlterOne(draft, replacement.Resource, twice, changes, replacesAll: true);
+            yield return AlterOne(draft, replacement.Resource, duplicates, changes, replacesAll: true);
         }
     }
 
     public static IEnumerable<ConfigResult> Alter(Draft draft, IncrementalAlterConfigs alter)
     {
-        HashSet<ConfigResource> twice = Duplicates.Of(alter.Resources.Select(resource => resource.Resource));
+        HashSet<ConfigResource> duplicates = Duplicates.Of(alter.Resources.Select(resource => resource.Resource));
         foreach (ConfigAlteration alteration in alter.Resources)
-            yield return AlterOne(draft, alteration.Resource, twice, alteration.Changes, replacesAll: false);
+            yield return AlterOne(draft, alteration.Resource, duplicates, alteration.Changes, replacesAll: false);
     }
 
     /// <summary>Why the cluster cannot compact logs yet; null if it can, or if the value does not ask for it.</summary>
@@ -57,20 +58,20 @@ internal static class ConfigCommands
     }
 
     private static ConfigResult AlterOne(
-        Draft draft, ConfigResource resource, HashSet<ConfigResource> twice, IReadOnlyList<ConfigChange> changes, bool replacesAll)
+        Draft draft, ConfigResource resource, HashSet<ConfigResource> duplicates, IReadOnlyList<ConfigChange> changes, bool replacesAll)
     {
         ConfigResult Refused(KafkaError error, string message) => new(error, message, resource);
 
-        if (twice.Contains(resource))
+        if (duplicates.Contains(resource))
             return Refused(KafkaError.InvalidRequest, $"Each resource must appear at most once; {resource} does not.");
         Refusal? refusal = RefuseResource(draft, resource);
         if (refusal is not null) return Refused(refusal.Error, refusal.Message);
-        HashSet<string> keysTwice = Duplicates.Of(changes.Select(change => change.Key));
-        if (keysTwice.Count > 0)
-            return Refused(KafkaError.InvalidRequest, $"Error due to duplicate config keys: {string.Join(", ", keysTwice)}");
+        HashSet<string> duplicateKeys = Duplicates.Of(changes.Select(change => change.Key));
+        if (duplicateKeys.Count > 0)
+            return Refused(KafkaError.InvalidRequest, $"Error due to duplicate config keys: {string.Join(", ", duplicateKeys)}");
 
         ImmutableSortedDictionary<string, string> before = draft.Image.ConfigsOf(resource);
-        ImmutableSortedDictionary<string, string> after = replacesAll ? Lasting(before) : before;
+        ImmutableSortedDictionary<string, string> after = replacesAll ? KeptOnReplace(before) : before;
         foreach (ConfigChange change in changes)
         {
             refusal = ApplyChange(draft, resource, change, ref after);
@@ -88,8 +89,11 @@ internal static class ConfigCommands
         return new ConfigResult(KafkaError.None, null, resource);
     }
 
-    /// <summary>A program that is older than the scope of ids cannot name it. A reset would make its records replace each other.</summary>
-    private static ImmutableSortedDictionary<string, string> Lasting(ImmutableSortedDictionary<string, string> configs) =>
+    /// <summary>
+    /// The configs that survive when AlterConfigs replaces all: only schedule.id.scope=partition. An older application does not know that
+    /// key, and without it, scheduled records with the same id in different partitions would replace each other.
+    /// </summary>
+    private static ImmutableSortedDictionary<string, string> KeptOnReplace(ImmutableSortedDictionary<string, string> configs) =>
         configs.GetValueOrDefault(ScheduleConfigs.IdScope) == ScheduleConfigs.PartitionScope
             ? MetadataImage.NoConfigs.Add(ScheduleConfigs.IdScope, ScheduleConfigs.PartitionScope)
             : MetadataImage.NoConfigs;
@@ -120,8 +124,10 @@ internal static class ConfigCommands
             if (FindKey(resource, change.Key) is not null) value = Combine(draft, resource, change, configs);
         }
 
-        string? reason = RefuseValue(draft, resource, change.Key, value) ?? RefuseCompaction(draft, resource.Name, change.Key, value)
-            ?? RefuseDataCenter(draft, change.Key, value) ?? RefuseLevel(draft, FindKey(resource, change.Key)!);
+        string? reason = RefuseValue(draft, resource, change.Key, value)
+            ?? RefuseCompaction(draft, resource.Name, change.Key, value)
+            ?? RefuseDataCenter(draft, change.Key, value)
+            ?? RefuseLevel(draft, FindKey(resource, change.Key)!);
         if (reason is not null) return new(ErrorOf(resource), reason);
         configs = configs.SetItem(change.Key, ConfigValues.Canonical(FindKey(resource, change.Key)!, value));
         return null;
@@ -133,8 +139,8 @@ internal static class ConfigCommands
     {
         string current = configs.GetValueOrDefault(change.Key) ?? Inherited(draft, resource, change.Key);
         string[] items = ConfigValues.List(change.Value!);
-        string[] now = ConfigValues.List(current);
-        return string.Join(',', change.Operation == ConfigOperation.Append ? now.Union(items) : now.Except(items));
+        string[] currentItems = ConfigValues.List(current);
+        return string.Join(',', change.Operation == ConfigOperation.Append ? currentItems.Union(items) : currentItems.Except(items));
     }
 
     private static string Inherited(Draft draft, ConfigResource resource, string key)
@@ -163,11 +169,7 @@ internal static class ConfigCommands
                     ? null
                     : new(KafkaError.UnknownTopicOrPartition, $"The topic '{resource.Name}' does not exist.");
             case ConfigResourceKind.Broker:
-                bool known = resource.Name.Length == 0
-                    || (int.TryParse(resource.Name, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
-                        && image.Brokers.ContainsKey(new NodeId(id))
-                        && ConfigResource.OfBroker(new NodeId(id)) == resource);
-                return known
+                return resource == ConfigResource.AllBrokers || IsRegisteredBroker(image, resource)
                     ? null
                     : new(KafkaError.InvalidRequest, $"Expected the id of a broker or the empty string, but received '{resource.Name}'.");
             case ConfigResourceKind.Group when resource.Name.Length == 0:
@@ -185,6 +187,13 @@ internal static class ConfigCommands
                     KafkaError.InvalidRequest,
                     $"Unsupported resource type {(byte)resource.Kind}: not a topic (2), broker (4), client metrics (16) or group (32).");
         }
+    }
+
+    private static bool IsRegisteredBroker(MetadataImage image, ConfigResource resource)
+    {
+        if (!int.TryParse(resource.Name, NumberStyles.None, CultureInfo.InvariantCulture, out int id)) return false;
+        NodeId node = new(id);
+        return image.Brokers.ContainsKey(node) && ConfigResource.OfBroker(node) == resource; // "01" is not the name of broker 1.
     }
 
     /// <summary>Groups and subscriptions begin to exist with their first config, so their number needs a limit.</summary>

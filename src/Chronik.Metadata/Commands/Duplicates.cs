@@ -1,5 +1,6 @@
 namespace Chronik.Metadata;
 
+/// <summary>Finds the items that a request names more than once.</summary>
 internal static class Duplicates
 {
     public static HashSet<T> Of<T>(IEnumerable<T> items)

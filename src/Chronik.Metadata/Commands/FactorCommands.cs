@@ -26,8 +26,8 @@ internal static class FactorCommands
     }
 
     /// <summary>
-    /// Takes the replicas off a broker that internal topics have got only because it joined. Otherwise the third broker of a small cluster
-    /// could neither leave nor become a standby. A partition that cannot move now keeps its replica.
+    /// Removes a leaving broker's replicas of those internal topics that got more replicas only because the cluster grew. Otherwise the
+    /// third broker of a small cluster could neither leave nor become a standby. A partition that cannot move now keeps its replica.
     /// </summary>
     public static void UndoGrowth(Draft draft, NodeId leaving)
     {

@@ -280,6 +280,6 @@ public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
     /// <summary>True to unregister the broker when it is empty.</summary>
     public bool ThenRemove { get; init; }
 
-    /// <summary>True to make the broker a standby: it gets a copy of every partition, but never votes.</summary>
+    /// <summary>True to make the broker a standby: it gets a replica of every partition, but never votes.</summary>
     public bool AsStandby { get; init; }
 }

@@ -28,7 +28,7 @@ internal static class NewPartitions
         return Choose(draft, count, factor, configs, out partitions);
     }
 
-    public static Refusal? Take(Draft draft, NewTopic topic, out ImmutableArray<PartitionImage> partitions)
+    public static Refusal? FromAssignments(Draft draft, NewTopic topic, out ImmutableArray<PartitionImage> partitions)
     {
         partitions = [];
         if (topic.PartitionCount != -1 || topic.ReplicationFactor != -1)
@@ -89,13 +89,13 @@ internal static class NewPartitions
         Refusal? refusal = RefuseCount(draft, count, factor);
         if (refusal is not null) return refusal;
         DecisionContext context = draft.Context;
-        string home = configs.GetValueOrDefault(TopicConfigs.LeaderDataCenter)
+        string leaderCenter = configs.GetValueOrDefault(TopicConfigs.LeaderDataCenter)
             ?? BrokerConfigs.Value(draft.Image, context.Self, context.Settings, TopicConfigs.LeaderDataCenter);
-        partitions = Placement.Choose(draft.Image, count, factor, home, draft.IsAway);
+        partitions = Placement.Choose(draft.Image, count, factor, leaderCenter, draft.IsAway);
         return null;
     }
 
-    public static Refusal? Take(
+    public static Refusal? FromAssignments(
         Draft draft,
         TopicImage topic,
         int count,

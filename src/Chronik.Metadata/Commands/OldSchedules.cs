@@ -2,14 +2,15 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Below level 6, each partition of a schedule has its own ids. Programs rely on that, so such a schedule keeps it.</summary>
+/// <summary>Sets schedule.id.scope=partition on schedules from below level 6, when their cluster is upgraded or restored.</summary>
+/// <remarks>Below that level, a scheduled record's id applies only within its partition, and applications rely on that.</remarks>
 internal static class OldSchedules
 {
     private const string Note =
         "These schedules keep separate ids in each partition. To let an id apply to all partitions, run 'chronik topic config NAME "
         + $"{ScheduleConfigs.IdScope}=topic' at level 6 or higher";
 
-    /// <summary>The caller adds the topic or the new level to the same draft, so that no write meets the other scope in between.</summary>
+    /// <summary>Use the draft that adds the topic or raises the level, so that no producer sees the default scope in between.</summary>
     public static void KeepIds(Draft draft, IEnumerable<TopicImage> topics, OperatorNotes notes)
     {
         if (draft.Image.Level < FeatureLevel.Recoverable) return;

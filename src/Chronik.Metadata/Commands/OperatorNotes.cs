@@ -13,7 +13,12 @@ internal sealed class OperatorNotes
     /// <param name="name">The topic or setting that differs.</param>
     public void Add(string difference, string name)
     {
-        if (!_names.TryGetValue(difference, out SortedSet<string>? names)) _names[difference] = names = new(StringComparer.Ordinal);
+        if (!_names.TryGetValue(difference, out SortedSet<string>? names))
+        {
+            names = new(StringComparer.Ordinal);
+            _names[difference] = names;
+        }
+
         names.Add(name);
     }
 

@@ -11,11 +11,11 @@ internal static class ReassignmentCommands
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterReassignments alter)
     {
         Refusal? refusal = draft.Requires(FeatureLevel.Operable, "To move partitions");
-        HashSet<(string, int)> twice = Duplicates.Of(alter.Items.Select(item => (item.Topic, item.Partition)));
+        HashSet<(string, int)> duplicates = Duplicates.Of(alter.Items.Select(item => (item.Topic, item.Partition)));
         foreach (Reassignment item in alter.Items)
         {
             if (refusal is not null) yield return refusal.ToResult();
-            else if (twice.Contains((item.Topic, item.Partition)))
+            else if (duplicates.Contains((item.Topic, item.Partition)))
                 yield return new ItemResult(KafkaError.InvalidRequest, $"{item.Topic}-{item.Partition} appears more than once.");
             else yield return AlterOne(draft, item, alter);
         }
@@ -26,22 +26,22 @@ internal static class ReassignmentCommands
         if (!draft.Image.TopicsById.TryGetValue(complete.Topic, out TopicImage? topic)
             || (uint)complete.Partition >= (uint)topic.Partitions.Length)
             return new ItemResult(KafkaError.UnknownTopicOrPartition, $"There is no partition {complete.Topic}-{complete.Partition}.");
-        PartitionImage now = topic.Partitions[complete.Partition];
-        if (!now.IsMoving) return new ItemResult(KafkaError.None, null); // The leader has repeated its report.
-        if (complete.Epoch.Value < now.IsrEpoch.Value)
+        PartitionImage current = topic.Partitions[complete.Partition];
+        if (!current.IsMoving) return new ItemResult(KafkaError.None, null); // The leader has repeated its report.
+        if (complete.Epoch.Value < current.IsrEpoch.Value)
         {
-            string message = $"{topic.Name}-{complete.Partition}: epoch {complete.Epoch} is old, the current one is {now.IsrEpoch}.";
+            string message = $"{topic.Name}-{complete.Partition}: epoch {complete.Epoch} is old, the current one is {current.IsrEpoch}.";
             return new ItemResult(KafkaError.FencedLeaderEpoch, message);
         }
 
         // The report may belong to an earlier move to the same brokers, which are not all voters yet.
-        if (complete.Move is { } move && move != now.Move)
+        if (complete.Move is { } move && move != current.Move)
         {
-            string message = $"{topic.Name}-{complete.Partition}: move {move} was replaced by move {now.Move}.";
+            string message = $"{topic.Name}-{complete.Partition}: move {move} was replaced by move {current.Move}.";
             return new ItemResult(KafkaError.InvalidRequest, message);
         }
 
-        ImmutableArray<NodeId> target = now.Target;
+        ImmutableArray<NodeId> target = current.Target;
         if (target.Length != complete.Voters.Count || !target.All(complete.Voters.Contains))
         {
             string message = $"{topic.Name}-{complete.Partition} is to be on {string.Join(", ", target)}, " +
@@ -49,14 +49,14 @@ internal static class ReassignmentCommands
             return new ItemResult(KafkaError.InvalidRequest, message);
         }
 
-        PartitionImage there = now with
+        PartitionImage completed = current with
         {
             Replicas = target,
-            Directories = [.. target.Select(node => now.Directories[now.Replicas.IndexOf(node)])],
+            Directories = [.. target.Select(node => current.Directories[current.Replicas.IndexOf(node)])],
             Adding = [],
             Removing = [],
         };
-        draft.Add(there.ToRecord(topic.Id, complete.Partition));
+        draft.Add(completed.ToRecord(topic.Id, complete.Partition));
         return new ItemResult(KafkaError.None, null);
     }
 
@@ -77,8 +77,8 @@ internal static class ReassignmentCommands
         }
 
         int factor = topic.Partitions[item.Partition].Target.Length;
-        int most = Math.Max(factor, ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings));
-        if (alter.IsFromBalancer && item.Target?.Count > most)
+        int maxFactor = Math.Max(factor, ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings));
+        if (alter.IsFromBalancer && item.Target?.Count > maxFactor)
             return new ItemResult(KafkaError.InvalidReplicationFactor, $"The replication factor of {item.Topic} has just been lowered.");
         ItemResult result = Move(draft, topic, item, alter.AllowFactorChange);
         if (result.Error == KafkaError.None && item.Target?.Count < factor) ReplicationFactors.StopGrowth(draft, topic.Id);
@@ -88,30 +88,30 @@ internal static class ReassignmentCommands
     /// <summary>Starts, replaces or cancels the move of a partition that exists.</summary>
     public static ItemResult Move(Draft draft, TopicImage topic, Reassignment item, bool allowFactorChange)
     {
-        PartitionImage now = topic.Partitions[item.Partition];
-        if (item.Target is null && !now.IsMoving)
+        PartitionImage current = topic.Partitions[item.Partition];
+        if (item.Target is null && !current.IsMoving)
             return new ItemResult(KafkaError.NoReassignmentInProgress, $"{item.Topic}-{item.Partition} is not being moved.");
-        ImmutableArray<NodeId> target = item.Target is null ? now.Origin : [.. item.Target];
+        ImmutableArray<NodeId> target = item.Target is null ? current.Origin : [.. item.Target];
         Refusal? refusal = null;
         if (item.Target is not null) // A cancelled move needs no check: it only returns to the old replicas.
         {
-            refusal = RefuseTarget(draft, now, target, allowFactorChange) ?? RefuseLoss(draft, target);
-            if (!now.IsMoving) refusal ??= RefuseLoss(draft, now.Replicas); // The current replicas must agree to the move.
+            refusal = RefuseTarget(draft, current, target, allowFactorChange) ?? RefuseWithoutMajority(draft, target);
+            if (!current.IsMoving) refusal ??= RefuseWithoutMajority(draft, current.Replicas); // They must agree to the move.
         }
 
         if (refusal is not null) return refusal.ToResult();
 
-        PartitionImage next = Towards(draft.Image, now, target);
-        if (now.IsMoving && !next.IsMoving)
+        PartitionImage next = Towards(draft.Image, current, target);
+        if (current.IsMoving && !next.IsMoving)
         {
             // The leader would see no move, and would not bring back replicas that have already left the group.
-            string removing = string.Join(", ", now.Removing);
+            string removing = string.Join(", ", current.Removing);
             string message = $"{item.Topic}-{item.Partition} is moving away from {removing}, and some of these replicas may be gone: " +
                              "wait until the move is complete, or move the partition to other brokers.";
             return new ItemResult(KafkaError.InvalidRequest, message);
         }
 
-        if (!IsSame(now, next)) draft.Add(next.ToRecord(topic.Id, item.Partition));
+        if (!IsSame(current, next)) draft.Add(next.ToRecord(topic.Id, item.Partition));
         return new ItemResult(KafkaError.None, null);
     }
 
@@ -120,21 +120,21 @@ internal static class ReassignmentCommands
     /// is complete, so a move that replaces another can still be cancelled as a whole. Replicas that the earlier move was adding may be in
     /// use, so they are removed in the normal way.
     /// </summary>
-    private static PartitionImage Towards(MetadataImage image, PartitionImage now, ImmutableArray<NodeId> target)
+    private static PartitionImage Towards(MetadataImage image, PartitionImage current, ImmutableArray<NodeId> target)
     {
-        ImmutableArray<NodeId> replicas = [.. target.Union(now.Replicas)];
-        return now with
+        ImmutableArray<NodeId> replicas = [.. target.Union(current.Replicas)];
+        return current with
         {
             Replicas = replicas,
             Directories = [.. replicas.Select(DirectoryOf)],
-            Adding = replicas.RemoveRange(now.Origin),
+            Adding = replicas.RemoveRange(current.Origin),
             Removing = replicas.RemoveRange(target),
         };
 
         Guid DirectoryOf(NodeId replica)
         {
-            int at = now.Replicas.IndexOf(replica);
-            return at >= 0 ? now.Directories[at] : image.Brokers[replica].Directory;
+            int at = current.Replicas.IndexOf(replica);
+            return at >= 0 ? current.Directories[at] : image.Brokers[replica].Directory;
         }
     }
 
@@ -142,7 +142,7 @@ internal static class ReassignmentCommands
         a.Replicas.SequenceEqual(b.Replicas) && a.Adding.SequenceEqual(b.Adding) && a.Removing.SequenceEqual(b.Removing);
 
     /// <summary>Checks the brokers that the command names.</summary>
-    private static Refusal? RefuseTarget(Draft draft, PartitionImage now, ImmutableArray<NodeId> target, bool allowFactorChange)
+    private static Refusal? RefuseTarget(Draft draft, PartitionImage current, ImmutableArray<NodeId> target, bool allowFactorChange)
     {
         if (target.IsEmpty) return Invalid("The list of replicas is empty.");
         foreach (NodeId node in target)
@@ -151,12 +151,12 @@ internal static class ReassignmentCommands
             if (!draft.Image.Brokers.ContainsKey(node)) return Invalid($"Broker {node} is not registered.");
         }
 
-        HashSet<NodeId> twice = Duplicates.Of(target);
-        if (twice.Count > 0) return Invalid($"Broker {twice.First()} is named more than once.");
-        if (!allowFactorChange && target.Length != now.Target.Length)
+        HashSet<NodeId> duplicates = Duplicates.Of(target);
+        if (duplicates.Count > 0) return Invalid($"Broker {duplicates.First()} is named more than once.");
+        if (!allowFactorChange && target.Length != current.Target.Length)
         {
-            string message = $"The partition has {now.Target.Length} replica(s); {target.Length} would change its replication factor, " +
-                             "which this request does not allow.";
+            string message = $"The partition has {current.Target.Length} replica(s); {target.Length} would change its replication " +
+                             "factor, which this request does not allow.";
             return new(KafkaError.InvalidReplicationFactor, message);
         }
 
@@ -164,7 +164,7 @@ internal static class ReassignmentCommands
         foreach (NodeId node in target)
         {
             int load = draft.Image.ReplicaCounts.GetValueOrDefault(node) + 1;
-            if (now.Replicas.Contains(node) || load <= limit) continue;
+            if (current.Replicas.Contains(node) || load <= limit) continue;
             string message = $"Broker {node} would hold {load} partitions; the limit is {limit} " +
                              $"({BrokerSettings.MaxPartitionsPerBrokerKey}).";
             return new(KafkaError.PolicyViolation, message);
@@ -177,7 +177,7 @@ internal static class ReassignmentCommands
     /// Refuses a move that would cost the partition its majority. New replicas catch up before old ones are removed, so nothing else can be
     /// lost.
     /// </summary>
-    private static Refusal? RefuseLoss(Draft draft, ImmutableArray<NodeId> target)
+    private static Refusal? RefuseWithoutMajority(Draft draft, ImmutableArray<NodeId> target)
     {
         int live = target.Count(node => draft.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsLive);
         int needed = (target.Length / 2) + 1;

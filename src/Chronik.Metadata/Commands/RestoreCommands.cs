@@ -2,17 +2,20 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>
-/// Creates the topics of a lost cluster again, with their ids. Its settings, users, ACLs and quotas come with them. To undo a mistake, it
-/// creates one topic from the objects of another.
-/// </summary>
+/// <summary>Decides on <see cref="RestoreTopics"/>: creates topics whose records are in an object store.</summary>
+/// <remarks>
+/// A topic's <see cref="TopicToRestore.Source"/> tells the three kinds apart:
+/// - No source: a lost cluster is restored from its own store, with its topic ids, settings, users, ACLs and quotas.
+/// - A source with a store: a trial, which does the same from the store of another cluster.
+/// - A source without a store: an undo, which creates one topic from the objects of another topic of this cluster.
+/// </remarks>
 internal static class RestoreCommands
 {
     /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
     public static ItemResult Restore(Draft draft, RestoreTopics restore)
     {
         if (draft.Requires(restore.Since, "To restore topics") is { } refusal) return new ItemResult(refusal.Error, refusal.Message);
-        // All topics were restored together. Topics that were deleted since stay deleted.
+        // A repeated command does nothing. One topic proves the repetition, because all are restored together.
         if (draft.Image.Topics.Values.Any(topic => IsFrom(restore, topic))) return new ItemResult(KafkaError.None, null);
         bool isUndo = restore.Topics is [{ Source: { Store: null } }];
         if (!isUndo && RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
@@ -21,21 +24,22 @@ internal static class RestoreCommands
         OperatorNotes notes = new();
         if (RestoreSettings(draft, restore.Settings?.Records ?? [], notes) is { } damage)
             return new ItemResult(KafkaError.InvalidRequest, $"The settings cannot be restored: {damage}.");
-        List<KeyValuePair<string, string>> otherDefaults =
-        [
-            .. (restore.Settings?.TopicDefaults ?? MetadataImage.NoConfigs)
-                .Where(old => TopicConfigs.Find(old.Key) is not null && old.Value != ConfigCommands.DefaultOf(draft, old.Key)),
-        ];
+        IReadOnlyDictionary<string, string> oldDefaults = restore.Settings?.TopicDefaults ?? MetadataImage.NoConfigs;
+        List<KeyValuePair<string, string>> differingDefaults =
+            [.. oldDefaults.Where(old => TopicConfigs.Find(old.Key) is not null && old.Value != ConfigCommands.DefaultOf(draft, old.Key))];
         int brokers = Math.Max(1, ReplicationFactors.UsableBrokers(draft.Image));
         foreach (TopicToRestore wanted in restore.Topics)
         {
-            NewTopic topic = Fit(draft, wanted, brokers, otherDefaults, notes);
-            if (TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id) is { Error: not KafkaError.None } refused)
-                return new ItemResult(refused.Error, $"The topic {topic.Name} cannot be restored: {refused.Message}");
+            NewTopic topic = AdaptTopic(draft, wanted, brokers, differingDefaults, notes);
+            TopicResult created = TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id);
+            if (created.Error != KafkaError.None)
+                return new ItemResult(created.Error, $"The topic {topic.Name} cannot be restored: {created.Message}");
             draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount) { Source = wanted.Source });
+
+            // If the factor had to be lowered, record the old one: the balancer adds the replicas when there are enough brokers.
             int factor = wanted.Topic.ReplicationFactor;
-            bool returns = topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(draft.Image, topic.Name, factor);
-            if (returns && draft.Image.Level >= FeatureLevel.Recoverable) draft.Add(new FactorWanted(wanted.Id, factor));
+            bool needsOldFactor = topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(draft.Image, topic.Name, factor);
+            if (needsOldFactor && draft.Image.Level >= FeatureLevel.Recoverable) draft.Add(new FactorWanted(wanted.Id, factor));
         }
 
         // Only a backup from below level 6 has no settings.
@@ -52,12 +56,14 @@ internal static class RestoreCommands
     /// <summary>
     /// True if this restore has created the topic. A trial compares stores, because each of its plans may have another epoch.
     /// </summary>
-    private static bool IsFrom(RestoreTopics restore, TopicImage topic) => restore.Topics switch
+    private static bool IsFrom(RestoreTopics restore, TopicImage topic)
     {
-        [{ Source.Store: { } store }, ..] => topic.RestoreSource?.Store == store,
-        [{ Source: not null } undone] => topic.Id == undone.Id,
-        _ => topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch,
-    };
+        RestoreSource? source = restore.Topics is [{ } first, ..] ? first.Source : null;
+        if (source?.Store is { } trialStore) return topic.RestoreSource?.Store == trialStore;
+        bool isUndo = source is not null && restore.Topics.Count == 1;
+        if (isUndo) return topic.Id == restore.Topics[0].Id;
+        return topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch;
+    }
 
     /// <summary>The new cluster's own values win. Otherwise an old password could lock out the operator who restores.</summary>
     /// <returns>Why a record cannot be used; null if all can.</returns>
@@ -91,18 +97,18 @@ internal static class RestoreCommands
     }
 
     /// <summary>Makes a topic behave as before, as far as the new cluster can. Another default retention would delete records.</summary>
-    private static NewTopic Fit(
-        Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> otherDefaults, OperatorNotes notes)
+    private static NewTopic AdaptTopic(
+        Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> differingDefaults, OperatorNotes notes)
     {
         NewTopic topic = wanted.Topic;
         List<KeyValuePair<string, string?>> configs = [];
         foreach ((string key, string? value) in topic.Configs)
         {
-            if (Obstacle(draft, wanted, key, value) is { } cause) notes.Add($"{key}={value} is dropped, because {cause}", topic.Name);
+            if (WhyDropped(draft, wanted, key, value) is { } cause) notes.Add($"{key}={value} is dropped, because {cause}", topic.Name);
             else configs.Add(new(key, value));
         }
 
-        foreach ((string key, string value) in otherDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
+        foreach ((string key, string value) in differingDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
         {
             if (key == TopicConfigs.RemoteStorageEnable && !NeedsCopy(draft, topic, value)) continue;
             configs.Add(new(key, value));
@@ -117,7 +123,8 @@ internal static class RestoreCommands
     private static bool NeedsCopy(Draft draft, NewTopic topic, string oldDefault) =>
         oldDefault == "true" && draft.Context.Settings.HasObjectStore && !TopicNames.IsInternal(topic.Name);
 
-    private static string? Obstacle(Draft draft, TopicToRestore wanted, string key, string? value)
+    /// <summary>Why the restored topic cannot keep one of its configs; null if it can.</summary>
+    private static string? WhyDropped(Draft draft, TopicToRestore wanted, string key, string? value)
     {
         if (ConfigCommands.RefuseDataCenter(draft, key, value ?? "") is not null) return "no broker is in this data centre";
         // Only in a trial. Without the setting, a cluster would stop copying the topic to its own store.

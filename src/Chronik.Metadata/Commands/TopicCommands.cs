@@ -3,14 +3,15 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+/// <summary>Decides on the commands that create and delete topics, or add partitions.</summary>
 internal static class TopicCommands
 {
     public static IEnumerable<TopicResult> Create(Draft draft, CreateTopics create)
     {
-        HashSet<string> twice = Duplicates.Of(create.Topics.Select(topic => topic.Name));
+        HashSet<string> duplicates = Duplicates.Of(create.Topics.Select(topic => topic.Name));
         foreach (NewTopic topic in create.Topics)
         {
-            yield return twice.Contains(topic.Name)
+            yield return duplicates.Contains(topic.Name)
                 ? Refused(topic.Name, KafkaError.InvalidRequest, $"Duplicate topic name: '{topic.Name}' appears more than once.")
                 : CreateOne(draft, TopicChangeKind.Create, topic, draft.Context.NewTopicId);
         }
@@ -42,10 +43,10 @@ internal static class TopicCommands
 
     public static IEnumerable<TopicResult> AddPartitions(Draft draft, CreatePartitions extend)
     {
-        HashSet<string> twice = Duplicates.Of(extend.Topics.Select(topic => topic.Name));
+        HashSet<string> duplicates = Duplicates.Of(extend.Topics.Select(topic => topic.Name));
         foreach (MorePartitions topic in extend.Topics)
         {
-            yield return twice.Contains(topic.Name)
+            yield return duplicates.Contains(topic.Name)
                 ? Refused(topic.Name, KafkaError.InvalidRequest, $"Duplicate topic name: '{topic.Name}' appears more than once.")
                 : AddPartitionsTo(draft, topic);
         }
@@ -59,10 +60,7 @@ internal static class TopicCommands
         ImmutableSortedDictionary<string, string>.Builder configs = MetadataImage.NoConfigs.ToBuilder();
         foreach ((string key, string? value) in topic.Configs)
         {
-            string? reason = value is null
-                ? $"Null value not supported for topic configs: {key}"
-                : TopicConfigs.Refusal(key, value) ?? ConfigCommands.RefuseCompaction(draft, topic.Name, key, value)
-                    ?? ConfigCommands.RefuseDataCenter(draft, key, value) ?? ConfigCommands.RefuseLevel(draft, TopicConfigs.Find(key)!);
+            string? reason = RefuseConfig(draft, topic.Name, key, value);
             if (reason is null && configs.ContainsKey(key)) reason = $"Config {key} appears more than once.";
             if (reason is not null) return Refused(topic.Name, KafkaError.InvalidConfig, reason);
             configs[key] = ConfigValues.Canonical(TopicConfigs.Find(key)!, value!);
@@ -79,13 +77,13 @@ internal static class TopicCommands
             if (topic is { PartitionCount: -1, Assignments.Count: 0 }) topic = topic with { PartitionCount = 1 };
         }
 
-        int asked = Math.Max(topic.PartitionCount, topic.Assignments.Count);
-        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = asked });
+        int partitionCount = Math.Max(topic.PartitionCount, topic.Assignments.Count);
+        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = partitionCount });
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
 
         ImmutableArray<PartitionImage> partitions = [];
         refusal = topic.Assignments.Count > 0
-            ? NewPartitions.Take(draft, topic, out partitions)
+            ? NewPartitions.FromAssignments(draft, topic, out partitions)
             : NewPartitions.Choose(draft, topic, configs.ToImmutable(), out partitions);
         if (refusal is null) refusal = NewPartitions.RefuseLoad(draft, partitions);
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
@@ -94,8 +92,10 @@ internal static class TopicCommands
         draft.Add(new TopicCreated(topic.Name, id, partitions, configs.ToImmutable()));
         AddIsr(draft, id, 0);
         TopicImage created = draft.Image.TopicsById[id];
+
+        // The balancer must not add replicas to a topic for which the client has chosen fewer than were possible.
         int possible = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
-        bool isChosen = topic is { HasDefaultFactor: false } and ({ ReplicationFactor: > 0 } or { Assignments.Count: > 0 });
+        bool isChosen = !topic.HasDefaultFactor && (topic.ReplicationFactor > 0 || topic.Assignments.Count > 0);
         if (kind == TopicChangeKind.Create && isChosen && created.ReplicationFactor < possible) ReplicationFactors.StopGrowth(draft, id);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
@@ -103,6 +103,15 @@ internal static class TopicCommands
             ReplicationFactor = created.ReplicationFactor,
             Configs = TopicConfigs.Describe(draft.Image, created, draft.Context.Self, draft.Context.Settings),
         };
+    }
+
+    private static string? RefuseConfig(Draft draft, string topic, string key, string? value)
+    {
+        if (value is null) return $"Null value not supported for topic configs: {key}";
+        return TopicConfigs.Refusal(key, value)
+            ?? ConfigCommands.RefuseCompaction(draft, topic, key, value)
+            ?? ConfigCommands.RefuseDataCenter(draft, key, value)
+            ?? ConfigCommands.RefuseLevel(draft, TopicConfigs.Find(key)!);
     }
 
     private static Refusal? RefuseName(MetadataImage image, string name)
@@ -164,7 +173,7 @@ internal static class TopicCommands
         ImmutableArray<PartitionImage> partitions = [];
         Refusal? refusal = more.Assignments is null
             ? NewPartitions.Choose(draft, count, topic.ReplicationFactor, topic.Configs, out partitions)
-            : NewPartitions.Take(draft, topic, count, more.Assignments, out partitions);
+            : NewPartitions.FromAssignments(draft, topic, count, more.Assignments, out partitions);
         if (refusal is null) refusal = NewPartitions.RefuseLoad(draft, partitions);
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message, topic.Id);
         draft.Add(new PartitionsAdded(topic.Id, current, partitions));
@@ -186,8 +195,9 @@ internal static class TopicCommands
         for (int i = first; i < partitions.Length; i++)
         {
             ImmutableArray<NodeId> replicas = partitions[i].Replicas;
-            ImmutableArray<NodeId> there = [.. replicas.Where(replica => !draft.IsAway(draft.Image.Brokers[replica]))];
-            if (there.Length > 0 && there.Length < replicas.Length) draft.Add(new IsrChanged(id, i, LeaderEpoch.BeforeFirst, there));
+            ImmutableArray<NodeId> reachable = [.. replicas.Where(replica => !draft.IsAway(draft.Image.Brokers[replica]))];
+            if (reachable.Length > 0 && reachable.Length < replicas.Length)
+                draft.Add(new IsrChanged(id, i, LeaderEpoch.BeforeFirst, reachable));
         }
     }
 

@@ -34,7 +34,7 @@ public static class BrokerConfigs
 
     /// <summary>True if the cluster has no record from <see cref="AtFounding"/>.</summary>
     internal static bool BeganSmall(MetadataImage image) =>
-        Changed(image, ConfigResource.ClusterDefaults, DefaultReplicationFactor) is null;
+        Recorded(image, ConfigResource.ClusterDefaults, DefaultReplicationFactor) is null;
 
     /// <summary>
     /// The effective value on a broker: its dynamic config, the dynamic config of all brokers, its configuration file, or the default.
@@ -44,8 +44,8 @@ public static class BrokerConfigs
         ConfigKey known = ByName[key];
         if (known.IsDynamic)
         {
-            if (Changed(image, ConfigResource.OfBroker(node), key) is { } own) return own;
-            if (Changed(image, ConfigResource.AllBrokers, key) is { } common) return common;
+            if (Recorded(image, ConfigResource.OfBroker(node), key) is { } own) return own;
+            if (Recorded(image, ConfigResource.AllBrokers, key) is { } common) return common;
         }
 
         return settings.Find(key) ?? CoarserUnits.Find(settings, key) ?? Default(image, key);
@@ -88,7 +88,7 @@ public static class BrokerConfigs
         List<ConfigDescription> descriptions = [];
         foreach (ConfigKey key in Table)
         {
-            if (Changed(image, ConfigResource.AllBrokers, key.Name) is not { } value) continue;
+            if (Recorded(image, ConfigResource.AllBrokers, key.Name) is not { } value) continue;
             ConfigSynonym synonym = new(key.Name, value, ConfigSource.DynamicDefaultBroker);
             descriptions.Add(new ConfigDescription(key, value, ConfigSource.DynamicDefaultBroker, IsReadOnly: false, [synonym]));
         }
@@ -103,9 +103,9 @@ public static class BrokerConfigs
     internal static List<ConfigSynonym> Synonyms(MetadataImage image, NodeId node, BrokerSettings settings, string name)
     {
         List<ConfigSynonym> synonyms = [];
-        if (Changed(image, ConfigResource.OfBroker(node), name) is { } own)
+        if (Recorded(image, ConfigResource.OfBroker(node), name) is { } own)
             synonyms.Add(new ConfigSynonym(name, own, ConfigSource.DynamicBroker));
-        if (Changed(image, ConfigResource.AllBrokers, name) is { } common)
+        if (Recorded(image, ConfigResource.AllBrokers, name) is { } common)
             synonyms.Add(new ConfigSynonym(name, common, ConfigSource.DynamicDefaultBroker));
         if (settings.Find(name) is { } set) synonyms.Add(new ConfigSynonym(name, set, ConfigSource.StaticBroker));
         string last = name;
@@ -125,14 +125,14 @@ public static class BrokerConfigs
     private static string Default(MetadataImage image, string key)
     {
         if (key == DefaultReplicationFactor && HasGrown(image)) return $"{ReplicationFactors.Safe}";
-        return Changed(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
+        return Recorded(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
     }
 
     /// <summary>Below level 7 the controller may be of a version that keeps the default of its first nodes.</summary>
     private static bool HasGrown(MetadataImage image) =>
         image.Level >= FeatureLevel.Verifiable && ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
 
-    private static string? Changed(MetadataImage image, ConfigResource resource, string key) =>
+    private static string? Recorded(MetadataImage image, ConfigResource resource, string key) =>
         image.BrokerConfigs.TryGetValue(resource.Name, out ImmutableSortedDictionary<string, string>? configs)
             ? configs.GetValueOrDefault(key)
             : null;

@@ -2,6 +2,7 @@ using System.Globalization;
 
 namespace Chronik.Metadata;
 
+/// <summary>Parses and validates the values of configs, which are stored as text.</summary>
 internal static class ConfigValues
 {
     /// <summary>The form in which values are stored and compared: trimmed, with true and false in lower case.</summary>

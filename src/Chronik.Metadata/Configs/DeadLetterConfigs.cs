@@ -10,7 +10,7 @@ internal static class DeadLetterConfigs
     public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
     public const string Copies = "errors.deadletterqueue.copy.record.enable";
 
-    /// <summary>The user who has last chosen the topic or the copies. Only brokers set it, and clients do not see it.</summary>
+    /// <summary>The last user to set the topic or copy.record.enable. Only brokers set this config, and clients do not see it.</summary>
     public const string Author = "chronik.letters.author";
 
     public static readonly ConfigKey AuthorKey =
@@ -41,10 +41,12 @@ internal static class DeadLetterConfigs
             : null;
     }
 
-    public static string? RefuseTarget(Draft draft, string name, string value) =>
-        name == Topic && value.Length > 0 && DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForLetters(value)) is { } problem
-            ? $"Invalid value for configuration {Topic}: {problem}."
-            : null;
+    public static string? RefuseTarget(Draft draft, string name, string value)
+    {
+        if (name != Topic || value.Length == 0) return null;
+        string? problem = DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForLetters(value));
+        return problem is null ? null : $"Invalid value for configuration {Topic}: {problem}.";
+    }
 
     private static ConfigKey Key(string name, ConfigType type, string value, string doc) =>
         new() { Name = name, Type = type, Default = value, Check = _ => null, Since = FeatureLevel.RecordAware, Doc = doc };

@@ -2,7 +2,8 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Says to which topics the broker may move records. Those records pass none of the checks that a producer's do.</summary>
+/// <summary>Decides which topics may receive scheduled records and dead letters.</summary>
+/// <remarks>A delivery skips the checks of a Produce request, so a target must not have a config that relies on them: a flaw.</remarks>
 internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSettings settings)
 {
     private const string Compacted = "is compacted, and letters may have no key";
@@ -10,12 +11,17 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
     public static DeliveryTargets Of(Draft draft) => new(draft.Image, draft.Context.Self, draft.Context.Settings);
 
     /// <summary>The schedules and the groups with dead letters, by the name of their target.</summary>
-    public static ILookup<string?, ConfigResource> SourcesByTarget(MetadataImage image) => image.Topics.Values
-        .Select(topic => (Target: ScheduleConfigs.TargetOf(topic.Configs), Kind: ConfigResourceKind.Topic, topic.Name))
-        .Concat(image.GroupConfigs.Keys.Select(
-            id => (Target: DeadLetterConfigs.Parse(image, id)?.Topic, Kind: ConfigResourceKind.Group, Name: id)))
-        .Where(one => one.Target is not null).ToLookup(one => one.Target, one => new ConfigResource(one.Kind, one.Name));
+    public static ILookup<string?, ConfigResource> SourcesByTarget(MetadataImage image)
+    {
+        List<(string? Target, ConfigResource Source)> routes = [];
+        foreach (TopicImage topic in image.Topics.Values)
+            if (ScheduleConfigs.TargetOf(topic.Configs) is { } target) routes.Add((target, ConfigResource.OfTopic(topic.Name)));
+        foreach (string groupId in image.GroupConfigs.Keys)
+            if (DeadLetterConfigs.Parse(image, groupId) is { } letters) routes.Add((letters.Topic, ConfigResource.OfGroup(groupId)));
+        return routes.ToLookup(route => route.Target, route => route.Source);
+    }
 
+    /// <summary>Refuses a change after which a schedule could no longer deliver to the topic.</summary>
     public static string? RefuseToStopSchedule(TopicChange change)
     {
         if (NewFlaw(change, topic => Flaw(topic.Configs)) is not { } flaw) return null;
@@ -27,7 +33,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
                 + $"Leave that setting out, or delete {schedule} first.";
     }
 
-    /// <summary>A topic may always withdraw its consent, because that is meant to stop the letters.</summary>
+    /// <summary>The same for dead letters. Turning off errors.deadletterqueue.group.enable is allowed: it is meant to stop them.</summary>
     public static string? RefuseToStopLetters(TopicChange change)
     {
         if (change.Value(DeadLetterConfigs.Consent) != "true" || NewFlaw(change, FlawForLetters) is not { } flaw) return null;
@@ -46,7 +52,8 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
 
     public DeliveryTarget ForSchedule(string name)
     {
-        if (name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas) return DeliveryTarget.Refusing(name, "is internal");
+        bool isInternal = name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas;
+        if (isInternal) return DeliveryTarget.Refusing(name, "is internal");
         if (!image.Topics.TryGetValue(name, out TopicImage? topic))
             return DeliveryTarget.Refusing(name, "does not exist") with { IsMissing = true };
         if (Flaw(topic.Configs) is { } flaw) return DeliveryTarget.Refusing(name, flaw);
@@ -66,7 +73,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
             : DeliveryTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
     }
 
-    /// <summary>Why a topic with these configs takes no moved records; null if it does.</summary>
+    /// <summary>Why a topic with these configs takes no deliveries; null if it does.</summary>
     private static string? Flaw(IReadOnlyDictionary<string, string> configs)
     {
         if (ScheduleConfigs.TargetOf(configs) is not null) return $"has a {ScheduleConfigs.Target} itself";
@@ -74,10 +81,16 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         return SchemaConfigs.ChecksOf(configs) == SchemaChecks.None ? null : "validates schemas";
     }
 
-    private static string? FlawForLetters(TopicChange topic) => Flaw(topic.Configs)
-        ?? (TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, topic.Value(TopicConfigs.CleanupPolicy)) ? Compacted : null);
+    private static string? FlawForLetters(TopicChange topic)
+    {
+        if (Flaw(topic.Configs) is { } flaw) return flaw;
+        return TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, topic.Value(TopicConfigs.CleanupPolicy)) ? Compacted : null;
+    }
 
     /// <summary>A restore or an older version may have left a target with a flaw. Its other settings can still be changed.</summary>
-    private static string? NewFlaw(TopicChange change, Func<TopicChange, string?> flaw) =>
-        change.Kind == TopicChangeKind.Configure && flaw(change with { Configs = change.Before.Configs }) is not null ? null : flaw(change);
+    private static string? NewFlaw(TopicChange change, Func<TopicChange, string?> flawOf)
+    {
+        bool hadFlaw = change.Kind == TopicChangeKind.Configure && flawOf(change with { Configs = change.Before.Configs }) is not null;
+        return hadFlaw ? null : flawOf(change);
+    }
 }

@@ -39,7 +39,7 @@ internal static class GroupConfigTable
         .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(
             GroupConfigs.StreamsStandbys, 0, 0, "How many further processes keep a copy of each task's state.",
-            most: ("group.streams.max.standby.replicas", 2)),
+            max: ("group.streams.max.standby.replicas", 2)),
         Number(GroupConfigs.StreamsDelay, 3_000, 0, "How long the first assignment waits for more members, in milliseconds."),
         Ignored("streams.acceptable.recovery.lag", ConfigType.Long, "10000", NoWarmUp),
         Ignored("streams.num.warmup.replicas", ConfigType.Int, "2", NoWarmUp),
@@ -56,7 +56,7 @@ internal static class GroupConfigTable
     private static readonly Dictionary<string, Entry> ByName = Entries.ToDictionary(entry => entry.Key.Name, StringComparer.Ordinal);
 
     /// <summary>The broker's configs with the lowest and the highest value of a group's config; null where there is none.</summary>
-    public static (string? Least, string? Most) LimitsOf(string name) => (ByName[name].Least?.Name, ByName[name].Most?.Name);
+    public static (string? Min, string? Max) LimitsOf(string name) => (ByName[name].Min?.Name, ByName[name].Max?.Name);
 
     private static IEnumerable<Entry> Timings(string kind) =>
     [
@@ -75,7 +75,7 @@ internal static class GroupConfigTable
 
     /// <param name="lowest">Also the lowest value of the broker's configs.</param>
     private static Entry Number(
-        string name, int value, int lowest, string doc, (string Name, int Value)? least = null, (string Name, int Value)? most = null)
+        string name, int value, int lowest, string doc, (string Name, int Value)? min = null, (string Name, int Value)? max = null)
     {
         ConfigKey key = new()
         {
@@ -86,7 +86,7 @@ internal static class GroupConfigTable
             Check = Range(lowest),
             Doc = doc,
         };
-        return new Entry(key, Limit(least, $"The lowest {name} of a group."), Limit(most, $"The highest {name} of a group."));
+        return new Entry(key, Limit(min, $"The lowest {name} of a group."), Limit(max, $"The highest {name} of a group."));
 
         ConfigKey? Limit((string Name, int Value)? limit, string what) => limit is null
             ? null
@@ -106,9 +106,9 @@ internal static class GroupConfigTable
     {
         if (entry.Key is { BrokerKey: { } name, Doc: var doc })
             yield return entry.Key with { Name = name, BrokerKey = null, Doc = $"Of groups that do not set {entry.Key.Name}: {doc}" };
-        if (entry.Least is not null) yield return entry.Least;
-        if (entry.Most is not null) yield return entry.Most;
+        if (entry.Min is not null) yield return entry.Min;
+        if (entry.Max is not null) yield return entry.Max;
     }
 
-    private sealed record Entry(ConfigKey Key, ConfigKey? Least, ConfigKey? Most);
+    private sealed record Entry(ConfigKey Key, ConfigKey? Min, ConfigKey? Max);
 }

@@ -82,10 +82,10 @@ public static class GroupConfigs
         // The broker's limits may have changed since the group got its value.
         int Number(string name)
         {
-            (string? least, string? most) = GroupConfigTable.LimitsOf(name);
+            (string? minKey, string? maxKey) = GroupConfigTable.LimitsOf(name);
             int value = ConfigValues.Int(Text(name));
-            if (most is not null) value = Math.Min(value, BrokerConfigs.IntValue(image, node, settings, most));
-            return least is null ? value : Math.Max(value, BrokerConfigs.IntValue(image, node, settings, least));
+            if (maxKey is not null) value = Math.Min(value, BrokerConfigs.IntValue(image, node, settings, maxKey));
+            return minKey is null ? value : Math.Max(value, BrokerConfigs.IntValue(image, node, settings, minKey));
         }
     }
 
@@ -111,14 +111,14 @@ public static class GroupConfigs
             return $"Unknown group config name: {name}{Nearest.Question(name, Keys.Select(known => known.Name))}";
         if (ConfigValues.Refusal(key, value) is { } refusal) return refusal;
         if (name == DeadLetterConfigs.Author) return null; // The table does not list it.
-        (string? least, string? most) = GroupConfigTable.LimitsOf(name);
-        if (least is not null && Limit(least) is var low && ConfigValues.Int(value) < low) return Outside("least", least, low);
-        if (most is not null && Limit(most) is var high && ConfigValues.Int(value) > high) return Outside("most", most, high);
+        (string? minKey, string? maxKey) = GroupConfigTable.LimitsOf(name);
+        if (minKey is not null && ConfigValues.Int(value) < Limit(minKey)) return Outside("least", minKey);
+        if (maxKey is not null && ConfigValues.Int(value) > Limit(maxKey)) return Outside("most", maxKey);
         return null;
 
-        int Limit(string broker) => BrokerConfigs.IntValue(image, context.Self, context.Settings, broker);
-        string Outside(string side, string broker, int limit) =>
-            $"Invalid value '{value}' for configuration {name}: must be at {side} {limit}, the broker's {broker}";
+        int Limit(string brokerKey) => BrokerConfigs.IntValue(image, context.Self, context.Settings, brokerKey);
+        string Outside(string side, string brokerKey) =>
+            $"Invalid value '{value}' for configuration {name}: must be at {side} {Limit(brokerKey)}, the broker's {brokerKey}";
     }
 
     internal static string? CheckReset(string value) => value is Latest or Earliest || AgeOf(value) is not null
@@ -133,7 +133,8 @@ public static class GroupConfigs
         if (duration.Split('T')[0].AsSpan().ContainsAny('Y', 'M')) return null;
         try
         {
-            return XmlConvert.ToTimeSpan(duration) is var age && age >= TimeSpan.Zero ? age : null;
+            TimeSpan age = XmlConvert.ToTimeSpan(duration);
+            return age >= TimeSpan.Zero ? age : null;
         }
         catch (Exception wrong) when (wrong is FormatException or OverflowException)
         {

@@ -55,8 +55,12 @@ internal static class KeyIndexConfigs
         },
     ];
 
-    public static long? EraseMsOf(IReadOnlyDictionary<string, string> configs) =>
-        configs.TryGetValue(EraseMs, out string? value) && ConfigValues.Long(value) is > 0 and long ms ? ms : null;
+    public static long? EraseMsOf(IReadOnlyDictionary<string, string> configs)
+    {
+        if (!configs.TryGetValue(EraseMs, out string? value)) return null;
+        long ms = ConfigValues.Long(value);
+        return ms > 0 ? ms : null;
+    }
 
     public static KeyIndexMode ModeOf(IReadOnlyDictionary<string, string> configs) => configs.GetValueOrDefault(Name) switch
     {
@@ -69,7 +73,10 @@ internal static class KeyIndexConfigs
         ? $"A topic with {Name}=versions keeps its partitions, because each key must stay in one of them."
         : null;
 
-    /// <summary>Versions hold only if all records were checked, and compaction finds none without a version.</summary>
+    /// <summary>
+    /// Only a new topic can get versions, because every record must have been checked. Its cleanup policy stays too, so that compaction
+    /// never meets a record without a version.
+    /// </summary>
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
     {
         bool hadVersions = ModeOf(before) == KeyIndexMode.Versions;

@@ -3,7 +3,8 @@ using static Chronik.Metadata.TopicConfigs;
 
 namespace Chronik.Metadata;
 
-/// <summary>What remote.storage.enable demands of a topic. The parameter <c>value</c> returns a config's value in effect.</summary>
+/// <summary>Decides which topics are copied to the object store, and validates the configs that go with remote.storage.enable.</summary>
+/// <remarks>A function named <c>value</c> returns a config's effective value. A Refuse method returns its reason, or null.</remarks>
 internal static class RemoteConfigs
 {
     /// <summary>The brokers' default for remote.storage.enable.</summary>
@@ -12,8 +13,8 @@ internal static class RemoteConfigs
     private const long AsRetention = -2; // In local.retention.*: use the value of retention.*.
 
     /// <summary>
-    /// Committed offsets and schemas belong to the records, so they are always copied. A restore ends all transactions, so their log is
-    /// not. Below level 6 only a topic's own setting counts, because an older broker would delete the other copies.
+    /// True if the topic has a copy in the object store. A restore needs committed offsets and schemas, but no transaction log, because it
+    /// ends all transactions. Below level 6 the brokers' default is ignored, because an older broker would delete such copies.
     /// </summary>
     public static bool IsRemote(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings)
     {
@@ -31,19 +32,30 @@ internal static class RemoteConfigs
     public static IEnumerable<TopicImage> Uncopied(MetadataImage image, NodeId node, BrokerSettings settings) =>
         image.Topics.Values.Where(topic => !TopicNames.IsInternal(topic.Name) && !IsCopied(image, topic, node, settings));
 
-    /// <summary>The values that the rules judge. <see cref="CopyAll"/> refuses no topic that says nothing about the store itself.</summary>
-    public static Func<string, string> JudgedValues(TopicChange change) =>
-        Array.Exists([RemoteStorageEnable, LocalRetentionMs, LocalRetentionBytes], change.Configs.ContainsKey)
-            ? change.Value
-            : key => key == RemoteStorageEnable ? "false" : change.Value(key);
+    /// <summary>
+    /// The values that <see cref="TopicRules"/> validates. A topic without remote configs of its own counts as not remote, so that the
+    /// brokers' default (<see cref="CopyAll"/>) never makes it invalid.
+    /// </summary>
+    public static Func<string, string> JudgedValues(TopicChange change)
+    {
+        bool hasRemoteConfigs = Array.Exists([RemoteStorageEnable, LocalRetentionMs, LocalRetentionBytes], change.Configs.ContainsKey);
+        if (hasRemoteConfigs) return change.Value;
+        return key => key == RemoteStorageEnable ? "false" : change.Value(key);
+    }
 
-    /// <summary>The config for which replicas read their own log; null if there is none.</summary>
-    public static string? NeedOfLocalRecords(Func<string, string> value) =>
-        Array.Find([KeyIndex, ScheduleConfigs.Target], name => value(name) != Find(name)!.Default)
-        ?? (Compacts(CleanupPolicy, value(CleanupPolicy)) ? $"{CleanupPolicy}=compact" : null);
+    /// <summary>Names the config because of which the brokers must keep all of a topic's records; null if there is none.</summary>
+    public static string? NeedOfLocalRecords(Func<string, string> value)
+    {
+        if (value(KeyIndex) != Find(KeyIndex)!.Default) return KeyIndex;
+        if (value(ScheduleConfigs.Target) != Find(ScheduleConfigs.Target)!.Default) return ScheduleConfigs.Target;
+        return Compacts(CleanupPolicy, value(CleanupPolicy)) ? $"{CleanupPolicy}=compact" : null;
+    }
 
-    public static long LocalRetention(Func<string, string> value, string local, string all) =>
-        ConfigValues.Long(value(local)) is var set && set == AsRetention ? ConfigValues.Long(value(all)) : set;
+    public static long LocalRetention(Func<string, string> value, string localKey, string totalKey)
+    {
+        long local = ConfigValues.Long(value(localKey));
+        return local == AsRetention ? ConfigValues.Long(value(totalKey)) : local;
+    }
 
     /// <summary>How much of the copied records the brokers keep; -1 for no limit.</summary>
     public static (long Ms, long Bytes) LocalLimits(Func<string, string> value) => NeedOfLocalRecords(value) is null
@@ -91,7 +103,8 @@ internal static class RemoteConfigs
     /// </summary>
     public static string? RefuseDisabling(TopicChange change)
     {
-        bool disables = IsRemote((change with { Configs = change.Before.Configs }).Value) && !IsRemote(change.Value);
+        TopicChange unchanged = change with { Configs = change.Before.Configs };
+        bool disables = IsRemote(unchanged.Value) && !IsRemote(change.Value);
         return disables && !IsSet(change.Configs, RemoteDeleteOnDisable)
             ? "The object store has records of this topic. To keep them there and copy no more, set remote.log.copy.disable=true. To "
                 + "delete them, set remote.log.delete.on.disable=true together with remote.storage.enable=false."
@@ -107,12 +120,13 @@ internal static class RemoteConfigs
     private static string NoStoreFor(string key) =>
         $"This broker has no object store, so {key} cannot be true. chronik.remote.store names one.";
 
-    private static string? RefuseLonger(Func<string, string> value, string local, string all)
+    private static string? RefuseLonger(Func<string, string> value, string localKey, string totalKey)
     {
-        long most = ConfigValues.Long(value(all));
-        long set = ConfigValues.Long(value(local));
-        if (most < 0 || set == AsRetention || (set >= 0 && set <= most)) return null;
-        return $"Invalid value {set} for configuration {local}: it must not be above {all}, which is {most}. -2 stands for the same.";
+        long total = ConfigValues.Long(value(totalKey));
+        long local = ConfigValues.Long(value(localKey));
+        if (total < 0 || local == AsRetention || (local >= 0 && local <= total)) return null;
+        return $"Invalid value {local} for configuration {localKey}: it must not be above {totalKey}, which is {total}. "
+            + "-2 stands for the same.";
     }
 
     private static bool IsRemote(Func<string, string> value) => ConfigValues.Boolean(value(RemoteStorageEnable));

@@ -78,11 +78,12 @@ internal static class ScheduleConfigs
             ? $"{Delay} must not be above {MaxDelay}, which is {schedule.MaxDelayMs}."
             : null;
 
-    /// <summary>Each leader works the due times out again, and writers were checked against the target. So neither may change.</summary>
+    /// <summary>Target and delay are fixed: each leader recomputes the due times, and producers were checked for the target.</summary>
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
     {
-        (ScheduleConfig? old, ScheduleConfig? wanted) = (Parse(before), Parse(after));
-        return (old?.Target, old?.DelayMs) == (wanted?.Target, wanted?.DelayMs)
+        ScheduleConfig? old = Parse(before);
+        ScheduleConfig? wanted = Parse(after);
+        return old?.Target == wanted?.Target && old?.DelayMs == wanted?.DelayMs
             ? null
             : $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
     }
@@ -105,9 +106,12 @@ internal static class ScheduleConfigs
     }
 
     /// <summary>True if an id that is written to one partition must be looked for in the others.</summary>
-    public static bool SharesIds(MetadataImage image, TopicImage topic) =>
-        topic is { Partitions.Length: > 1, Configs.IsEmpty: false } && image.Level >= FeatureLevel.Recoverable
-        && TargetOf(topic.Configs) is not null && topic.Configs.GetValueOrDefault(IdScope) != PartitionScope;
+    public static bool SharesIds(MetadataImage image, TopicImage topic)
+    {
+        if (topic.Partitions.Length <= 1 || topic.Configs.IsEmpty || image.Level < FeatureLevel.Recoverable) return false;
+        bool isSchedule = TargetOf(topic.Configs) is not null;
+        return isSchedule && topic.Configs.GetValueOrDefault(IdScope) != PartitionScope;
+    }
 
     private static ConfigKey Key(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
         new() { Name = name, Type = type, Default = value, Check = check, Since = FeatureLevel.RecordAware, Doc = doc };

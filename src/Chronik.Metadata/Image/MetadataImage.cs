@@ -99,11 +99,12 @@ public sealed class MetadataImage : ITopicCatalogue
     internal bool HasRestoreSources { get; private init; }
 
     /// <summary>
-    /// Of two images with different configs, the newer one has the higher value, on all nodes. The producer ids count because they jump in
-    /// a take-over, which may lose offsets.
+    /// Grows with each change of configs, and is comparable between nodes. A standby's take-over may lose the end of the metadata log, so
+    /// that offsets go back. The next producer id is added because it jumps ahead then.
     /// </summary>
     internal long ConfigVersion => ConfigOffset + NextProducerId;
 
+    /// <summary>The offset of the last record that created a topic or changed a config.</summary>
     private long ConfigOffset { get; init; }
 
     /// <summary>Applies a record that is not in the log yet.</summary>
@@ -184,8 +185,8 @@ public sealed class MetadataImage : ITopicCatalogue
     }
 
     /// <summary>
-    /// True if consumers do not see the jump of a recovery before the next record. False during a rolling upgrade: older brokers show
-    /// jumps, and a group's coordinator must agree with the leaders.
+    /// True if consumers do not see the gap in offsets after a recovery until a record follows it. False during a rolling upgrade: older
+    /// brokers show the gap, and a group's coordinator must agree with the leaders.
     /// </summary>
     internal bool HidesJumps()
     {

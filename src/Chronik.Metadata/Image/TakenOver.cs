@@ -22,8 +22,9 @@ public static class TakenOver
         Guid directory = image.Brokers.GetValueOrDefault(self)?.Directory ?? Guid.Empty;
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
-            bool returns = topic.FullFactor > 1 && !ReplicationFactors.GrowsBeyond(image, topic.Name, topic.FullFactor);
-            if (image.Level >= FeatureLevel.Recoverable && returns) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
+            // The topic now gets 1 replica. Record its old factor, so that the balancer adds replicas when brokers join.
+            bool needsOldFactor = topic.FullFactor > 1 && !ReplicationFactors.GrowsBeyond(image, topic.Name, topic.FullFactor);
+            if (image.Level >= FeatureLevel.Recoverable && needsOldFactor) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
             for (int i = 0; i < topic.Partitions.Length; i++)
                 records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], [], []));
         }

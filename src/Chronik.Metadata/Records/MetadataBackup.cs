@@ -14,7 +14,7 @@ internal static class MetadataBackup
             .ToDictionary(key => key.Name, key => BrokerConfigs.Value(image, NodeId.None, settings, key.BrokerKey!)),
         StringComparer.Ordinal);
 
-    /// <summary>Names what stays behind, so that a new kind of record is in the backup without a change here.</summary>
+    /// <summary>Whether a backup has a record. Lists the exclusions, so that a new kind of record is included by default.</summary>
     public static bool Includes(MetadataRecord record) => record switch
     {
         MetadataRestated or LevelChanged or ClusterFormed or ProducerIdsAllocated => false,

@@ -152,7 +152,7 @@ public sealed record BrokerLivenessChanged(NodeId Id, bool IsLive) : MetadataRec
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLeaving) : MetadataRecord
 {
-    /// <summary>True to give the broker a copy of every partition, which never votes; only if it drains.</summary>
+    /// <summary>True to give the broker a replica of every partition, which never votes; only if it drains.</summary>
     public bool IsStandby { get; init; }
 
     public override int Since => IsStandby ? FeatureLevel.Compacting : FeatureLevel.Operable;

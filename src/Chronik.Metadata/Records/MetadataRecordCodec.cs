@@ -467,7 +467,8 @@ public static class MetadataRecordCodec
 
         public RestoreSource Source()
         {
-            (string? store, TopicId topic) = (NullableString(), new TopicId(Guid()));
+            string? store = NullableString();
+            TopicId topic = new(Guid());
             string[] partitions = new string[Count()];
             for (int i = 0; i < partitions.Length; i++) partitions[i] = String();
             return new RestoreSource(store, topic, partitions);

@@ -10,24 +10,26 @@ internal static class AclCommands
 
     public static IEnumerable<ItemResult> Create(Draft draft, CreateAcls create)
     {
-        Refusal? tooLow = draft.Requires(FeatureLevel.Secured, "An access control list");
+        Refusal? refusalOfAll = draft.Requires(FeatureLevel.Secured, "An access control list");
         if (create.Rules.Count > ChangesMax)
-            tooLow ??= new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.");
+            refusalOfAll ??= new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.");
         foreach (AclRule rule in create.Rules)
         {
             string? reason = Refuse(rule) ?? RefuseNetwork(draft, rule);
-            if (tooLow is null && reason is null && !draft.Image.Security.Acls.Contains(rule)) draft.Add(new AclAdded(rule));
-            yield return tooLow?.ToResult() ?? new ItemResult(reason is null ? KafkaError.None : KafkaError.InvalidRequest, reason);
+            if (refusalOfAll is null && reason is null && !draft.Image.Security.Acls.Contains(rule)) draft.Add(new AclAdded(rule));
+            yield return refusalOfAll?.ToResult() ?? new ItemResult(reason is null ? KafkaError.None : KafkaError.InvalidRequest, reason);
         }
     }
 
     public static IEnumerable<ItemResult> Delete(Draft draft, DeleteAcls delete)
     {
-        Refusal? tooLow = draft.Requires(FeatureLevel.Secured, "An access control list");
+        Refusal? refusalOfAll = draft.Requires(FeatureLevel.Secured, "An access control list");
         int deleted = 0;
         foreach (AclFilter filter in delete.Filters)
         {
-            if ((tooLow ?? (filter.Refusal is { } reason ? new Refusal(KafkaError.InvalidRequest, reason) : null)) is { } refusal)
+            Refusal? refusal = refusalOfAll;
+            if (refusal is null && filter.Refusal is { } reason) refusal = new Refusal(KafkaError.InvalidRequest, reason);
+            if (refusal is not null)
             {
                 yield return new AclsDeleted(refusal.Error, refusal.Message, []);
                 continue;
@@ -47,7 +49,7 @@ internal static class AclCommands
         }
     }
 
-    /// <summary>A rule that some broker would store, but never apply, only looks like a protection.</summary>
+    /// <summary>Refuses a network that is malformed, or that older brokers would ignore: such a rule would protect nothing.</summary>
     private static string? RefuseNetwork(Draft draft, AclRule rule)
     {
         if (!AclNetwork.IsMeant(rule.Host)) return null;

@@ -12,7 +12,7 @@ public sealed class PatternMap<T>
     internal static readonly PatternMap<T> Empty = new(ImmutableDictionary<PatternKey, T>.Empty, []);
 
     private readonly ImmutableDictionary<PatternKey, T> _values;
-    private readonly ImmutableArray<(int Length, int Count)> _prefixes; // Sorted by length.
+    private readonly ImmutableArray<(int Length, int Count)> _prefixes; // How many prefixes have each length; sorted by length.
 
     private PatternMap(ImmutableDictionary<PatternKey, T> values, ImmutableArray<(int Length, int Count)> prefixes)
     {
@@ -48,10 +48,14 @@ public sealed class PatternMap<T>
     /// <summary>What <c>foreach</c> goes through: the value of the name itself, of <c>*</c>, then of each prefix.</summary>
     public struct Covering
     {
+        // The steps from 0 on are indexes in _prefixes.
+        private const int NameStep = -2;
+        private const int WildcardStep = -1;
+
         private readonly PatternMap<T> _map;
         private readonly AclResourceType _type;
         private readonly string _name;
-        private int _next = -2;
+        private int _next = NameStep;
         private T? _current;
 
         internal Covering(PatternMap<T> map, AclResourceType type, string name)
@@ -71,13 +75,13 @@ public sealed class PatternMap<T>
             {
                 int step = _next++;
                 PatternKey key;
-                if (step == -2)
+                if (step == NameStep)
                 {
                     key = new PatternKey(_type, AclPatternType.Literal, _name.AsMemory());
                 }
-                else if (step == -1)
+                else if (step == WildcardStep)
                 {
-                    if (_name == AclRule.AnyName) continue; // It was the first.
+                    if (_name == AclRule.AnyName) continue; // The step before has looked this key up.
                     key = new PatternKey(_type, AclPatternType.Literal, AclRule.AnyName.AsMemory());
                 }
                 else

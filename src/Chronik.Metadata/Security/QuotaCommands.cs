@@ -81,14 +81,15 @@ internal static class QuotaCommands
 
     private static string? Refuse(QuotaEntity entity, string key, double value)
     {
-        bool isOfAddress = key == QuotaKeys.ConnectionCreationRate;
-        bool isKnown = isOfAddress
+        bool isKeyForAddress = key == QuotaKeys.ConnectionCreationRate;
+        bool isKnown = isKeyForAddress
             || key is QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate or QuotaKeys.RequestPercentage
                 or QuotaKeys.ControllerMutationRate;
-        if (!isKnown || isOfAddress != entity.Address is not null) return $"Invalid configuration key {key}";
-        if (!(value > 0)) return $"Quota {key} must be greater than 0";
+        bool isAddress = entity.Address is not null;
+        if (!isKnown || isKeyForAddress != isAddress) return $"Invalid configuration key {key}";
+        if (value <= 0 || double.IsNaN(value)) return $"Quota {key} must be greater than 0";
         if (key is QuotaKeys.RequestPercentage or QuotaKeys.ControllerMutationRate) return null;
-        if (isOfAddress && value > int.MaxValue) return $"Proposed value for {key} is too large for an INT.";
+        if (isKeyForAddress && value > int.MaxValue) return $"Proposed value for {key} is too large for an INT.";
         if (value > long.MaxValue) return $"Proposed value for {key} is too large for a LONG.";
         return Math.Abs(value - Math.Round(value)) > 1e-6 ? $"{key} cannot be a fractional value." : null;
     }

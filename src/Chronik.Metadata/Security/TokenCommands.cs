@@ -8,8 +8,9 @@ internal static class TokenCommands
     public static ItemResult Create(Draft draft, CreateToken create)
     {
         if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return tooLow.ToResult();
-        if (create.Token.Renewers.Prepend(create.Token.Owner).FirstOrDefault(one => !DelegationToken.IsUser(one)) is { } other)
-            return new ItemResult(KafkaError.InvalidPrincipalType, $"{other} cannot own or renew a token: only a User can.");
+        IEnumerable<string> principals = create.Token.Renewers.Prepend(create.Token.Owner);
+        if (principals.FirstOrDefault(principal => !DelegationToken.IsUser(principal)) is { } nonUser)
+            return new ItemResult(KafkaError.InvalidPrincipalType, $"{nonUser} cannot own or renew a token: only a User can.");
         if (draft.Image.Security.Tokens.ContainsKey(create.Id))
             return new ItemResult(KafkaError.DuplicateResource, $"There is a token with the id {create.Id}.");
         draft.Add(new TokenChanged(create.Id, create.Token));

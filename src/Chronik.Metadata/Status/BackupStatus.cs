@@ -24,7 +24,7 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     /// <summary>The partitions whose leaders have compared them with the store. The metadata count as one.</summary>
     public int KnownPartitions { get; init; }
 
-    /// <summary>The others. In the cluster's status, they include those for which no leader has answered.</summary>
+    /// <summary>The partitions that are not compared yet. The cluster's status adds those for which no leader has answered.</summary>
     public int UnknownPartitions { get; init; }
 
     /// <summary>In the status of the controller: all partitions that it knows of. Otherwise 0.</summary>
@@ -61,7 +61,9 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
         int ofController = nodes.Max(node => node.AllPartitions);
         int partitions = Math.Max(CountPartitions(image), ofController);
         int known = nodes.Sum(node => node.KnownPartitions);
-        int unknown = Math.Max(nodes.Sum(node => node.UnknownPartitions), ofController == 0 ? 1 : 0);
+        int unknown = nodes.Sum(node => node.UnknownPartitions);
+        int minUnknown = ofController == 0 ? 1 : 0; // Without the controller's answer, at least the state of the metadata is unknown.
+        unknown = Math.Max(unknown, minUnknown);
         return new BackupStatus(
             nodes[0].Store, nodes.Max(node => node.SecondsBehind), nodes.Sum(node => node.PendingBytes),
             nodes.Sum(node => node.LostObjects), nodes.Find(node => node.Problem is not null)?.Problem)

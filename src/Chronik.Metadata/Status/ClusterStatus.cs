@@ -125,12 +125,12 @@ public sealed record NodeStatus
     /// <summary>Says so while its disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem { get; init; }
 
-    /// <summary>How complete its copy of the cluster is; null when it is no standby, or did not answer.</summary>
+    /// <summary>How complete its replicas are; null when it is no standby, or did not answer.</summary>
     public StandbyStatus? Standby { get; init; }
 }
 
-/// <summary>How complete a standby's copy is, by its own account.</summary>
-/// <param name="SecondsBehind">The copy has all records that were committed before this time; null while it is incomplete.</param>
+/// <summary>How complete a standby's replicas are, by its own account.</summary>
+/// <param name="SecondsBehind">They have all records that were committed before this time; null while they are incomplete.</param>
 /// <param name="RecordsBehind">Missing records, by the leaders' latest answers.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StandbyStatus(double? SecondsBehind, long RecordsBehind);

@@ -20,11 +20,15 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
         List<BrokerImage> brokers = [.. image.Brokers.Values.Where(broker => !broker.IsStandby)];
         if (brokers.Count < 2) return [];
         bool hasRacks = brokers.Exists(broker => broker.Rack is not null) && brokers.DistinctBy(broker => RackOf(broker.Id)).Count() > 1;
-        return
-        [
-            .. image.Topics.Values.Select(topic => OfNode(topic) ?? (hasRacks ? OfRack(topic) : null)).OfType<TopicRisk>()
-                .OrderBy(risk => risk.Topic, StringComparer.Ordinal),
-        ];
+        List<TopicRisk> risks = [];
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            TopicRisk? risk = OfNode(topic);
+            if (hasRacks) risk ??= OfRack(topic);
+            if (risk is not null) risks.Add(risk);
+        }
+
+        return [.. risks.OrderBy(risk => risk.Topic, StringComparer.Ordinal)];
     }
 
     /// <summary>Null if each partition of the topic works without any one node.</summary>
@@ -69,12 +73,13 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
     private TopicRisk Risk(TopicImage topic, string loss, string reason, int replicas, int places)
     {
         if (places < ReplicationFactors.Safe) return new(topic.Name, loss, $"{reason}; a third {loss} is missing", "chronik cluster add");
-        int leftAtBest = replicas - ((replicas + places - 1) / places);
-        if (leftAtBest < Majority(replicas)) return Cured($"topic replicas {topic.Name} {ReplicationFactors.Safe}");
-        if (leftAtBest < MinInSync(topic)) return Cured($"topic config {topic.Name} {TopicConfigs.MinInsyncReplicas}={leftAtBest}");
-        return Cured("cluster balance");
+        int inFullestPlace = (replicas + places - 1) / places; // With the replicas spread evenly.
+        int leftAtBest = replicas - inFullestPlace;
+        if (leftAtBest < Majority(replicas)) return WithCure($"topic replicas {topic.Name} {ReplicationFactors.Safe}");
+        if (leftAtBest < MinInSync(topic)) return WithCure($"topic config {topic.Name} {TopicConfigs.MinInsyncReplicas}={leftAtBest}");
+        return WithCure("cluster balance");
 
-        TopicRisk Cured(string command) => new(topic.Name, loss, reason, $"chronik {command}");
+        TopicRisk WithCure(string command) => new(topic.Name, loss, reason, $"chronik {command}");
     }
 
     private string RackOf(NodeId node) => Placement.RackOf(node, image.Brokers.GetValueOrDefault(node));
