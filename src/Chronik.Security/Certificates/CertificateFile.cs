@@ -24,9 +24,9 @@ public static class CertificateFile
         PemFile? pem = PemFile.Read(content, skipped);
         X509Certificate2Collection all = pem?.Certificates ?? ReadBinary(content, password);
         X509Certificate2 own = pem is null
-            ? all.FirstOrDefault(one => one.HasPrivateKey) ?? throw new CryptographicException("it has no private key")
+            ? all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException("it has no private key")
             : ForTls(pem.FindOwn(keyPassword));
-        return (own, [.. all.Where(one => one.Thumbprint != own.Thumbprint)]);
+        return (own, [.. all.Where(certificate => certificate.Thumbprint != own.Thumbprint)]);
     }
 
     /// <summary>Reads a certificate with its private key and its issuers, and refuses a PEM file that has a damaged block.</summary>

@@ -32,7 +32,7 @@ internal sealed partial class PemFile
     public static PemFile? Read(byte[] content, Action<SkippedBlock> skipped)
     {
         // PEM is ASCII. This takes out byte order marks and the zeros of UTF-16, also where such files were joined.
-        string text = Encoding.ASCII.GetString([.. content.Where(one => one is > 0 and < 0x80)]);
+        string text = Encoding.ASCII.GetString([.. content.Where(code => code is > 0 and < 0x80)]);
         return text.Contains("-----BEGIN ", StringComparison.Ordinal) ? new PemFile(text, skipped) : null;
     }
 
@@ -43,13 +43,18 @@ internal sealed partial class PemFile
         if (Certificates.Count == 0) throw new CryptographicException("it has no certificate");
         if (_keys.Count == 0) throw new CryptographicException("it has no private key; add the key to the file");
         X509Certificate2[] candidates = [.. Certificates.OrderBy(IsIssuer)];
-        IEnumerable<X509Certificate2?> pairs = candidates.SelectMany(_ => _keys, (certificate, key) => Join(certificate, key, password));
-        return pairs.FirstOrDefault(own => own is not null) ?? throw new CryptographicException(WhyNoKeyFits(candidates[0], password));
+        foreach (X509Certificate2 certificate in candidates)
+        {
+            foreach (string key in _keys)
+                if (TryAttachKey(certificate, key, password) is { } own) return own;
+        }
+
+        throw new CryptographicException(WhyNoKeyFits(candidates[0], password));
     }
 
     private static bool IsEncrypted(string key) => key.StartsWith("-----BEGIN ENCRYPTED", StringComparison.Ordinal);
 
-    private static X509Certificate2? Join(X509Certificate2 certificate, string key, string? password)
+    private static X509Certificate2? TryAttachKey(X509Certificate2 certificate, string key, string? password)
     {
         try
         {

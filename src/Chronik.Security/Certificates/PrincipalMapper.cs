@@ -85,9 +85,20 @@ public sealed partial class PrincipalMapper
             for (int i = 0; i < Replacement.Length; i++)
             {
                 char next = Replacement[i];
-                if (next == '\\' && i + 1 < Replacement.Length) text.Append(Replacement[++i]);
-                else if (next == '$' && GroupAt(match, i + 1, out int length) is { } group) (_, i) = (text.Append(group), i + length);
-                else text.Append(next);
+                if (next == '\\' && i + 1 < Replacement.Length)
+                {
+                    i++;
+                    text.Append(Replacement[i]);
+                }
+                else if (next == '$' && GroupAt(match, i + 1, out int length) is { } group)
+                {
+                    text.Append(group);
+                    i += length;
+                }
+                else
+                {
+                    text.Append(next);
+                }
             }
 
             return text.ToString();
@@ -104,6 +115,7 @@ public sealed partial class PrincipalMapper
                 return match.Groups[Replacement[(start + 1)..end]].Value;
             }
 
+            // As in Java, further digits belong to the number only while there is such a group.
             int number = 0;
             while (start + length < Replacement.Length && char.IsAsciiDigit(Replacement[start + length]))
             {

@@ -3,11 +3,11 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Chronik.Security;
 
-/// <summary>The certificates of a truststore. As in Java, each of them is trusted, and nothing above it. Thread-safe.</summary>
+/// <summary>The certificates of a truststore. As in Java, each of them is trusted, but its issuer is not. Thread-safe.</summary>
 /// <remarks>
-/// .NET trusts only chains that end in a self-signed certificate. So each other certificate gets a copy that is signed by a root of its
-/// own, whose key is thrown away. A refused chain is tried again with these two. So the system still checks signatures, dates, constraints
-/// and purposes, and none of its errors is overlooked.
+/// .NET trusts only chains that end in a self-signed certificate. So each listed certificate that is not a root is reissued under a
+/// generated root, whose key is thrown away. A refused chain is built again with the reissued certificate and that root. So the system
+/// still checks signatures, dates, constraints and purposes, and none of its errors is overlooked.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TrustStore
@@ -19,7 +19,7 @@ public sealed class TrustStore
     internal TrustStore(X509Certificate2Collection certificates)
     {
         Certificates = [.. certificates];
-        _anchors = [.. Certificates.Where(one => !IsRoot(one)).Select(SignAgain)];
+        _anchors = [.. Certificates.Where(certificate => !IsRoot(certificate)).Select(Reissue)];
     }
 
     /// <summary>The certificates of the file.</summary>
@@ -70,26 +70,26 @@ public sealed class TrustStore
 
     private static bool IsValid(X509Chain refused, Anchor anchor)
     {
-        X509Certificate2[] shown = [.. refused.ChainElements.Select(element => element.Certificate)];
-        int place = Array.FindIndex(shown, one => one.Subject == anchor.Listed.Subject);
-        if (place < 0) return false;
+        X509Certificate2[] presented = [.. refused.ChainElements.Select(element => element.Certificate)];
+        int anchorIndex = Array.FindIndex(presented, certificate => certificate.Subject == anchor.Listed.Subject);
+        if (anchorIndex < 0) return false;
 
         // The clone has the purpose: client or server.
         using X509Chain chain = new() { ChainPolicy = refused.ChainPolicy.Clone() };
         chain.ChainPolicy.CustomTrustStore.Clear();
         chain.ChainPolicy.CustomTrustStore.Add(anchor.Root);
         chain.ChainPolicy.ExtraStore.Clear();
-        chain.ChainPolicy.ExtraStore.AddRange(shown[..place]);
-        chain.ChainPolicy.ExtraStore.Add(anchor.Copy);
-        bool isListedItself = shown[0].RawDataMemory.Span.SequenceEqual(anchor.Listed.RawDataMemory.Span);
-        return chain.Build(isListedItself ? anchor.Copy : shown[0]);
+        chain.ChainPolicy.ExtraStore.AddRange(presented[..anchorIndex]);
+        chain.ChainPolicy.ExtraStore.Add(anchor.Reissued);
+        bool isListedItself = presented[0].RawDataMemory.Span.SequenceEqual(anchor.Listed.RawDataMemory.Span);
+        return chain.Build(isListedItself ? anchor.Reissued : presented[0]);
     }
 
-    private static bool HaveSameIdentity(X509Certificate2 one, X509Certificate2 other) =>
-        one.Subject == other.Subject && one.GetPublicKey().AsSpan().SequenceEqual(other.GetPublicKey());
+    private static bool HaveSameIdentity(X509Certificate2 certificate, X509Certificate2 other) =>
+        certificate.Subject == other.Subject && certificate.GetPublicKey().AsSpan().SequenceEqual(other.GetPublicKey());
 
-    /// <summary>The copy keeps the issuer's name and the serial number, because certificates may name their issuer by these.</summary>
-    private static Anchor SignAgain(X509Certificate2 listed)
+    /// <summary>Keeps the issuer's name and the serial number, because certificates may name their issuer by these.</summary>
+    private static Anchor Reissue(X509Certificate2 listed)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         X509SignatureGenerator signer = X509SignatureGenerator.CreateForECDsa(key);
@@ -100,15 +100,15 @@ public sealed class TrustStore
         root.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         root.CertificateExtensions.Add(keyId);
 
-        CertificateRequest copy = new(listed.SubjectName, listed.PublicKey, HashAlgorithmName.SHA256);
-        foreach (X509Extension extension in listed.Extensions.Where(one => one.Oid?.Value != AuthorityKeyIdentifier))
-            copy.CertificateExtensions.Add(extension);
-        copy.CertificateExtensions.Add(signedBy);
-        return new Anchor(listed, Sign(root, keyId.SubjectKeyIdentifierBytes), Sign(copy, listed.SerialNumberBytes));
+        CertificateRequest reissued = new(listed.SubjectName, listed.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in listed.Extensions.Where(original => original.Oid?.Value != AuthorityKeyIdentifier))
+            reissued.CertificateExtensions.Add(extension);
+        reissued.CertificateExtensions.Add(signedBy);
+        return new Anchor(listed, Sign(root, keyId.SubjectKeyIdentifierBytes), Sign(reissued, listed.SerialNumberBytes));
 
         X509Certificate2 Sign(CertificateRequest request, ReadOnlyMemory<byte> serial) =>
             request.Create(listed.IssuerName, signer, listed.NotBefore.ToUniversalTime(), listed.NotAfter.ToUniversalTime(), serial.Span);
     }
 
-    private sealed record Anchor(X509Certificate2 Listed, X509Certificate2 Root, X509Certificate2 Copy);
+    private sealed record Anchor(X509Certificate2 Listed, X509Certificate2 Root, X509Certificate2 Reissued);
 }

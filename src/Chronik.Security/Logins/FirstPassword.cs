@@ -3,7 +3,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Security;
 
-/// <summary>The password that a cluster is created with. It is stored for both mechanisms, and its salt tells it from later ones.</summary>
+/// <summary>The password that a cluster is created with. A prefix in the salt marks its credentials, one for each mechanism.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FirstPassword
 {
@@ -16,6 +16,6 @@ public static class FirstPassword
     public static ScramCredential CredentialOf(ScramMechanism mechanism, string password, ReadOnlySpan<byte> random) =>
         Scram.CredentialOf(mechanism, password, [.. Mark, .. Encoding.ASCII.GetBytes(Scram.TextOf(random))]);
 
-    /// <summary>Whether a credential is one of its two, and was never changed.</summary>
+    /// <summary>True if a credential is still that of the first password.</summary>
     public static bool IsIn(ScramCredential? credential) => credential is not null && credential.Salt.Span.StartsWith(Mark);
 }

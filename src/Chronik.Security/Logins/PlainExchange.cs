@@ -20,7 +20,9 @@ public sealed class PlainExchange : ISaslExchange
             return SaslStep.Fail(text, text);
         }
 
-        (string authorizationId, string user, string password) = (parts[0], parts[1], parts[2]);
+        string authorizationId = parts[0];
+        string user = parts[1];
+        string password = parts[2];
         if (user.Length == 0) return Refuse("Authentication failed: username not specified");
         if (password.Length == 0) return Refuse("Authentication failed: password not specified");
         if (authorizationId.Length > 0 && authorizationId != user)

@@ -24,6 +24,7 @@ public sealed record SaslOptions
     {
         if (!Mechanisms.Contains(mechanism)) return null;
         if (mechanism == PlainExchange.Name) return new PlainExchange();
-        return Scram.Find(mechanism) is var scram and not ScramMechanism.Unknown ? new ScramExchange(scram, newNonce()) : Others(mechanism);
+        ScramMechanism scram = Scram.Find(mechanism);
+        return scram == ScramMechanism.Unknown ? Others(mechanism) : new ScramExchange(scram, newNonce());
     }
 }

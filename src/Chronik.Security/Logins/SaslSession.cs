@@ -82,7 +82,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
                 return apiKey == HandshakeKey ? RequestVerdict.Serve : RequestVerdict.Close;
             case State.Tokens:
                 return apiKey == AuthenticateKey ? RequestVerdict.Serve : RequestVerdict.Close;
-            case State.LoggedIn when apiKey == HandshakeKey && !(nowMs - _reauthenticatedMs < ReauthIntervalMs):
+            case State.LoggedIn when apiKey == HandshakeKey && MayReauthenticate(nowMs):
                 return RequestVerdict.Serve;
             case State.LoggedIn when nowMs >= ExpiresMs:
                 return RequestVerdict.Close;
@@ -140,7 +140,8 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 
         if (step.Identity is not { } identity) return new SaslAnswer(KafkaError.None, null, step.Answer, 0);
         long? lifetime = identity.ExpiresMs is { } expires ? Math.Max(0, expires - users.NowMs) : null;
-        if (options.MaxReauthMsOf(Mechanism!) is > 0 and var limit) lifetime = Math.Min(lifetime ?? long.MaxValue, limit);
+        long limit = options.MaxReauthMsOf(Mechanism!);
+        if (limit > 0) lifetime = Math.Min(lifetime ?? long.MaxValue, limit);
         ExpiresMs = users.NowMs + lifetime;
         Identity = identity;
         ExpectsBareToken = false;
@@ -149,6 +150,8 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 
         static string Dotted(SaslIdentity identity) => $"{identity.Principal.Type}.{identity.Principal.Name}";
     }
+
+    private bool MayReauthenticate(long nowMs) => _reauthenticatedMs is null || nowMs - _reauthenticatedMs >= ReauthIntervalMs;
 
     private sealed class OtherMechanism(string wanted, string before) : ISaslExchange
     {

@@ -44,7 +44,8 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
             return SaslStep.Fail($"user {SaslStep.Shown(first.User)} wants to act as {SaslStep.Shown(other)}", text);
         }
 
-        (_credential, _token) = first.IsToken ? users.FindToken(first.User, mechanism) : (users.Find(first.User, mechanism), null);
+        if (first.IsToken) (_credential, _token) = users.FindToken(first.User, mechanism);
+        else _credential = users.Find(first.User, mechanism);
         _first = first;
         _nonce = first.Nonce + nonce;
         string salt = Convert.ToBase64String(_credential.Salt.Span);
@@ -64,17 +65,17 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
             return SaslStep.Fail("the client repeats another SCRAM header than it began with");
 
         ScramCredential credential = _credential!;
-        byte[] exchanged = Utf8.GetBytes($"{first.Bare},{_serverFirst},{message[..end]}");
+        byte[] authMessage = Utf8.GetBytes($"{first.Bare},{_serverFirst},{message[..end]}");
         byte[] proof = new byte[Scram.SizeOf(mechanism)];
         if (!Convert.TryFromBase64String(message[(end + proofBegins.Length)..], proof, out int length) || length != proof.Length)
             return SaslStep.Fail("the proof in the last SCRAM message is invalid");
-        byte[] clientKey = Scram.Hmac(mechanism, credential.StoredKey.Span, exchanged);
+        byte[] clientKey = Scram.Hmac(mechanism, credential.StoredKey.Span, authMessage);
         for (int i = 0; i < clientKey.Length; i++) clientKey[i] ^= proof[i];
         bool isProved = CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, clientKey), credential.StoredKey.Span);
         if (!isProved || (first.IsToken && _token is null))
             return SaslStep.Fail($"{(first.IsToken ? "token" : "user")} {SaslStep.Shown(first.User)} is unknown, or the password is wrong");
 
-        string signature = Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey.Span, exchanged));
+        string signature = Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey.Span, authMessage));
         SaslIdentity identity = _token is null
             ? new SaslIdentity(Principal.OfUser(first.User))
             : new SaslIdentity(Principal.Parse(_token.Owner), _token.ExpiresMs, IsByToken: true);

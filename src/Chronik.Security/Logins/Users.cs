@@ -39,10 +39,9 @@ public sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
     /// <summary>The credential that a user's plain password is compared with.</summary>
     internal (ScramMechanism Mechanism, ScramCredential Credential) FindAny(string name)
     {
-        ScramUser strong = new(name, ScramMechanism.Sha512);
-        ScramMechanism mechanism = image.Credentials.ContainsKey(strong) || !image.Credentials.ContainsKey(new(name, ScramMechanism.Sha256))
-            ? ScramMechanism.Sha512
-            : ScramMechanism.Sha256;
+        bool hasOnlySha256 = !image.Credentials.ContainsKey(new ScramUser(name, ScramMechanism.Sha512))
+            && image.Credentials.ContainsKey(new ScramUser(name, ScramMechanism.Sha256));
+        ScramMechanism mechanism = hasOnlySha256 ? ScramMechanism.Sha256 : ScramMechanism.Sha512;
         return (mechanism, Find(name, mechanism));
     }
 

@@ -88,7 +88,8 @@ public sealed class ClientQuotas
         TokenBucket bucket = _mutations.GetOrAdd(quota.SharedBy, _ => new TokenBucket());
         lock (bucket)
         {
-            if (isStrict && bucket.DelayMs(quota.Limit, nowMs) is var delay and > 0) return delay;
+            long delay = isStrict ? bucket.DelayMs(quota.Limit, nowMs) : 0;
+            if (delay > 0) return delay;
             bucket.Take(partitions, quota.Limit, nowMs);
             return isStrict ? 0 : bucket.DelayMs(quota.Limit, nowMs);
         }
@@ -165,7 +166,11 @@ public sealed class ClientQuotas
             _pauses.Record(1, nowMs);
         }
 
-        public double AveragePauseMs(long nowMs) => _pauses.Rate(nowMs) is > 0 and var count ? _pauseMs.Rate(nowMs) / count : 0;
+        public double AveragePauseMs(long nowMs)
+        {
+            double pausesPerSecond = _pauses.Rate(nowMs);
+            return pausesPerSecond > 0 ? _pauseMs.Rate(nowMs) / pausesPerSecond : 0;
+        }
     }
 }
 

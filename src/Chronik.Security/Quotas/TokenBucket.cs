@@ -9,8 +9,8 @@ namespace Chronik.Security;
 public sealed class TokenBucket(int seconds = 11)
 {
     private double? _tokens; // Null: full.
-    private long _updatedMs;
-    private double _fullMs;
+    private long _refilledAtMs;
+    private double _fullAtMs;
 
     /// <summary>How long the client has to wait until the bucket holds an amount, or is full; 0 when the client need not wait.</summary>
     public long DelayMs(double limit, long nowMs, double amount = 0)
@@ -26,20 +26,20 @@ public sealed class TokenBucket(int seconds = 11)
     {
         Refill(limit, nowMs);
         _tokens = (_tokens ?? limit * seconds) - amount;
-        _fullMs = nowMs + 1000 * (seconds - _tokens.Value / limit);
+        _fullAtMs = nowMs + 1000 * (seconds - _tokens.Value / limit);
     }
 
     /// <summary>Whether the bucket is full again, so that it is as good as new.</summary>
-    public bool IsIdle(long nowMs) => nowMs >= _fullMs;
+    public bool IsIdle(long nowMs) => nowMs >= _fullAtMs;
 
     private void Refill(double limit, long nowMs)
     {
         if (_tokens is { } tokens)
         {
-            tokens += limit * (nowMs - _updatedMs) / 1000;
+            tokens += limit * (nowMs - _refilledAtMs) / 1000;
             _tokens = tokens >= limit * seconds ? null : tokens;
         }
 
-        _updatedMs = nowMs;
+        _refilledAtMs = nowMs;
     }
 }
