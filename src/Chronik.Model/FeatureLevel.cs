@@ -52,12 +52,22 @@ public static class FeatureLevel
 
     public const int Newest = Verifiable;
 
+    // Aliases for features that the name of their level does not suggest.
+    internal const int ResumableSnapshots = Operable;
+    internal const int Transactions = Compacting;
+    internal const int RemoteStorage = Compacting;
+    internal const int DataCenters = Compacting;
+    internal const int NewGroupProtocols = Secured; // Consumer (KIP-848), share and streams groups.
+    internal const int WalReferences = Secured;
+    internal const int DeletionMarks = Recoverable;
+    internal const int ExtendedSchedules = Recoverable;
+
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch
     {
         EntryKind.Move => RecordAware,
-        EntryKind.Share => Secured,
-        EntryKind.Remote => Compacting,
+        EntryKind.Share => NewGroupProtocols,
+        EntryKind.Remote => RemoteStorage,
         _ => Oldest,
     };
 
