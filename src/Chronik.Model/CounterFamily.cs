@@ -37,7 +37,7 @@ public sealed class CounterFamily
         new CounterFamily(meter, name, unit, description).Of();
 }
 
-/// <summary>Thread-safe.</summary>
+/// <summary>The counter for one combination of label values. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CounterSeries
 {

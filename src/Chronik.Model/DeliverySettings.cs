@@ -15,7 +15,7 @@ internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords)
     public string? Author { get; init; }
 }
 
-/// <summary>A topic to which the broker moves records.</summary>
+/// <summary>A topic to which the broker delivers scheduled records or dead letters.</summary>
 /// <param name="Config">Null if the topic takes no records.</param>
 /// <param name="Problem">Why it takes none.</param>
 internal sealed record DeliveryTarget(string Topic, int Partitions, TopicConfig? Config, string? Problem)

@@ -3,13 +3,13 @@ using System.Text;
 
 namespace Chronik.Model;
 
-/// <summary>A time for a schedule, as text: milliseconds since 1970, or RFC 3339 and the forms that programs print in its place.</summary>
+/// <summary>Parses the due time of a scheduled record: milliseconds since 1970, or RFC 3339 and its common variants.</summary>
 internal static class DeliveryTime
 {
-    private const string Forms = "must be milliseconds since 1970, or a time with its zone, such as 2027-01-31T09:00:00+01:00";
-    private const long Earliest = 100_000_000_000; // In 1973. As seconds, it is beyond the year 5000.
+    private const string FormatError = "must be milliseconds since 1970, or a time with its zone, such as 2027-01-31T09:00:00+01:00";
+    private const long EarliestMs = 100_000_000_000; // In 1973. As seconds, it is beyond the year 5000.
     private const int LongestText = 80;
-    private const int UpToMinutes = 16;
+    private const int UpToMinutes = 16; // The length of 2027-01-31T09:00.
 
     private static readonly NumberFormatInfo WithComma = new() { NumberDecimalSeparator = "," };
 
@@ -18,18 +18,21 @@ internal static class DeliveryTime
     {
         ms = 0;
         Span<char> chars = stackalloc char[LongestText];
-        if (!Encoding.UTF8.TryGetChars(utf8, chars, out int length) || utf8.Contains((byte)0)) return Forms;
+        if (!Encoding.UTF8.TryGetChars(utf8, chars, out int length) || utf8.Contains((byte)0)) return FormatError;
         ReadOnlySpan<char> text = chars[..length].Trim();
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ms) || TryRoundUp(utf8, out ms))
-            return ms < Earliest ? "looks like seconds or a duration, but must be milliseconds since 1970" : null;
+            return ms < EarliestMs ? "looks like seconds or a duration, but must be milliseconds since 1970" : null;
 
         // Java appends the name of the zone to its offset.
-        if (text.EndsWith(']') && text.IndexOf('[') is > 0 and int name) text = text[..name];
+        int zoneNameStart = text.IndexOf('[');
+        if (text.EndsWith(']') && zoneNameStart > 0) text = text[..zoneNameStart];
         bool hasZone = text.Length > UpToMinutes && text[UpToMinutes..].ContainsAny("Zz+-");
-        if (!hasZone || (text[4], text[7], text[13]) != ('-', '-', ':')) return Forms;
-        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time)) return Forms;
+        if (!hasZone) return FormatError;
+        bool hasIsoSeparators = text[4] == '-' && text[7] == '-' && text[13] == ':';
+        if (!hasIsoSeparators) return FormatError;
+        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time)) return FormatError;
         ms = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond); // Never early.
-        return ms < Earliest ? "is so long ago that it looks like a time that was never set" : null;
+        return ms < EarliestMs ? "is so long ago that it looks like a time that was never set" : null;
     }
 
     /// <summary>The part of a text that nodes below level 6 do not read; null for none.</summary>

@@ -17,11 +17,12 @@ public sealed class DurationCounts
 
     public void Add(TimeSpan duration) => Interlocked.Increment(ref _counts[BucketOf((long)duration.TotalMicroseconds)]);
 
+    /// <summary>Returns a snapshot of the counts.</summary>
     public long[] Picture()
     {
-        long[] picture = new long[_counts.Length];
-        for (int i = 0; i < picture.Length; i++) picture[i] = Volatile.Read(ref _counts[i]);
-        return picture;
+        long[] snapshot = new long[_counts.Length];
+        for (int i = 0; i < snapshot.Length; i++) snapshot[i] = Volatile.Read(ref _counts[i]);
+        return snapshot;
     }
 
     /// <summary>
@@ -30,14 +31,19 @@ public sealed class DurationCounts
     /// <param name="share">The percentile, above 0 and up to 1.</param>
     public static TimeSpan? Percentile(ReadOnlySpan<long> before, ReadOnlySpan<long> after, double share)
     {
-        long all = 0;
-        for (int i = 0; i < after.Length; i++) all += after[i] - before[i];
-        if (all <= 0) return null;
-        long wanted = Math.Max(1, (long)Math.Ceiling(all * share));
+        long total = 0;
+        for (int i = 0; i < after.Length; i++) total += after[i] - before[i];
+        if (total <= 0) return null;
+        long wanted = Math.Max(1, (long)Math.Ceiling(total * share));
         long seen = 0;
-        int at = -1;
-        while (seen < wanted) seen += after[++at] - before[at];
-        return TimeSpan.FromMicroseconds(UpperBound(at));
+        int bucket = -1;
+        while (seen < wanted)
+        {
+            bucket++;
+            seen += after[bucket] - before[bucket];
+        }
+
+        return TimeSpan.FromMicroseconds(UpperBound(bucket));
     }
 
     private static int BucketOf(long microseconds)

@@ -7,7 +7,7 @@ public static class Nearest
     /// <summary>Returns the most similar candidate; null if none is similar enough.</summary>
     public static string? To(string word, IEnumerable<string> candidates)
     {
-        string? nearest = candidates.MinBy(one => Distance(word, one));
+        string? nearest = candidates.MinBy(candidate => Distance(word, candidate));
         return nearest is not null && Distance(word, nearest) <= Math.Max(2, word.Length / 3) ? nearest : null;
     }
 

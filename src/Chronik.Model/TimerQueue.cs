@@ -4,15 +4,15 @@ namespace Chronik.Model;
 
 /// <summary>
 /// Timers, at most one per key. Postponing a timer, which each heartbeat does, only stores its new time. The queue corrects the timer's
-/// position when it reaches it. Setting a timer to an earlier time moves it at once, so that old positions do not pile up.
+/// position when it reaches it. Setting a timer to an earlier time requeues it at once, so that old positions do not pile up.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TimerQueue<TKey> where TKey : notnull
 {
     private readonly Dictionary<TKey, Deadline> _deadlines = [];
-    private readonly SortedSet<Deadline> _queue = new(Comparer<Deadline>.Create((one, other) =>
-        one.QueuedAtMs == other.QueuedAtMs ? one.Number.CompareTo(other.Number) : one.QueuedAtMs.CompareTo(other.QueuedAtMs)));
-    private long _last;
+    private readonly SortedSet<Deadline> _queue = new(Comparer<Deadline>.Create((left, right) =>
+        left.QueuedAtMs == right.QueuedAtMs ? left.Number.CompareTo(right.Number) : left.QueuedAtMs.CompareTo(right.QueuedAtMs)));
+    private long _lastNumber;
 
     public int Count => _queue.Count;
 
@@ -23,7 +23,13 @@ public sealed class TimerQueue<TKey> where TKey : notnull
     /// <summary>Sets a timer, or changes its time.</summary>
     public void Set(TKey key, long dueMs)
     {
-        if (!_deadlines.TryGetValue(key, out Deadline? deadline)) _deadlines.Add(key, deadline = new Deadline(key, ++_last));
+        if (!_deadlines.TryGetValue(key, out Deadline? deadline))
+        {
+            _lastNumber++;
+            deadline = new Deadline(key, _lastNumber);
+            _deadlines.Add(key, deadline);
+        }
+
         deadline.DueMs = dueMs;
         if (deadline.QueuedAtMs > dueMs) Queue(deadline);
     }
