@@ -15,8 +15,9 @@ internal sealed class Elections(
     /// (thesis, 4.2.2). The other members may lack the entry, and then get no vote from those that have it. Without the removed member, the
     /// entry might never be committed.
     /// </summary>
-    private bool CanStand => MayVote && (members.Latest.IsVoter(state.Self)
-        || (!members.IsLatestCommitted && members.History.At(state.CommitIndex).IsVoter(state.Self)));
+    private bool CanCampaign => MayVote && (members.Latest.IsVoter(state.Self) || WasVoterBeforeUncommittedChange);
+
+    private bool WasVoterBeforeUncommittedChange => !members.IsLatestCommitted && members.History.At(state.CommitIndex).IsVoter(state.Self);
 
     private bool IsOnlyVoter =>
         members.Latest.Voters.Length == 1 && members.Latest.Voters[0] == state.Self && !members.Latest.IsJoint;
@@ -25,29 +26,29 @@ internal sealed class Elections(
     /// True if the only voter may still have another leader. A leader that is removed continues to lead, under its lease, until it knows
     /// that the entry that removes it is committed. Before that, no other member knows it either.
     /// </summary>
-    private bool MayBeLed => !members.IsLatestCommitted && stickiness.IsLoyal;
+    private bool MayHaveOtherLeader => !members.IsLatestCommitted && stickiness.IsLoyal;
 
     private bool MayVote => !state.IsRecovering || state.Has(PlantedFault.RecoveringVotes);
 
-    public bool IsCalm => state.Role == RaftRole.Follower && timer.HasJustBegun && !stickiness.IsDoubted && !IsOnlyVoter;
+    public bool IsCalm => state.Role == RaftRole.Follower && timer.HasJustBegun && !stickiness.IsLeaderReportedGone && !IsOnlyVoter;
 
     /// <param name="leaderNodeAnswers">True if the leader's node has been heard from just now, although the leader may be silent.</param>
     public void Tick(bool leaderNodeAnswers)
     {
         reads.Tick();
-        if (IsOnlyVoter && CanStand && !MayBeLed) Campaign(isTransfer: false);
+        if (IsOnlyVoter && CanCampaign && !MayHaveOtherLeader) Campaign(isTransfer: false);
         else if (HasTimedOut(leaderNodeAnswers)) TimeOut();
         else if (timer.Waited % (2 * state.Options.HeartbeatTicks) == 0) quiescence.WakeLeader(); // The last request may be lost.
     }
 
     /// <summary>The leader wants this member to take over: begins a term, even if a leader is alive (thesis, 3.10).</summary>
-    public void StandAtOnce()
+    public void CampaignNow()
     {
-        if (CanStand) Campaign(isTransfer: true);
+        if (CanCampaign) Campaign(isTransfer: true);
     }
 
     /// <summary>While a leader is alive, a vote request only counts if that leader asked for the election.</summary>
-    public bool Hears(in RaftMessage request) => !stickiness.IsLoyal || request.Has(MessageFlags.Transfer);
+    public bool MayConsider(in RaftMessage request) => !stickiness.IsLoyal || request.Has(MessageFlags.Transfer);
 
     public void AnswerPreVote(in RaftMessage request)
     {
@@ -56,19 +57,20 @@ internal sealed class Elections(
         if (stickiness.IsLoyal) _refused = new RefusedPreVote(request, state.Now);
 
         // After a leader's end, the preferred voter often lacks its last entry. Then the next in turn need not wait.
-        if (!IsUpToDate(request) && state.Role == RaftRole.Follower && timer.IsSecondInTurn && CanStand && !stickiness.IsLoyal)
-            AskForVotes();
+        bool isNextInTurn = !IsUpToDate(request) && state.Role == RaftRole.Follower && timer.IsSecondInTurn;
+        if (isNextInTurn && CanCampaign && !stickiness.IsLoyal) StartPreVote();
     }
 
     public void AnswerVote(in RaftMessage request)
     {
-        bool isFree = !state.HardState.Vote.IsSome && !stickiness.HasHeardIn(state.Term) && Hears(request);
-        bool granted = MayVote && request.Term == state.Term && (isFree || state.HardState.Vote == request.From) && IsUpToDate(request);
+        bool isFree = !state.HardState.Vote.IsSome && !stickiness.HasHeardIn(state.Term) && MayConsider(request);
+        bool isVoteAvailable = isFree || state.HardState.Vote == request.From;
+        bool granted = MayVote && request.Term == state.Term && isVoteAvailable && IsUpToDate(request);
         if (granted && isFree) // A repeated request must not end the loyalty to the leader that the first one elected.
         {
             state.HardState = new HardState(state.Term, request.From);
             stickiness.Forget();
-            timer.DoNotHurry();
+            timer.UseFullWait();
             timer.Restart();
         }
 
@@ -81,7 +83,7 @@ internal sealed class Elections(
         if (state.Role != RaftRole.PreCandidate || reply.Term != (granted ? state.Term.Next : state.Term)) return;
         if (members.Find(reply.From) is not { } peer) return;
         peer.Vote = granted;
-        NoteTime(peer, reply);
+        MeasureRoundTrip(peer, reply);
         if (members.Quorum.IsElected) Campaign(isTransfer: false);
         else if (members.Quorum.CannotBeElected && !_askedFirst) GiveUp();
     }
@@ -90,7 +92,7 @@ internal sealed class Elections(
     {
         if (state.Role != RaftRole.Candidate || members.Find(reply.From) is not { } peer) return;
         peer.Vote = !reply.Has(MessageFlags.Rejected);
-        NoteTime(peer, reply);
+        MeasureRoundTrip(peer, reply);
         if (members.Quorum.IsElected) leader.Begin();
         else if (members.Quorum.CannotBeElected) GiveUp();
     }
@@ -106,7 +108,7 @@ internal sealed class Elections(
             return false; // A late message: its content is welcome, but it is no sign of life.
         }
 
-        stickiness.LeaderSpeaks(message);
+        stickiness.OnLeaderMessage(message);
         if (state.Leader != message.From || state.Role != RaftRole.Follower)
         {
             state.BecomeFollower(state.Term, message.From);
@@ -116,13 +118,13 @@ internal sealed class Elections(
         }
 
         timer.Postpone();
-        stickiness.Heard(message.From);
+        stickiness.RecordContact(message.From);
         return true;
     }
 
     public void PeerLost(NodeId node)
     {
-        if (stickiness.StandsBy == node) stickiness.StandByNobody();
+        if (stickiness.SleepingLeader == node) stickiness.LoseSleepingLeader();
         if (state.IsLeader) return;
         bool wasToLead = state.Leader == node || (!state.Leader.IsSome && state.HardState.Vote == node);
         if (wasToLead) LeaderLost();
@@ -140,9 +142,9 @@ internal sealed class Elections(
         stickiness.Forget();
         LeaderLost();
         if (!wasLoyal || state.Role != RaftRole.Follower) return;
-        if (CanStand && timer.IsFirstInTurn)
+        if (CanCampaign && timer.IsFirstInTurn)
         {
-            AskForVotes();
+            StartPreVote();
             _askedFirst = true;
         }
         else if (_refused is { } refused && state.Now - refused.At <= state.Options.ElectionTimeoutTicks)
@@ -157,8 +159,8 @@ internal sealed class Elections(
     public void LeaderGone(NodeId node)
     {
         if (state.Leader != node) return; // Another leader is known by now.
-        quiescence.Wake(speak: true);
-        stickiness.DoubtLeader();
+        quiescence.Wake(sendHeartbeat: true);
+        stickiness.ReportLeaderGone();
     }
 
     private bool HasTimedOut(bool leaderNodeAnswers)
@@ -169,13 +171,13 @@ internal sealed class Elections(
 
     private void TimeOut()
     {
-        if (stickiness.StandsBy.IsSome)
+        if (stickiness.SleepingLeader.IsSome)
         {
             GiveUpSleepingLeader();
         }
-        else if (CanStand)
+        else if (CanCampaign)
         {
-            if (!stickiness.IsLoyal) AskForVotes();
+            if (!stickiness.IsLoyal) StartPreVote();
         }
         else if (members.Latest.Contains(state.Self))
         {
@@ -189,7 +191,7 @@ internal sealed class Elections(
     private void LeaderLost()
     {
         state.Leader = NodeId.None;
-        if (CanStand) timer.StandInTurn(from: Math.Max(state.Now, stickiness.LoyalUntil));
+        if (CanCampaign) timer.CampaignInTurn(from: Math.Max(state.Now, stickiness.LoyalUntil));
     }
 
     /// <summary>
@@ -198,16 +200,16 @@ internal sealed class Elections(
     /// </summary>
     private void GiveUpSleepingLeader()
     {
-        state.Effects.LeaderGivenUp = stickiness.StandsBy;
-        stickiness.StandByNobody();
+        state.Effects.LeaderGivenUp = stickiness.SleepingLeader;
+        stickiness.LoseSleepingLeader();
         LeaderLost();
     }
 
     /// <summary>Asks whether a majority would vote for this member, without beginning a term (pre-vote; thesis, 9.6).</summary>
-    private void AskForVotes()
+    private void StartPreVote()
     {
         if (state.Role != RaftRole.Follower) timer.RoundFailed(isSplit: false);
-        Stand(RaftRole.PreCandidate);
+        BecomeCandidate(RaftRole.PreCandidate);
         SendToVoters(MessageKind.PreVote, state.Term.Next, MessageFlags.None);
     }
 
@@ -219,13 +221,13 @@ internal sealed class Elections(
     {
         state.HardState = new HardState(state.Term.Next, state.Self);
         stickiness.Forget();
-        timer.DoNotHurry();
-        Stand(RaftRole.Candidate);
+        timer.UseFullWait();
+        BecomeCandidate(RaftRole.Candidate);
         if (members.Quorum.IsElected) leader.Begin();
         else SendToVoters(MessageKind.Vote, state.Term, isTransfer ? MessageFlags.Transfer : MessageFlags.None);
     }
 
-    private void Stand(RaftRole role)
+    private void BecomeCandidate(RaftRole role)
     {
         _askedFirst = false;
         state.Role = role;
@@ -242,9 +244,9 @@ internal sealed class Elections(
         timer.Restart();
     }
 
-    private void NoteTime(Progress peer, in RaftMessage reply)
+    private void MeasureRoundTrip(Progress peer, in RaftMessage reply)
     {
-        if (reply.Round > 0) peer.Took(state.Now - (long)reply.Round);
+        if (reply.Round > 0) peer.SetRoundTrip(state.Now - (long)reply.Round);
     }
 
     private void SendToVoters(MessageKind kind, Term term, MessageFlags flags)
@@ -263,7 +265,8 @@ internal sealed class Elections(
                 LogTerm = state.Log.LastTerm,
                 Round = (ulong)state.Now,
             };
-            (kind == MessageKind.Vote ? state.Effects.AfterWrite : state.Effects.Messages).Add(request);
+            if (kind == MessageKind.Vote) state.Effects.AfterWrite.Add(request);
+            else state.Effects.Messages.Add(request);
         }
     }
 

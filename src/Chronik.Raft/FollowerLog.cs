@@ -12,7 +12,11 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
     private LogIndex Agreed
     {
         get => _agreedTerm == state.Term ? _agreed : LogIndex.Zero;
-        set => (_agreed, _agreedTerm) = (value, state.Term);
+        set
+        {
+            _agreed = value;
+            _agreedTerm = state.Term;
+        }
     }
 
     /// <summary>Handles entries from the leader (Raft paper, figure 2, "AppendEntries").</summary>
@@ -129,7 +133,8 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
     {
         bool isKnown = index >= state.Log.Base;
         Term committed = state.Log.TermAt(isKnown ? index : state.Log.Base);
-        if (isKnown ? term == committed : term <= committed) return;
+        bool agrees = isKnown ? term == committed : term <= committed;
+        if (agrees) return;
         throw new InvalidDataException($"committed entry {index} was lost by a majority: the leader has an entry of term {term} instead");
     }
 

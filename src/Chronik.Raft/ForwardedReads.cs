@@ -68,7 +68,7 @@ internal sealed class ForwardedReads(RaftState state, ulong firstRequestId)
         }
         else if (_asked.Count > 0 && state.Leader.IsSome && state.Now - _askedAt >= state.Options.HeartbeatTicks * 2)
         {
-            // Under its old number: the answer may only be slow, and every copy reached the leader after these reads had begun.
+            // Under its old number: the answer may only be slow, and every request reached the leader after these reads had begun.
             _askedAt = state.Now;
             SendRequest(state.Leader);
         }

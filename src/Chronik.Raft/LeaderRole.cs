@@ -55,7 +55,7 @@ internal sealed class LeaderRole(
 
     public void Propose(IReadOnlyList<ProposedEntry> proposals)
     {
-        quiescence.Wake(speak: true);
+        quiescence.Wake(sendHeartbeat: true);
         state.WorkedAt = state.Now;
         for (int i = 0; i < proposals.Count; i++)
         {
@@ -81,7 +81,7 @@ internal sealed class LeaderRole(
 
     public void TakeHeartbeatReply(in RaftMessage reply)
     {
-        if (!state.IsLeader || members.Find(reply.From) is not { } peer || !Heard(peer, reply)) return;
+        if (!state.IsLeader || members.Find(reply.From) is not { } peer || !TryAcceptReply(peer, reply)) return;
         rounds.Confirm();
         bool forgot = peer.State == ReplicationState.Replicate && peer.IsIdle && reply.Index < peer.Match;
         if (forgot) peer.Probe(peer.Match.Next); // The peer has restarted, and does not know yet that its log equals this leader's.
@@ -91,7 +91,7 @@ internal sealed class LeaderRole(
 
     public void TakeAppendReply(in RaftMessage reply)
     {
-        if (!state.IsLeader || members.Find(reply.From) is not { } peer || !Heard(peer, reply)) return;
+        if (!state.IsLeader || members.Find(reply.From) is not { } peer || !TryAcceptReply(peer, reply)) return;
         peer.NextOffset = reply.NextOffset;
         if (reply.Has(MessageFlags.Rejected)) replication.BackOff(peer, reply);
         else if (replication.Acknowledge(peer, reply.Index))
@@ -135,15 +135,15 @@ internal sealed class LeaderRole(
     /// <returns>False if the change is refused.</returns>
     public bool ChangeMembership(Membership target)
     {
-        Membership now = members.Latest;
-        bool possible = state.HasCommittedInTerm && !transfer.IsInProgress && members.IsLatestCommitted && !now.IsJoint
+        Membership current = members.Latest;
+        bool possible = state.HasCommittedInTerm && !transfer.IsInProgress && members.IsLatestCommitted && !current.IsJoint
             && !target.IsJoint && !target.Voters.IsEmpty;
         if (!possible) return false;
-        if (target.Equals(now)) return true;
-        quiescence.Wake(speak: true);
-        bool sameVoters = target.Voters.Length == now.Voters.Length && target.Voters.All(now.Voters.Contains);
+        if (target.Equals(current)) return true;
+        quiescence.Wake(sendHeartbeat: true);
+        bool sameVoters = target.Voters.Length == current.Voters.Length && target.Voters.All(current.Voters.Contains);
         bool directly = sameVoters || state.Has(PlantedFault.DirectMembership);
-        Append(directly ? target : new Membership(target.Voters, now.Voters, target.Learners));
+        Append(directly ? target : new Membership(target.Voters, current.Voters, target.Learners));
         return true;
     }
 
@@ -191,16 +191,16 @@ internal sealed class LeaderRole(
     private void ContinueMembershipChange()
     {
         if (!members.IsLatestCommitted || !state.IsLeader) return;
-        Membership now = members.Latest;
-        if (now.IsJoint)
+        Membership current = members.Latest;
+        if (current.IsJoint)
         {
-            Append(new Membership(now.Voters, [], now.Learners));
+            Append(new Membership(current.Voters, [], current.Learners));
             return;
         }
 
-        if (now.IsVoter(state.Self)) return;
+        if (current.IsVoter(state.Self)) return;
         TellCommit();
-        transfer.TellBestToStand();
+        transfer.SendTimeoutNowToBest();
         StepDown(state.Term);
     }
 
@@ -210,9 +210,9 @@ internal sealed class LeaderRole(
     }
 
     /// <returns>True if the rest of the reply can be believed.</returns>
-    private bool Heard(Progress peer, in RaftMessage reply)
+    private bool TryAcceptReply(Progress peer, in RaftMessage reply)
     {
-        if (!recovering.Believes(peer, reply)) return false;
+        if (!recovering.AcceptsReply(peer, reply)) return false;
         peer.HeardAt = state.Now;
         peer.Answered(reply.Round, state.Now);
         if (reply.Round > peer.Round && reply.Round <= rounds.Latest) peer.Round = reply.Round;

@@ -8,15 +8,15 @@ namespace Chronik.Raft;
 /// </summary>
 internal sealed class LeaderTransfer(RaftState state, Members members)
 {
-    private NodeId _to = NodeId.None;
-    private long _since;
-    private LogIndex _from; // Where the log ended when the transfer began.
-    private bool _isNear; // True once the successor has everything up to _from.
+    private NodeId _successor = NodeId.None;
+    private long _startedAt;
+    private LogIndex _lastIndexAtStart; // Where the log ended when the transfer began.
+    private bool _hasCaughtUp; // True once the successor has everything up to _lastIndexAtStart.
     private long _sentAt;
 
-    public bool IsInProgress => _to.IsSome;
+    public bool IsInProgress => _successor.IsSome;
 
-    public bool IsHandingOver => state.IsLeader && _to.IsSome && _isNear;
+    public bool IsHandingOver => state.IsLeader && _successor.IsSome && _hasCaughtUp;
 
     /// <summary>True if a voter was told to start an election in this term. It may win at any time, so there is no lease.</summary>
     public bool WasSent { get; private set; }
@@ -26,9 +26,9 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     {
         get
         {
-            if (!_to.IsSome) return false;
-            int travels = 2 * Math.Min(members.Find(_to)?.RoundTrip ?? 0, state.Options.ElectionTimeoutTicks);
-            return state.Now - _since >= Math.Max(1, state.Options.ElectionTimeoutTicks / 2) + travels;
+            if (!_successor.IsSome) return false;
+            int travelTicks = 2 * Math.Min(members.Find(_successor)?.RoundTrip ?? 0, state.Options.ElectionTimeoutTicks);
+            return state.Now - _startedAt >= Math.Max(1, state.Options.ElectionTimeoutTicks / 2) + travelTicks;
         }
     }
 
@@ -43,10 +43,10 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
 
     public void Begin(NodeId target)
     {
-        _to = target;
-        _since = state.Now;
-        _from = state.Log.Last;
-        _isNear = false;
+        _successor = target;
+        _startedAt = state.Now;
+        _lastIndexAtStart = state.Log.Last;
+        _hasCaughtUp = false;
         state.WorkedAt = state.Now;
         Continue();
     }
@@ -54,22 +54,24 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     /// <summary>Tells the successor to start an election if it is time. An earlier message may have been lost.</summary>
     public void Continue()
     {
-        if (members.Find(_to) is { } successor) Continue(successor);
+        if (members.Find(_successor) is { } successor) Continue(successor);
     }
 
     /// <summary>This leader commits and answers all appended entries before another voter may start an election.</summary>
     public void Continue(Progress peer)
     {
-        if (peer.Id != _to) return;
-        _isNear |= peer.Match >= _from;
+        if (peer.Id != _successor) return;
+        _hasCaughtUp |= peer.Match >= _lastIndexAtStart;
         LogIndex last = state.Log.Last;
-        if (peer.Match < last || state.CommitIndex < last || (WasSent && _sentAt == state.Now)) return;
+        bool isSuccessorReady = peer.Match >= last && state.CommitIndex >= last;
+        bool wasSentThisTick = WasSent && _sentAt == state.Now;
+        if (!isSuccessorReady || wasSentThisTick) return;
         WasSent = true;
         _sentAt = state.Now;
-        TellToStand(peer.Id);
+        SendTimeoutNow(peer.Id);
     }
 
-    public bool IsTo(NodeId node) => _to == node;
+    public bool IsTo(NodeId node) => _successor == node;
 
     /// <summary>Ends the transfer, because the successor took too long or is gone.</summary>
     /// <returns>
@@ -78,24 +80,24 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     /// </returns>
     public bool GiveUp()
     {
-        _to = NodeId.None;
+        _successor = NodeId.None;
         return WasSent;
     }
 
     public void Reset()
     {
-        _to = NodeId.None;
+        _successor = NodeId.None;
         WasSent = false;
     }
 
     /// <summary>Asks the voter with the longest log to take over, because this member leaves the group (thesis, 4.2.2).</summary>
-    public void TellBestToStand()
+    public void SendTimeoutNowToBest()
     {
         NodeId successor = BestSuccessor();
-        if (successor.IsSome) TellToStand(successor);
+        if (successor.IsSome) SendTimeoutNow(successor);
     }
 
-    private void TellToStand(NodeId node) => state.Effects.Messages.Add(
+    private void SendTimeoutNow(NodeId node) => state.Effects.Messages.Add(
         new RaftMessage { Kind = MessageKind.TimeoutNow, From = state.Self, To = node, Term = state.Term });
 
     private NodeId BestSuccessor()

@@ -18,7 +18,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        quiescence.Wake(speak: false);
+        quiescence.Wake(sendHeartbeat: false);
         HearFrom(message.From);
         if (message.Term > state.Term && !AdoptsTerm(message)) return;
         switch (message.Kind)
@@ -59,7 +59,7 @@ internal sealed class MessageReceiver(
                 leader.TakeHeartbeatReply(message);
                 break;
             case MessageKind.TimeoutNow:
-                elections.StandAtOnce();
+                elections.CampaignNow();
                 break;
             case MessageKind.ReadIndexReply:
                 forwardedReads.TakeReply(message);
@@ -85,7 +85,7 @@ internal sealed class MessageReceiver(
             case MessageKind.PreVote:
             case MessageKind.PreVoteReply when !message.Has(MessageFlags.Rejected):
                 return true;
-            case MessageKind.Vote when !elections.Hears(message):
+            case MessageKind.Vote when !elections.MayConsider(message):
                 return false;
             default:
                 AdoptTerm(message.Term);

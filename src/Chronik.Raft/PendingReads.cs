@@ -52,7 +52,12 @@ internal sealed class PendingReads(RaftState state)
     {
         if (_reads.Count == 0) return false;
         int released = 0;
-        while (released < _reads.Count && _reads[released].HasBegun && _reads[released].Round <= confirmed) Grant(_reads[released++]);
+        while (released < _reads.Count && _reads[released].IsConfirmedBy(confirmed))
+        {
+            Grant(_reads[released]);
+            released++;
+        }
+
         if (released == 0) return false;
         _reads.RemoveRange(0, released);
         return _reads.Count > 0 && _reads[0].Round > latest;
@@ -91,5 +96,7 @@ internal sealed class PendingReads(RaftState state)
     private readonly record struct PendingRead(NodeId From, ulong Id, LogIndex Index, ulong Round)
     {
         public bool HasBegun => Index > LogIndex.Zero;
+
+        public bool IsConfirmedBy(ulong round) => HasBegun && Round <= round;
     }
 }

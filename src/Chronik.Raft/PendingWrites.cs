@@ -8,21 +8,23 @@ internal sealed class PendingWrites
     private Write[] _ring = new Write[4];
     private int _head;
     private int _count;
-    private ulong _hardState; // The last write with a hard state.
+    private ulong _lastHardStateWrite; // The last write with a hard state.
 
     public ulong Last { get; private set; }
 
     /// <summary>All writes up to this number are durable.</summary>
     public ulong Durable { get; private set; }
 
-    public bool IsHardStateDurable => _hardState <= Durable;
+    public bool IsHardStateDurable => _lastHardStateWrite <= Durable;
 
     /// <summary>Adds a write that makes the log durable up to <paramref name="through"/>.</summary>
     public ulong Add(LogIndex through, bool carriesHardState)
     {
         if (_count == _ring.Length) Grow();
-        _ring[(_head + _count++) & (_ring.Length - 1)] = new Write(++Last, through);
-        if (carriesHardState) _hardState = Last;
+        Last++;
+        _ring[(_head + _count) & (_ring.Length - 1)] = new Write(Last, through);
+        _count++;
+        if (carriesHardState) _lastHardStateWrite = Last;
         return Last;
     }
 

@@ -110,17 +110,19 @@ internal sealed class Progress(NodeId id)
 
     public void Asked(ulong round, long now)
     {
-        if (_timedRound == 0) (_timedRound, _timedFrom) = (round, now);
+        if (_timedRound != 0) return;
+        _timedRound = round;
+        _timedFrom = now;
     }
 
     public void Answered(ulong round, long now)
     {
         if (_timedRound == 0 || round < _timedRound) return;
-        if (round == _timedRound) Took(now - _timedFrom);
+        if (round == _timedRound) SetRoundTrip(now - _timedFrom);
         StopTiming();
     }
 
-    public void Took(long ticks) => RoundTrip = (int)Math.Clamp(ticks, 0, int.MaxValue);
+    public void SetRoundTrip(long ticks) => RoundTrip = (int)Math.Clamp(ticks, 0, int.MaxValue);
 
     /// <summary>The group slept, or a term begins: the pending answer tells nothing about the round trip.</summary>
     public void StopTiming() => _timedRound = 0;
@@ -129,20 +131,20 @@ internal sealed class Progress(NodeId id)
     {
         State = ReplicationState.Probe;
         Next = next;
-        Forget();
+        ClearInflight();
     }
 
     public void Replicate()
     {
         State = ReplicationState.Replicate;
         Next = Match.Next;
-        Forget();
+        ClearInflight();
     }
 
     public void AwaitSnapshot()
     {
         State = ReplicationState.Snapshot;
-        Forget();
+        ClearInflight();
     }
 
     public bool HasRoom(int messages, long bytes) => InflightCount < messages && (InflightCount == 0 || _inflightBytes < bytes);
@@ -165,11 +167,18 @@ internal sealed class Progress(NodeId id)
         _inflightBytes = bytes;
     }
 
-    /// <summary>True if messages under way count as lost. Large or repeated ones get more time, because copies delay each other.</summary>
+    /// <summary>
+    /// True if messages under way count as lost. Large or repeated ones get more time, because duplicates delay each other.
+    /// </summary>
     /// <param name="timeout">Ticks to wait for up to <paramref name="window"/> bytes.</param>
     /// <param name="window">For each further window of bytes, the wait is as long again.</param>
-    public bool IsOverdue(int timeout, int window, long now) =>
-        !IsIdle && now - WaitingSince >= (timeout * (1 + (_inflightBytes / window))) << _resent;
+    public bool IsOverdue(int timeout, int window, long now)
+    {
+        if (IsIdle) return false;
+        long windows = 1 + (_inflightBytes / window);
+        long allowedTicks = (timeout * windows) << _resent;
+        return now - WaitingSince >= allowedTicks;
+    }
 
     /// <summary>Sends everything after the last held entry again.</summary>
     public void Resend()
@@ -203,7 +212,7 @@ internal sealed class Progress(NodeId id)
         return true;
     }
 
-    private void Forget()
+    private void ClearInflight()
     {
         AwaitsReply = false;
         InflightCount = 0;

@@ -33,7 +33,7 @@ internal sealed class Quiescence(
     public bool IsAsking => _sleepRound == rounds.Latest && AskedTicks < state.Options.ElectionTimeoutTicks && IsSettled();
 
     /// <summary>A group that wakes without work counts as idle for so many ticks.</summary>
-    private int TicksOfWoken => Math.Max(0, state.Options.QuiesceTicks - (WokenRounds * state.Options.HeartbeatTicks));
+    private int IdleTicksAfterWake => Math.Max(0, state.Options.QuiesceTicks - (WokenRounds * state.Options.HeartbeatTicks));
 
     /// <summary>True if the group has been idle for long enough, and every reachable member has everything.</summary>
     public bool MaySleep() => state.Options.QuiesceTicks > 0 && state.Now - state.WorkedAt >= state.Options.QuiesceTicks && IsSettled();
@@ -55,22 +55,26 @@ internal sealed class Quiescence(
     }
 
     /// <summary>Thousands of groups wake when a node dies or returns. Those without work sleep again after a few heartbeats.</summary>
-    public void SleepSoon() => state.WorkedAt = state.Now - TicksOfWoken;
+    public void SleepSoon() => state.WorkedAt = state.Now - IdleTicksAfterWake;
 
     /// <summary>True if the group can sleep on without a node: the leader reaches a majority, or the follower its leader.</summary>
-    public bool SleepsOnWithout(NodeId lost) => state.IsAsleep
-        && (state.IsLeader ? members.Quorum.IsReachable && !_hasReturned : stickiness.StandsBy.IsSome && stickiness.StandsBy != lost);
+    public bool StaysAsleepWithout(NodeId lost)
+    {
+        if (!state.IsAsleep) return false;
+        if (state.IsLeader) return members.Quorum.IsReachable && !_hasReturned;
+        return stickiness.SleepingLeader.IsSome && stickiness.SleepingLeader != lost;
+    }
 
     /// <summary>
     /// True if the group can stay asleep although a lost node is back. A leader wakes if the node lacks entries. It also wakes if that node
     /// had lost this one, and this one did not notice: the others may have elected another leader. A follower hears from its leader if
     /// there is work.
     /// </summary>
-    public bool SleepsOnWith(Progress back)
+    public bool StaysAsleepWith(Progress returned)
     {
         if (!state.IsAsleep) return false;
-        if (!state.IsLeader) return stickiness.StandsBy.IsSome;
-        bool hasEverything = back.IsLost && !back.IsRecovering && back.Match == state.Log.Last;
+        if (!state.IsLeader) return stickiness.SleepingLeader.IsSome;
+        bool hasEverything = returned.IsLost && !returned.IsRecovering && returned.Match == state.Log.Last;
         _hasReturned |= hasEverything;
         return hasEverything;
     }
@@ -88,14 +92,14 @@ internal sealed class Quiescence(
     {
         bool sleeps = message.Index == state.Log.Last && message.LogTerm == state.Log.LastTerm && HasEverything();
         if (!sleeps) return false;
-        stickiness.StandBy(message);
+        stickiness.SleepUnder(message);
         state.IsAsleep = true;
         return true;
     }
 
     /// <summary>Ends the sleep. Ticks stood still meanwhile, so older times mean nothing.</summary>
-    /// <param name="speak">True: a leader speaks to its followers at once, not with the next tick.</param>
-    public void Wake(bool speak)
+    /// <param name="sendHeartbeat">True: a leader speaks to its followers at once, not with the next tick.</param>
+    public void Wake(bool sendHeartbeat)
     {
         if (!state.IsAsleep) return;
         state.IsAsleep = false;
@@ -105,14 +109,14 @@ internal sealed class Quiescence(
         if (!state.IsLeader) return;
         SleepSoon();
         foreach (Progress peer in members.Peers) peer.HeardAt = state.Now;
-        rounds.Wake(speak);
+        rounds.Wake(sendHeartbeat);
     }
 
     /// <summary>Called when this follower was woken, but not by its leader: wakes the leader, which may still sleep.</summary>
     public void WakeLeader()
     {
-        if (stickiness.StandsBy.IsSome && state.Role == RaftRole.Follower && !forwarded.IsAsking)
-            forwarded.SendRequest(stickiness.StandsBy);
+        if (stickiness.SleepingLeader.IsSome && state.Role == RaftRole.Follower && !forwarded.IsAsking)
+            forwarded.SendRequest(stickiness.SleepingLeader);
     }
 
     private void SleepIfAllDo()

@@ -3,7 +3,9 @@ using Chronik.Model;
 
 namespace Chronik.Raft;
 
-/// <summary>The results of a majority; in the joint configuration, of both majorities (Raft paper, section 6).</summary>
+/// <summary>
+/// Computes votes, acknowledgements and contact of a majority; in the joint configuration, of both majorities (Raft paper, section 6).
+/// </summary>
 internal sealed class Quorum
 {
     private readonly Majority _voters;
@@ -74,18 +76,18 @@ internal sealed class Quorum
         public LogIndex Match()
         {
             for (int i = 0; i < _members.Length; i++) _sorted[i] = Counts(_members[i]) ? (ulong)_members[i].Match.Value : 0;
-            return new LogIndex((long)Middle());
+            return new LogIndex((long)HighestOfMajority());
         }
 
         public ulong Round()
         {
             for (int i = 0; i < _members.Length; i++) _sorted[i] = Counts(_members[i]) ? _members[i].Round : 0;
-            return Middle();
+            return HighestOfMajority();
         }
 
         private bool Counts(Progress member) => !member.IsRecovering || _countsAnybody;
 
-        private ulong Middle()
+        private ulong HighestOfMajority()
         {
             Array.Sort(_sorted);
             return _sorted[^_needed];

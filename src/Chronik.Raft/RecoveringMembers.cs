@@ -2,23 +2,23 @@ using Chronik.Model;
 
 namespace Chronik.Raft;
 
-/// <summary>Members that lost their disk do not count until nothing that they may have forgotten matters.</summary>
+/// <summary>Decides on the leader when a member that lost its disk may vote and count again.</summary>
 internal sealed class RecoveringMembers(RaftState state, Members members, HeartbeatRounds rounds)
 {
     /// <summary>
     /// Decides whether a reply can be believed. Everything that a member acknowledged before it lost its disk is void, also replies that
     /// are still under way. The member does not count from its first reply that reports the loss until it was told that it may vote.
     /// </summary>
-    public bool Believes(Progress peer, in RaftMessage reply)
+    public bool AcceptsReply(Progress peer, in RaftMessage reply)
     {
-        bool recovers = reply.Has(MessageFlags.Recovering);
-        bool lostAgain = recovers && peer.IsRecovering && reply.Commit != peer.Life;
-        if (recovers == peer.IsRecovering && !lostAgain) return true;
+        bool reportsLoss = reply.Has(MessageFlags.Recovering);
+        bool lostAgain = reportsLoss && peer.IsRecovering && reply.Commit != peer.Life;
+        if (reportsLoss == peer.IsRecovering && !lostAgain) return true;
         bool isStale = reply.Round < peer.InvitedRound || (peer.IsRecovering && peer.InvitedRound == 0);
         if (isStale && !lostAgain) return false;
-        peer.IsRecovering = recovers;
+        peer.IsRecovering = reportsLoss;
         peer.IsInvited = false;
-        if (!recovers) return true;
+        if (!reportsLoss) return true;
         peer.Life = reply.Commit;
         peer.Match = LogIndex.Zero;
         peer.InvitedRound = 0;
@@ -49,12 +49,12 @@ internal sealed class RecoveringMembers(RaftState state, Members members, Heartb
         foreach (Progress peer in members.Peers)
         {
             if (!peer.IsRecovering || peer.IsInvited || !state.HasCommittedInTerm || peer.Match < peer.RecoveryMark) continue;
-            bool heardAll = true;
+            bool allVotersAnswered = true;
             foreach (Progress other in members.Peers)
-                heardAll &= other == peer || !members.Latest.IsVoter(other.Id) || other.Round >= peer.RecoveryRound;
-            bool learns = members.IsLatestCommitted && !members.Latest.IsJoint && !members.Latest.IsVoter(peer.Id)
+                allVotersAnswered &= other == peer || !members.Latest.IsVoter(other.Id) || other.Round >= peer.RecoveryRound;
+            bool isConfirmedLearner = members.IsLatestCommitted && !members.Latest.IsJoint && !members.Latest.IsVoter(peer.Id)
                 && members.Quorum.Round >= peer.RecoveryRound;
-            if (!heardAll && !learns) continue;
+            if (!allVotersAnswered && !isConfirmedLearner) continue;
             rounds.Count();
             peer.IsInvited = true;
             peer.InvitedRound = rounds.Latest;

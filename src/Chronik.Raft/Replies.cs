@@ -6,23 +6,22 @@ namespace Chronik.Raft;
 internal sealed class Replies(RaftState state)
 {
     public void Send(
-        in RaftMessage to, MessageKind kind, bool rejected = false, LogIndex index = default, Term logTerm = default,
+        in RaftMessage request, MessageKind kind, bool rejected = false, LogIndex index = default, Term logTerm = default,
         LogIndex hint = default, bool sleeps = false)
     {
         RaftMessage reply = new()
         {
             Kind = kind,
-            Flags = (rejected ? MessageFlags.Rejected : MessageFlags.None) | (sleeps ? MessageFlags.Sleep : MessageFlags.None)
-                | (state.IsRecovering ? MessageFlags.Recovering : MessageFlags.None),
+            Flags = FlagsOf(rejected, sleeps),
             From = state.Self,
-            To = to.From,
+            To = request.From,
             Term = state.Term,
             Index = index,
             LogTerm = logTerm,
             Hint = hint,
             Commit = state.IsRecovering ? state.Life : LogIndex.Zero,
             NextOffset = kind == MessageKind.AppendReply ? state.Log.NextOffset : KafkaOffset.Zero,
-            Round = to.Round,
+            Round = request.Round,
         };
         bool acknowledges = kind == MessageKind.AppendReply && !rejected;
         if (!state.IsHardStateDurable || (acknowledges && index > state.DurableIndex)) SendAfterWrite(reply);
@@ -40,16 +39,27 @@ internal sealed class Replies(RaftState state)
             Term = term,
             Round = request.Round,
         };
-        (state.IsHardStateDurable ? state.Effects.Messages : state.Effects.AfterWrite).Add(reply);
+        if (state.IsHardStateDurable) state.Effects.Messages.Add(reply);
+        else state.Effects.AfterWrite.Add(reply);
     }
 
     /// <summary>Tells the leader of an older term about the present one (Raft paper, 5.1).</summary>
     public void RefuseOutdated(in RaftMessage message) =>
         Send(message, message.Kind == MessageKind.Append ? MessageKind.AppendReply : MessageKind.HeartbeatReply, rejected: true);
 
+    private MessageFlags FlagsOf(bool rejected, bool sleeps)
+    {
+        MessageFlags flags = MessageFlags.None;
+        if (rejected) flags |= MessageFlags.Rejected;
+        if (sleeps) flags |= MessageFlags.Sleep;
+        if (state.IsRecovering) flags |= MessageFlags.Recovering;
+        return flags;
+    }
+
     private void SendAfterWrite(in RaftMessage message)
     {
         bool faulty = message.Kind == MessageKind.AppendReply && state.Has(PlantedFault.AcknowledgeBeforeFsync);
-        (faulty ? state.Effects.Messages : state.Effects.AfterWrite).Add(message);
+        if (faulty) state.Effects.Messages.Add(message);
+        else state.Effects.AfterWrite.Add(message);
     }
 }
