@@ -1,6 +1,6 @@
 namespace Chronik.Transactions;
 
-/// <summary>Keeps a <see cref="CommitHold"/>: new commits wait, and those under way finish. Aborts never wait.</summary>
+/// <summary>Enforces a <see cref="CommitHold"/>: new commits wait, and those under way finish. Aborts never wait.</summary>
 internal sealed class CommitGate(TransactionTable table)
 {
     private readonly HashSet<Transaction> _underWay = [];
@@ -21,7 +21,7 @@ internal sealed class CommitGate(TransactionTable table)
         if (hold != _hold) return;
         Transaction[] waiting = [.. _waiting];
         Open();
-        foreach (Transaction transaction in waiting.Where(one => one.WaitsForRetry))
+        foreach (Transaction transaction in waiting.Where(delayed => delayed.WaitsForRetry))
         {
             transaction.RetryAtMs = 0;
             table.ServeWaiting(transaction);

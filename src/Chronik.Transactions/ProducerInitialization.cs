@@ -9,24 +9,25 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
     public void Initialize(Transaction transaction, TransactionCall call, InitProducerIdRequest request)
     {
         TransactionImage? image = transaction.Image;
-        bool isKnown = request.ProducerId != TransactionImage.NoProducer;
-        if (isKnown != (request.ProducerEpoch != TransactionImage.NoEpoch)) table.Refuse(call, KafkaError.InvalidRequest);
-        else if (request.TransactionTimeoutMs <= 0 || request.TransactionTimeoutMs > table.Limits.TimeoutMaxMs)
-            table.Refuse(call, KafkaError.InvalidTransactionTimeout);
-        else if (image is null) Begin(transaction, call, null, request);
-        else if (isKnown && IsRepeat(image, request)) table.Reply(call, Granted(image)); // The response was lost.
-        else if (isKnown && !IsCurrent(image, request.ProducerId, request.ProducerEpoch)) table.Refuse(call, KafkaError.ProducerFenced);
+        bool hasId = request.ProducerId != TransactionImage.NoProducer;
+        bool hasEpoch = request.ProducerEpoch != TransactionImage.NoEpoch;
+        bool isTimeoutValid = request.TransactionTimeoutMs > 0 && request.TransactionTimeoutMs <= table.Limits.TimeoutMaxMs;
+        if (hasId != hasEpoch) table.Refuse(call, KafkaError.InvalidRequest);
+        else if (!isTimeoutValid) table.Refuse(call, KafkaError.InvalidTransactionTimeout);
+        else if (image is null) GrantNextEpoch(transaction, call, null, request);
+        else if (hasId && IsRepeat(image, request)) table.Reply(call, Granted(image)); // The response was lost.
+        else if (hasId && !IsCurrent(image, request.ProducerId, request.ProducerEpoch)) table.Refuse(call, KafkaError.ProducerFenced);
         else if (image.IsEnding) table.Wait(transaction, call);
         else if (image.Status == TransactionStatus.Ongoing)
         {
-            Fence(transaction, isKnown ? image.Epoch : TransactionImage.NoEpoch);
+            Fence(transaction, hasId ? image.Epoch : TransactionImage.NoEpoch);
             table.Wait(transaction, call);
         }
-        else Begin(transaction, call, image, request);
+        else GrantNextEpoch(transaction, call, image, request);
     }
 
     /// <summary>Gives the producer the next epoch, or a new producer id with epoch 0 if no epochs are left.</summary>
-    private void Begin(Transaction transaction, TransactionCall call, TransactionImage? image, InitProducerIdRequest request)
+    private void GrantNextEpoch(Transaction transaction, TransactionCall call, TransactionImage? image, InitProducerIdRequest request)
     {
         bool needsId = image is null || image.IsExhausted;
         long producerId = image?.ProducerId ?? TransactionImage.NoProducer;
@@ -36,7 +37,7 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
             return;
         }
 
-        bool isKnown = request.ProducerId != TransactionImage.NoProducer;
+        bool hasId = request.ProducerId != TransactionImage.NoProducer;
         long previousProducerId = TransactionImage.NoProducer;
         if (image is not null) previousProducerId = needsId ? image.ProducerId : image.PreviousProducerId;
         TransactionImage next = new()
@@ -44,7 +45,7 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
             ProducerId = producerId,
             PreviousProducerId = previousProducerId,
             Epoch = needsId ? (short)0 : (short)(image!.Epoch + 1),
-            RetriedEpoch = isKnown && image is not null ? image.Epoch : TransactionImage.NoEpoch,
+            RetriedEpoch = hasId && image is not null ? image.Epoch : TransactionImage.NoEpoch,
             TimeoutMs = request.TransactionTimeoutMs,
             UpdatedAtMs = Math.Max(table.Now, image?.UpdatedAtMs ?? 0),
             ClientVersion = image?.ClientVersion ?? 0,
@@ -60,7 +61,7 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
     /// <param name="retriedEpoch">The epoch with which the same producer may repeat its request; none if another one takes over.</param>
     public void Fence(Transaction transaction, short retriedEpoch)
     {
-        TransactionImage next = transaction.Image!.Ended(isCommit: false, raises: true, TransactionImage.NoProducer, table.Now);
+        TransactionImage next = transaction.Image!.Ended(isCommit: false, bumpsEpoch: true, TransactionImage.NoProducer, table.Now);
         ends.Decide(transaction, next with { RetriedEpoch = retriedEpoch }, _ => { });
     }
 
@@ -70,10 +71,10 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
     private static bool IsRepeat(TransactionImage image, InitProducerIdRequest request)
     {
         if (image.IsEnding || image.Status == TransactionStatus.Ongoing || image.Epoch > TransactionImage.LastEpochOfProducer) return false;
-        bool isSame = image.ProducerId == request.ProducerId && image.RetriedEpoch == request.ProducerEpoch;
-        bool isBefore = image.PreviousProducerId == request.ProducerId && image.Epoch == 0
+        bool repeatsEpochBump = image.ProducerId == request.ProducerId && image.RetriedEpoch == request.ProducerEpoch;
+        bool repeatsIdChange = image.PreviousProducerId == request.ProducerId && image.Epoch == 0
             && request.ProducerEpoch >= TransactionImage.LastEpochOfProducer;
-        return isSame || isBefore;
+        return repeatsEpochBump || repeatsIdChange;
     }
 
     private static InitProducerIdResponse Granted(TransactionImage image) =>

@@ -110,7 +110,7 @@ public sealed class TransactionCoordinator : Coordinator
         string id = call.Message switch
         {
             InitProducerIdRequest init => init.TransactionalId ?? "",
-            AddPartitionsToTxnRequest { Transactions: [{ } one] } => one.TransactionalId,
+            AddPartitionsToTxnRequest { Transactions: [{ } only] } => only.TransactionalId,
             EndTxnRequest end => end.TransactionalId,
             _ => throw new ArgumentException($"{call.Message.ApiKey} is not served by a transaction coordinator", nameof(call)),
         };
@@ -129,13 +129,14 @@ public sealed class TransactionCoordinator : Coordinator
                 return;
             }
 
-            _table.Transactions.Add(id, transaction = new Transaction(id));
+            transaction = new Transaction(id);
+            _table.Transactions.Add(id, transaction);
         }
 
         // Earlier requests for the same id come first.
         if (transaction.Waiting.Count > 0) _table.Wait(transaction, call);
         else Serve(transaction, call);
-        _table.Look(transaction);
+        _table.UpdateTimer(transaction);
     }
 
     private void Serve(Transaction transaction, TransactionCall call)
@@ -177,7 +178,7 @@ public sealed class TransactionCoordinator : Coordinator
             }
 
             if (!transaction.IsWriting && transaction.DueMs(_table.Limits) <= _table.Now) HandleTimer(transaction);
-            _table.Look(transaction);
+            _table.UpdateTimer(transaction);
         }
     }
 

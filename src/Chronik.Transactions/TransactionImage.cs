@@ -17,7 +17,10 @@ internal sealed record TransactionImage
     public const short RaisingVersion = 2;
 
     public static readonly IComparer<TopicPartition> Order = Comparer<TopicPartition>.Create((a, b) =>
-        string.CompareOrdinal(a.Topic, b.Topic) is var topic and not 0 ? topic : a.Partition.CompareTo(b.Partition));
+    {
+        int byTopic = string.CompareOrdinal(a.Topic, b.Topic);
+        return byTopic != 0 ? byTopic : a.Partition.CompareTo(b.Partition);
+    });
 
     public static readonly ImmutableSortedSet<TopicPartition> None = ImmutableSortedSet.Create(Order);
 
@@ -76,12 +79,12 @@ internal sealed record TransactionImage
     };
 
     /// <summary>
-    /// Decides the transaction. With <paramref name="raises"/> the markers have the next epoch, which fences late batches.
+    /// Decides the transaction. With <paramref name="bumpsEpoch"/> the markers have the next epoch, which fences late batches.
     /// </summary>
-    public TransactionImage Ended(bool isCommit, bool raises, long nextProducerId, long nowMs) => this with
+    public TransactionImage Ended(bool isCommit, bool bumpsEpoch, long nextProducerId, long nowMs) => this with
     {
         Status = isCommit ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort,
-        Epoch = raises ? (short)(Epoch + 1) : Epoch,
+        Epoch = bumpsEpoch ? (short)(Epoch + 1) : Epoch,
         NextProducerId = nextProducerId,
         StartedAtMs = Status == TransactionStatus.Ongoing ? StartedAtMs : nowMs,
         Partitions = Status == TransactionStatus.Ongoing ? Partitions : None,

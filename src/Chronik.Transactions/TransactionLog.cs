@@ -36,7 +36,11 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
         }
 
         if (!table.Transactions.TryGetValue(id, out Transaction? transaction))
-            table.Transactions.Add(id, transaction = new Transaction(id));
+        {
+            transaction = new Transaction(id);
+            table.Transactions.Add(id, transaction);
+        }
+
         transaction.Image = TransactionRecords.ReadValue(bytes);
         transaction.Decision = offset.Value;
     }
@@ -49,7 +53,7 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
             if (transaction.Image is { Status: TransactionStatus.Ongoing } open && open.StartedAtMs > table.Now)
                 transaction.Image = open with { StartedAtMs = table.Now };
             if (transaction.Image!.IsEnding) ends.BeginEnding(transaction, new KafkaOffset(transaction.Decision));
-            table.Look(transaction);
+            table.UpdateTimer(transaction);
         }
     }
 }

@@ -4,7 +4,7 @@ namespace Chronik.Transactions;
 
 /// <summary>
 /// Searches the coordinator's log for the outcome of open transactions. A standby needs this when it takes its cluster over, because its
-/// copy of a partition may lack the marker.
+/// replica of a partition may lack the marker.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TransactionOutcomes
@@ -14,7 +14,12 @@ public sealed class TransactionOutcomes
     /// <param name="lastMarkerMs">The timestamp of the producer's last marker in the partition; -1 if there is none.</param>
     public void Add(long producerId, short epoch, TopicPartition partition, long lastMarkerMs)
     {
-        if (!_byProducer.TryGetValue(producerId, out List<Open>? open)) _byProducer.Add(producerId, open = []);
+        if (!_byProducer.TryGetValue(producerId, out List<Open>? open))
+        {
+            open = [];
+            _byProducer.Add(producerId, open);
+        }
+
         open.Add(new Open(epoch, partition, lastMarkerMs));
     }
 
@@ -28,8 +33,8 @@ public sealed class TransactionOutcomes
         {
             // Several transactions may share an epoch, or the decision has raised it. The first decision after the last marker is the right
             // one.
-            bool isItsEnd = image.Epoch - open.Epoch is 0 or 1 && image.UpdatedAtMs > open.LastMarkerMs
-                && image.Partitions.Contains(open.Partition);
+            bool matchesEpoch = image.Epoch == open.Epoch || image.Epoch == open.Epoch + 1;
+            bool isItsEnd = matchesEpoch && image.UpdatedAtMs > open.LastMarkerMs && image.Partitions.Contains(open.Partition);
             if (isItsEnd) open.IsCommitted ??= image.Status == TransactionStatus.PrepareCommit;
         }
     }
@@ -37,7 +42,7 @@ public sealed class TransactionOutcomes
     /// <summary>True if the log shows that the producer's open transaction in the partition was committed.</summary>
     public bool IsCommitted(long producerId, TopicPartition partition) =>
         _byProducer.TryGetValue(producerId, out List<Open>? open)
-        && open.Exists(one => one.Partition == partition && one.IsCommitted == true);
+        && open.Exists(transaction => transaction.Partition == partition && transaction.IsCommitted == true);
 
     private sealed class Open(short epoch, TopicPartition partition, long lastMarkerMs)
     {

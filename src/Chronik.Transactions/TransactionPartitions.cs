@@ -37,9 +37,9 @@ internal sealed class TransactionPartitions(TransactionTable table)
         List<TopicPartition> partitions =
             [.. wanted.Topics.SelectMany(topic => topic.Partitions.Select(id => new TopicPartition(topic.Name, id)))];
         TransactionImage next = image.With(partitions, clientVersion, table.Now);
-        bool isKnown = image.Status == TransactionStatus.Ongoing && next.Partitions.Count == image.Partitions.Count;
+        bool addsNothing = image.Status == TransactionStatus.Ongoing && next.Partitions.Count == image.Partitions.Count;
         if (next.Partitions.Count > table.Limits.PartitionsMax) table.Refuse(call, KafkaError.InvalidRequest);
-        else if (isKnown) table.Refuse(call, KafkaError.None);
-        else table.Write(transaction, next, (failure, _) => table.Refuse(call, failure));
+        else if (addsNothing) table.Reply(call, TransactionResponses.Added(request, _ => KafkaError.None));
+        else table.Write(transaction, next, (result, _) => table.Reply(call, TransactionResponses.Added(request, _ => result)));
     }
 }

@@ -30,11 +30,11 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     public void ServeWaiting(Transaction transaction)
     {
         for (int left = transaction.Waiting.Count; left > 0; left--) serve(transaction, transaction.Waiting.Dequeue());
-        Look(transaction);
+        UpdateTimer(transaction);
     }
 
     /// <summary>Updates the id's timer, and removes the id if it is unused. Call this after every change.</summary>
-    public void Look(Transaction transaction)
+    public void UpdateTimer(Transaction transaction)
     {
         if (transaction is { Image: null, IsWriting: false, Waiting.Count: 0 })
         {
@@ -53,10 +53,10 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     public Transaction? TakeDue() => _timers.TryTakeDue(Now, out Transaction? transaction) ? transaction : null;
 
     /// <summary>
-    /// Logs the new state of an id; null deletes the id. <paramref name="settled"/> runs once, when the log has answered. Waiting
+    /// Logs the new state of an id; null deletes the id. <paramref name="onWritten"/> runs once, when the log has answered. Waiting
     /// requests are served after it.
     /// </summary>
-    public void Write(Transaction transaction, TransactionImage? next, Action<KafkaError, KafkaOffset> settled)
+    public void Write(Transaction transaction, TransactionImage? next, Action<KafkaError, KafkaOffset> onWritten)
     {
         Invariant.Require(!transaction.IsWriting);
         transaction.IsWriting = true;
@@ -65,10 +65,10 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
             transaction.IsWriting = false;
             transaction.RetryAtMs = error == KafkaError.None ? 0 : Now + limits.RetryMs;
             if (error == KafkaError.None) transaction.Image = next;
-            settled(error, offset);
+            onWritten(error, offset);
             // After a refusal, the log would refuse the waiting requests at once, too.
             if (!transaction.IsWriting && error == KafkaError.None) ServeWaiting(transaction);
-            else Look(transaction);
+            else UpdateTimer(transaction);
         });
     }
 
