@@ -2,20 +2,32 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
-/// <summary>What a leader does with committed records: it shares them out, and moves them. Most partitions need neither part.</summary>
+/// <summary>Owns a leader's share groups and its senders of scheduled records and dead letters. Both are created on demand.</summary>
 internal sealed class Deliveries(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, Replica replica)
 {
     /// <summary>Null before the first request of a share group, or its first dead letter.</summary>
     public ShareDelivery? Shares { get; private set; }
 
-    /// <summary>Null unless this replica leads, and has had something to move.</summary>
+    /// <summary>Null unless this replica leads, and has had something to deliver.</summary>
     public DeliverySenders? Senders { get; private set; }
 
     public Schedule? Schedule => Senders?.Schedule;
 
     /// <summary>On the leader: the first record that is scheduled or dead, or else the end of the log.</summary>
-    public KafkaOffset FirstWaiting => machine.Shares.WithDead.Select(id => machine.Shares.Groups[id].FirstDead!.Value)
-        .Append(Senders?.Schedule?.Oldest ?? machine.Log.NextOffset).MinBy(offset => offset.Value);
+    public KafkaOffset FirstWaiting
+    {
+        get
+        {
+            KafkaOffset first = Schedule?.Oldest ?? machine.Log.NextOffset;
+            foreach (string groupId in machine.Shares.WithDead)
+            {
+                KafkaOffset firstDead = machine.Shares.Groups[groupId].FirstDead!.Value;
+                if (firstDead < first) first = firstDead;
+            }
+
+            return first;
+        }
+    }
 
     public ShareDelivery BeginShares()
     {
@@ -29,7 +41,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
     public void AfterStep()
     {
         Shares?.AfterStep();
-        if (Senders is not null && Senders.Term != leadership.Term) EndMoves();
+        if (Senders is not null && Senders.Term != leadership.Term) EndSenders();
         if (Senders is null && leadership.IsServing && DeliverySenders.AreNeeded(group, machine))
             Senders = new DeliverySenders(group, machine, BeginShares, replica.ReportDamage, replica);
         Senders?.AfterStep();
@@ -38,10 +50,10 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
     public void End(KafkaError error)
     {
         Shares?.Refuse(error);
-        EndMoves();
+        EndSenders();
     }
 
-    private void EndMoves()
+    private void EndSenders()
     {
         Senders?.End();
         Senders = null;

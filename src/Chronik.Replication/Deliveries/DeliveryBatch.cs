@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication;
 
-/// <summary>The largest move: the target must take it, and it must be able to travel between nodes.</summary>
+/// <summary>The size limit of a delivery: the target must take it, and it must be able to travel between nodes.</summary>
 /// <param name="OfTarget">Null while the target does not exist.</param>
 internal readonly record struct DeliverySizeLimit(string Target, int? OfTarget, int OfNodes)
 {
@@ -14,7 +14,7 @@ internal readonly record struct DeliverySizeLimit(string Target, int? OfTarget, 
         OfTarget <= OfNodes ? $"max.message.bytes of {Target} is {OfTarget}" : $"chronik.gateway.max-request-bytes is {OfNodes}";
 }
 
-/// <summary>Collects the records of one move. They get the present time, or the target's retention might delete them at once.</summary>
+/// <summary>Collects the records of one delivery. They get the present time, or the target's retention might delete them at once.</summary>
 internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, int deliveryBytes, long nowMs, long producerId, int sequence)
 {
     public const int RecordsMax = 500;
@@ -31,21 +31,23 @@ internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, i
         BaseSequence = sequence,
     };
 
-    private readonly CompressionType? _demanded = RecordBatchCompressor.CodecOf(config.CompressionType);
+    private readonly CompressionType? _targetCodec = RecordBatchCompressor.CodecOf(config.CompressionType);
 
     public int Count => _builder.Count;
 
     /// <summary>Why a record does not fit even alone.</summary>
     public DeliverySizeLimit Limit => new(target.Topic, config.MaxMessageBytes, deliveryBytes);
 
-    /// <param name="source">The producer's codec. The copy keeps it, so that it stays about as small as what a quota has counted.</param>
+    /// <param name="sourceCodec">
+    /// The producer's codec. The delivery keeps it, so that it stays about as small as what a quota has counted.
+    /// </param>
     /// <param name="excess">By how much a single record may pass the limit.</param>
-    public bool TryAdd(ReadOnlySpan<byte> record, CompressionType source, int excess = 0)
+    public bool TryAdd(ReadOnlySpan<byte> record, CompressionType sourceCodec, int excess = 0)
     {
         long limit = Count == 0 ? (long)Limit.Bytes + excess : Math.Min(BytesMax, Limit.Bytes);
         if (Overhead + _builder.RecordBytes + record.Length > limit) return false;
         _builder.AddEncoded(nowMs, record);
-        if (Count == 1 || source != CompressionType.None) _builder.Compression = _demanded ?? source;
+        if (Count == 1 || sourceCodec != CompressionType.None) _builder.Compression = _targetCodec ?? sourceCodec;
         return true;
     }
 
@@ -53,7 +55,7 @@ internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, i
     {
         byte[] batch = _builder.Build();
         bool hasGrown = batch.Length > RecordBatchView.HeaderSize + _builder.RecordBytes;
-        if (!hasGrown || _demanded is not null) return new Delivery(target, batch);
+        if (!hasGrown || _targetCodec is not null) return new Delivery(target, batch);
         _builder.Compression = CompressionType.None;
         return new Delivery(target, _builder.Build());
     }

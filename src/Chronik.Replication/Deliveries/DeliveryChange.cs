@@ -10,11 +10,11 @@ internal sealed record Delivery(TopicPartition Target, byte[] Batch)
 }
 
 /// <summary>
-/// The payload of an entry of kind <see cref="EntryKind.Move"/>. In one step, it ends a source's last move, opens the next one, and takes
-/// its records out of the source.
+/// The payload of an entry of kind <see cref="EntryKind.Move"/>. In one step, it ends a source's last delivery, opens the next one, and
+/// takes its records out of the source.
 /// </summary>
 /// <param name="Source">The id of a share group, or <see cref="Schedule"/>.</param>
-/// <param name="Open">Null if no move follows.</param>
+/// <param name="Open">Null if no delivery follows.</param>
 internal sealed record DeliveryChange(string Source, Delivery? Open)
 {
     /// <summary>No group has an empty id.</summary>
@@ -26,7 +26,7 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
     /// <summary>Null if the schedule's cursor stays.</summary>
     public ScheduleCursor? Cursor { get; init; }
 
-    /// <summary>The group's records whose letters are in the move.</summary>
+    /// <summary>The group's records whose letters are in the delivery.</summary>
     public IReadOnlyList<ShareRange> Finished { get; init; } = [];
 
     /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
@@ -49,7 +49,7 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
     public static DeliveryChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
 
     public static int LevelOf(ReadOnlySpan<byte> payload) =>
-        payload is [Extended, ..] ? FeatureLevel.Recoverable : FeatureLevel.RecordAware;
+        payload is [Extended, ..] ? FeatureLevel.ExtendedSchedules : FeatureLevel.RecordAware;
 
     public byte[] ToBytes()
     {

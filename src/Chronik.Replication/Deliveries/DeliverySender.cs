@@ -7,31 +7,31 @@ using Chronik.Raft;
 
 namespace Chronik.Replication;
 
-/// <summary>Moves the records of one source to another partition, exactly once, for the time of one leadership.</summary>
+/// <summary>Delivers the records of one source to another partition, exactly once, for the time of one leadership.</summary>
 /// <remarks>
 /// <code>
 ///   1. commit a DeliveryChange: the records leave their source, and the finished batch is in this partition's state
 ///   2. send that batch to the target's leader, until it is acknowledged
-///   3. the next DeliveryChange ends the move
+///   3. the next DeliveryChange ends the delivery
 /// </code>
-/// A new leader sends the open move again, and the target knows it by its producer id and first sequence. Each retry follows
+/// A new leader sends the open delivery again, and the target knows it by its producer id and first sequence. Each retry follows
 /// the present settings, partitions and cancellations.
 /// </remarks>
-/// <param name="inherited">The move that an earlier leader has left open.</param>
+/// <param name="inherited">The delivery that an earlier leader has left open.</param>
 internal sealed class DeliverySender(GroupContext group, IStepper raft, string name, IDeliverySource source, Delivery? inherited)
 {
     private const long FirstProducerId = 1L << 62; // The controller counts from 0.
     private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     private Delivery? _open = inherited;
-    private Stage _stage = inherited is null ? Stage.Idle : group.Has(ReplicaFault.RenumberDelivery) ? Stage.Unnumbered : Stage.Committing;
+    private Stage _stage = InitialStage(group, inherited);
     private LogIndex _openedAt;
     private long _failedAt;
     private KafkaError _error; // Of the last attempt.
-    private bool _isFresh; // This leader has just made the open move, and has not changed it.
-    private (TopicPartition Target, long Id, int Sequence)? _producer;
+    private bool _isFresh; // This leader has just made the open delivery, and has not changed it.
+    private ProducerPosition? _producer;
 
     private enum Stage
     {
@@ -39,10 +39,14 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         Committing,
         Sending,
         Failed,
-        Unnumbered, // The target lacks the batch, and will never take it with its present sequence.
+        SequenceRejected, // The target lacks the batch, and will never take it with its present sequence.
         Written,
     }
 
+    /// <summary>The producer id and the sequence for the next batch to a target.</summary>
+    private readonly record struct ProducerPosition(TopicPartition Target, long Id, int Sequence);
+
+    /// <summary>Why the records wait; null if nothing blocks them. The start of a problem is logged.</summary>
     public string? Problem
     {
         get;
@@ -53,12 +57,14 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         }
     }
 
-    public long Waiting => source.Waiting + (_stage == Stage.Written ? 0 : _open?.Records ?? 0);
+    public long Waiting => source.Waiting + UnacknowledgedRecords;
 
     public bool IsIdle => _stage == Stage.Idle;
 
     public bool IsReadyToSend =>
         _stage == Stage.Committing && (group.Core.AppliedIndex >= _openedAt || group.Has(ReplicaFault.DeliverBeforeCommit));
+
+    private int UnacknowledgedRecords => _open is null || _stage == Stage.Written ? 0 : _open.Records;
 
     private string Subject => name == DeliveryChange.Schedule ? "the scheduled records" : $"the dead letters of {name}";
 
@@ -69,47 +75,58 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         {
             case Stage.Idle or Stage.Written:
                 return OpenNext();
-            case Stage.Failed when group.Node.Time.GetElapsedTime(_failedAt) is var waited && waited < Pause:
-                return Pause - waited;
-            case Stage.Committing when IsReadyToSend && _isFresh:
-                return Send();
             case Stage.Failed:
+                TimeSpan waited = group.Node.Time.GetElapsedTime(_failedAt);
+                return waited < RetryDelay ? RetryDelay - waited : Retry();
             case Stage.Committing when IsReadyToSend:
-                return source.IsReading ? Pause : Retry();
-            case Stage.Unnumbered:
+                return _isFresh ? Send() : Retry();
+            case Stage.SequenceRejected:
                 group.Effects.Log($"{group.Name}: {_open!.Target} may have lost some of {Subject}, as in a take-over");
-                return Revise(Renumbered());
+                return ReplaceOpen(Renumbered());
             default:
                 return null;
         }
     }
 
-    public void Sent(Delivery move, KafkaError error, string? message)
+    public void Sent(Delivery delivery, KafkaError error, string? message)
     {
-        if (!ReferenceEquals(move, _open) || _stage != Stage.Sending) return;
+        if (!ReferenceEquals(delivery, _open) || _stage != Stage.Sending) return;
         _error = error;
         if (error == KafkaError.None || group.Has(ReplicaFault.DropRefusedDelivery))
         {
-            (_stage, Problem) = (Stage.Written, null);
+            _stage = Stage.Written;
+            Problem = null;
             source.DeliveryEnded();
-            group.Node.Meters.Moved(areLetters: name != DeliveryChange.Schedule, move.Records);
+            group.Node.Meters.Moved(areLetters: name != DeliveryChange.Schedule, delivery.Records);
         }
-        else if (error is KafkaError.OutOfOrderSequenceNumber or KafkaError.InvalidProducerEpoch) _stage = Stage.Unnumbered;
-        else Fail($"{move.Target} does not take them: {message ?? error.ToString()}");
+        else if (error is KafkaError.OutOfOrderSequenceNumber or KafkaError.InvalidProducerEpoch) _stage = Stage.SequenceRejected;
+        else Fail($"{delivery.Target} does not take them: {message ?? error.ToString()}");
+    }
+
+    private static Stage InitialStage(GroupContext group, Delivery? inherited)
+    {
+        if (inherited is null) return Stage.Idle;
+        return group.Has(ReplicaFault.RenumberDelivery) ? Stage.SequenceRejected : Stage.Committing;
     }
 
     private TimeSpan? OpenNext()
     {
         TimeSpan? due = source.DueIn();
-        (DeliveryChange? change, Problem) = due == TimeSpan.Zero ? Take() : default;
+        bool isDue = due == TimeSpan.Zero;
+        DeliveryChange? change = null;
+        if (isDue) (change, Problem) = Take();
+        else Problem = null;
+
         if (change is not null || _open is not null) Propose(change ?? new DeliveryChange(name, null));
-        if (change?.Open is { } move)
+        if (change?.Open is { } delivery)
         {
-            RecordBatchView batch = new(move.Batch);
-            (_isFresh, _producer) = (true, (move.Target, batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1)));
+            RecordBatchView batch = new(delivery.Batch);
+            _isFresh = true;
+            _producer = new ProducerPosition(delivery.Target, batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1));
         }
 
-        return due == TimeSpan.Zero ? (change is null ? Pause : null) : due;
+        if (!isDue) return due;
+        return change is null ? RetryDelay : null;
     }
 
     private (DeliveryChange?, string?) Take() => group.Node.Storage.HasRoomToDeliver ? source.Take(NewBatch) : (null, NoRoom);
@@ -117,8 +134,8 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     private DeliveryBatch NewBatch(DeliveryTarget topic)
     {
         TopicPartition target = PartitionIn(topic);
-        (_, long id, int sequence) = _producer is { } known && known.Target == target ? known : (target, NewProducerId(), 0);
-        return new DeliveryBatch(target, topic.Config!, group.Node.Limits.DeliveryBytes, group.Node.NowMs, id, sequence);
+        ProducerPosition producer = _producer is { } known && known.Target == target ? known : new(target, NewProducerId(), Sequence: 0);
+        return new DeliveryBatch(target, topic.Config!, group.Node.Limits.DeliveryBytes, group.Node.NowMs, producer.Id, producer.Sequence);
     }
 
     private Delivery Renumbered()
@@ -137,7 +154,9 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
 
     private void Propose(DeliveryChange change)
     {
-        (_open, _openedAt, _stage) = (change.Open, group.Core.LastIndex.Next, change.Open is null ? Stage.Idle : Stage.Committing);
+        _open = change.Open;
+        _openedAt = group.Core.LastIndex.Next;
+        _stage = change.Open is null ? Stage.Idle : Stage.Committing;
         _error = KafkaError.None;
         BufferSlice payload = group.Node.Buffers.Copy(change.ToBytes());
         Invariant.Require(raft.Step(RaftInput.Propose([new ProposedEntry(EntryKind.Move, group.Core.NextOffset, payload)])));
@@ -146,23 +165,27 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
 
     private TimeSpan? Retry()
     {
+        if (source.IsReading) return RetryDelay;
         Delivery? rest = source.Trim(_open!);
-        if (rest is not null && _stage == Stage.Failed && FindSuccessor() is { } successor) rest = rest with { Target = successor };
-        if (!ReferenceEquals(rest, _open)) return Revise(rest);
-        return source.Find(_open!.Target.Topic).Config is { } config && source.FindObstacle(config) is { } why ? Fail(why) : Send();
+        if (rest is not null && _stage == Stage.Failed && FindNewTarget() is { } newTarget) rest = rest with { Target = newTarget };
+        if (!ReferenceEquals(rest, _open)) return ReplaceOpen(rest);
+        TopicConfig? targetConfig = source.Find(_open!.Target.Topic).Config;
+        string? obstacle = targetConfig is null ? null : source.FindObstacle(targetConfig);
+        return obstacle is null ? Send() : Fail(obstacle);
     }
 
     /// <summary>
-    /// Replaces the open move. A former leader may also get here, but cannot commit that. The target may have either form of the move, so
+    /// Replaces the open delivery. A former leader may also get here, but cannot commit that. The target may have either form of it, so
     /// the next one needs a new producer id.
     /// </summary>
-    private TimeSpan? Revise(Delivery? move)
+    private TimeSpan? ReplaceOpen(Delivery? delivery)
     {
-        if (move is not null && !group.Node.Storage.HasRoomToDeliver) return Fail(NoRoom);
-        (_isFresh, _producer) = (false, null);
-        if (move is null) source.DeliveryEnded();
-        Propose(new DeliveryChange(name, move));
-        return Pause;
+        if (delivery is not null && !group.Node.Storage.HasRoomToDeliver) return Fail(NoRoom);
+        _isFresh = false;
+        _producer = null;
+        if (delivery is null) source.DeliveryEnded();
+        Propose(new DeliveryChange(name, delivery));
+        return RetryDelay;
     }
 
     private TimeSpan? Send()
@@ -173,8 +196,8 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return null;
     }
 
-    /// <summary>Another place for the open move: the operator has named another topic, or has created a smaller one.</summary>
-    private TopicPartition? FindSuccessor()
+    /// <summary>Another place for the open delivery: the operator has named another topic, or has created a smaller one.</summary>
+    private TopicPartition? FindNewTarget()
     {
         if (source.Topic is not { } topic || source.Find(topic) is not { Problem: null } found) return null;
         bool isGone = _error == KafkaError.UnknownTopicOrPartition && _open!.Target.Partition >= found.Partitions;
@@ -185,7 +208,9 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
 
     private TimeSpan Fail(string problem)
     {
-        (_stage, _failedAt, Problem) = (Stage.Failed, group.Node.Time.GetTimestamp(), problem);
-        return Pause;
+        _stage = Stage.Failed;
+        _failedAt = group.Node.Time.GetTimestamp();
+        Problem = problem;
+        return RetryDelay;
     }
 }

@@ -4,8 +4,8 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// The movers of a partition during one leadership: one for its schedule, and one for each share group with dead records. So a target that
-/// refuses holds up no other. They act only in <see cref="Run"/>, never inside a step of the Raft core.
+/// The senders of a partition during one leadership: one for its schedule, and one for each share group with dead records. So a target
+/// that refuses holds up no other. They act only in <see cref="Run"/>, never inside a step of the Raft core.
 /// </summary>
 internal sealed class DeliverySenders(
     GroupContext group, StateMachine machine, Func<ShareDelivery> shares, Action<string> reportDamage, IStepper raft)
@@ -14,10 +14,10 @@ internal sealed class DeliverySenders(
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestTimer = TimeSpan.FromSeconds(10); // Timers do not notice when the clock is set.
 
-    private readonly Dictionary<string, DeliverySender> _movers = [];
+    private readonly Dictionary<string, DeliverySender> _senders = [];
     private ShareStates? _seenShares;
     private (KafkaOffset Start, KafkaOffset End) _seenLog;
-    private DeliveryBacklog _counted;
+    private DeliveryBacklog _reportedBacklog;
     private string? _failure;
     private bool _isScheduled;
 
@@ -37,7 +37,7 @@ internal sealed class DeliverySenders(
     public void AfterStep()
     {
         bool hasWork = _seenShares != machine.Shares || (Schedule is not null && _seenLog != Log);
-        foreach (DeliverySender mover in _movers.Values) hasWork |= mover.IsReadyToSend && MayPropose;
+        foreach (DeliverySender sender in _senders.Values) hasWork |= sender.IsReadyToSend && MayPropose;
         if (hasWork) RunSoon();
     }
 
@@ -49,9 +49,11 @@ internal sealed class DeliverySenders(
 
     public void Run()
     {
-        (_isScheduled, _seenShares, _seenLog) = (false, machine.Shares, Log);
+        _isScheduled = false;
+        _seenShares = machine.Shares;
+        _seenLog = Log;
         TimeSpan? next = Pause;
-        string? found = null;
+        string? newDamage = null;
         try
         {
             if (MayPropose) next = RunSenders();
@@ -59,34 +61,45 @@ internal sealed class DeliverySenders(
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {
-            if (failure.IsDamage && _failure is null) found = failure.Message;
+            if (failure.IsDamage && _failure is null) newDamage = failure.Message;
             _failure = failure.Message;
         }
         catch (UnreadableRecordsException failure)
         {
             if (_failure is null) group.Effects.Log($"{group.Name}: scheduled records and dead letters wait: {failure.Message}");
-            (_failure, next) = (failure.Message, UnreadablePause);
+            _failure = failure.Message;
+            next = UnreadablePause;
         }
 
         if (next is { } delay) group.Effects.Schedule(ReplicaTask.DeliverRecords, delay < LongestTimer ? delay : LongestTimer);
-        Count(DeliveryBacklog.Of(Describe(maxRecords: 0)));
-        if (found is not null) reportDamage(found);
+        ReportBacklog(DeliveryBacklog.Of(Describe(maxRecords: 0)));
+        if (newDamage is not null) reportDamage(newDamage);
     }
 
-    public void Sent(Delivery move, KafkaError error, string? message)
+    public void Sent(Delivery delivery, KafkaError error, string? message)
     {
-        foreach (DeliverySender mover in _movers.Values) mover.Sent(move, error, message);
+        foreach (DeliverySender sender in _senders.Values) sender.Sent(delivery, error, message);
         RunSoon();
     }
 
     /// <summary>Leaves out a schedule that is still being counted, so that it does not seem empty.</summary>
-    public IReadOnlyList<SenderStatus> Describe(int maxRecords) =>
-    [
-        .. _movers.Select(one => one.Key == DeliveryChange.Schedule
-            ? new SenderStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
-            : new SenderStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, []))
-            .Where(status => status is not { GroupId: DeliveryChange.Schedule, Problem: null } || Schedule!.HasCounted),
-    ];
+    public IReadOnlyList<SenderStatus> Describe(int maxRecords)
+    {
+        List<SenderStatus> statuses = [];
+        foreach ((string name, DeliverySender sender) in _senders)
+        {
+            if (name != DeliveryChange.Schedule)
+            {
+                statuses.Add(new SenderStatus(name, sender.Waiting, _failure ?? sender.Problem, []));
+                continue;
+            }
+
+            SenderStatus status = new(name, sender.Waiting, _failure ?? Schedule!.Problem ?? sender.Problem, Schedule!.Next(maxRecords));
+            if (status.Problem is not null || Schedule.HasCounted) statuses.Add(status);
+        }
+
+        return [.. statuses];
+    }
 
     /// <summary>Null without a schedule.</summary>
     public FoundIds? FindIds(IReadOnlyList<KeyId> ids)
@@ -105,20 +118,20 @@ internal sealed class DeliverySenders(
     public void End()
     {
         Schedule?.End();
-        Count(default);
+        ReportBacklog(default);
     }
 
     private TimeSpan? RunSenders()
     {
         foreach (string name in machine.Shares.WithDead.Concat(machine.Moves.Open.Keys)) Add(name);
         if (Schedule is not null) Add(DeliveryChange.Schedule);
-        if (Schedule?.ReadOn() == true) RunSoon();
+        if (Schedule?.ReadMore() == true) RunSoon();
         TimeSpan? next = null;
-        foreach ((string name, DeliverySender mover) in _movers)
+        foreach ((string name, DeliverySender sender) in _senders)
         {
-            if (mover.Run() is { } delay && !(next < delay)) next = delay;
+            if (sender.Run() is { } delay && (next is null || delay <= next)) next = delay;
             bool isOfDeletedGroup = name != DeliveryChange.Schedule && machine.Shares.Find(name) is null;
-            if (isOfDeletedGroup && mover.IsIdle && !machine.Moves.Open.ContainsKey(name)) _movers.Remove(name);
+            if (isOfDeletedGroup && sender.IsIdle && !machine.Moves.Open.ContainsKey(name)) _senders.Remove(name);
         }
 
         return next;
@@ -126,24 +139,24 @@ internal sealed class DeliverySenders(
 
     private void Add(string name)
     {
-        if (_movers.ContainsKey(name)) return;
+        if (_senders.ContainsKey(name)) return;
         IDeliverySource source = name == DeliveryChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);
         Delivery? open = group.Has(ReplicaFault.ForgetOpenDelivery) ? null : machine.Moves.Open.GetValueOrDefault(name);
-        _movers[name] = new DeliverySender(group, raft, name, source, open);
+        _senders[name] = new DeliverySender(group, raft, name, source, open);
     }
 
-    private void Count(DeliveryBacklog backlog)
+    private void ReportBacklog(DeliveryBacklog backlog)
     {
-        group.Node.Meters.BacklogChanged(_counted, backlog);
-        _counted = backlog;
+        group.Node.Meters.BacklogChanged(_reportedBacklog, backlog);
+        _reportedBacklog = backlog;
     }
 }
 
-/// <summary>The records that wait in a partition, and its movers with a problem.</summary>
+/// <summary>The records that wait in a partition, and its senders with a problem.</summary>
 internal readonly record struct DeliveryBacklog(long Scheduled, long Letters, int Blocked)
 {
     public static DeliveryBacklog Of(IReadOnlyList<SenderStatus> all) => new(
-        all.Where(one => one.GroupId == DeliveryChange.Schedule).Sum(one => one.Waiting),
-        all.Where(one => one.GroupId != DeliveryChange.Schedule).Sum(one => one.Waiting),
-        all.Count(one => one.Problem is not null));
+        all.Where(status => status.GroupId == DeliveryChange.Schedule).Sum(status => status.Waiting),
+        all.Where(status => status.GroupId != DeliveryChange.Schedule).Sum(status => status.Waiting),
+        all.Count(status => status.Problem is not null));
 }

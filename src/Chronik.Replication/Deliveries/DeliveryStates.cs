@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 
 namespace Chronik.Replication;
 
-/// <summary>The committed moves of a partition. State of its own log, like its batches. Immutable.</summary>
-/// <param name="Open">By source: the move that may not have reached its target.</param>
-/// <param name="Cursor">Null until the schedule's first move.</param>
+/// <summary>The committed deliveries of a partition. State of its own log, like its batches. Immutable.</summary>
+/// <param name="Open">By source: the delivery that may not have reached its target.</param>
+/// <param name="Cursor">Null until the schedule's first delivery.</param>
 internal sealed record DeliveryStates(ImmutableSortedDictionary<string, Delivery> Open, ScheduleCursor? Cursor)
 {
     public static readonly DeliveryStates Empty = new(ImmutableSortedDictionary.Create<string, Delivery>(StringComparer.Ordinal), null);
@@ -27,6 +27,6 @@ internal sealed record DeliveryStates(ImmutableSortedDictionary<string, Delivery
     {
         writer.Write(1 + Open.Count);
         writer.Write(new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = Cursor }.ToBytes());
-        foreach ((string source, Delivery move) in Open) writer.Write(new DeliveryChange(source, move).ToBytes());
+        foreach ((string source, Delivery delivery) in Open) writer.Write(new DeliveryChange(source, delivery).ToBytes());
     }
 }

@@ -26,10 +26,10 @@ internal interface IDeliverySource
     /// <returns>The change, or why there is none.</returns>
     (DeliveryChange? Change, string? Problem) Take(Func<DeliveryTarget, DeliveryBatch> newBatch);
 
-    /// <summary>The open move without the records that were cancelled since; null if none is left.</summary>
+    /// <summary>The open delivery without the records that were cancelled since; null if none is left.</summary>
     Delivery? Trim(Delivery open) => IsGivenUp ? null : open;
 
-    /// <summary>Why the open move does not suit the target's present settings; null if it does.</summary>
+    /// <summary>Why the open delivery does not suit the target's present settings; null if it does.</summary>
     string? FindObstacle(TopicConfig target) => null;
 
     void DeliveryEnded()
@@ -37,8 +37,8 @@ internal interface IDeliverySource
     }
 }
 
-/// <summary>What waits to be moved out of a partition.</summary>
+/// <summary>The backlog of one <see cref="DeliverySender"/>.</summary>
 /// <param name="GroupId">Empty for the schedule.</param>
-/// <param name="Problem">Why nothing moves at the moment; null if all is well.</param>
+/// <param name="Problem">Why nothing is delivered at the moment; null if all is well.</param>
 /// <param name="Next">The schedule's next records, in the order of their delivery.</param>
 internal sealed record SenderStatus(string GroupId, long Waiting, string? Problem, IReadOnlyList<WaitingRecord> Next);

@@ -2,7 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
-/// <summary>What the node's metadata say about the topics that records are moved to. Thread-safe.</summary>
+/// <summary>Looks up the target topics of deliveries in the node's metadata. Thread-safe.</summary>
 internal interface IDeliveryTargets
 {
     DeliveryTarget ForSchedule(string topic);
@@ -12,7 +12,7 @@ internal interface IDeliveryTargets
     /// <summary>Null for a share group without dead letters.</summary>
     DeadLetterConfig? LettersOf(string groupId);
 
-    /// <summary>False if the user who has asked for the copies may not read the topic.</summary>
+    /// <summary>False if the user who has enabled copy.record.enable may not read the source topic.</summary>
     bool MayCopy(DeadLetterConfig letters, string source);
 }
 

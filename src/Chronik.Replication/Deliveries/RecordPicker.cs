@@ -6,37 +6,40 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>Returns where a <see cref="RecordRewriter"/> has the record's copy; null to make none.</summary>
-internal delegate Range? CopyRecord(in RecordView record);
+/// <summary>Rewrites a record for its delivery. Returns its range in a <see cref="RecordRewriter"/>; null to skip it.</summary>
+internal delegate Range? RewriteRecord(in RecordView record);
 
-/// <summary>Copies single records out of a log, in any order. It reads each batch once, and only so much for one move.</summary>
-internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, int scanBytes, CopyRecord copy)
+/// <summary>
+/// Reads single records from a log, in any order, and rewrites them for one delivery. It reads each batch once, and stops when its budget
+/// of bytes is spent.
+/// </summary>
+internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, int scanBytes, RewriteRecord rewrite)
 {
     private readonly HashSet<long> _wanted = [.. wanted];
-    private readonly Dictionary<long, Range> _copies = [];
+    private readonly Dictionary<long, Range> _rewritten = [];
     private readonly Dictionary<long, string> _tooLarge = [];
-    private long _budget = 4L * scanBytes;
-    private long _copiedBytes;
+    private long _bytesLeft = 4L * scanBytes;
+    private long _rewrittenBytes;
 
     /// <summary>The codec of the last compressed batch that was read.</summary>
     public CompressionType Compression { get; private set; }
 
-    /// <summary>Null unless the record has no copy because this node cannot expand it.</summary>
-    public string? WhyTooLarge(long offset) => _copies.ContainsKey(offset) ? null : _tooLarge.GetValueOrDefault(offset);
+    /// <summary>Why this node cannot decompress the record; null if that is not the case.</summary>
+    public string? WhyTooLarge(long offset) => _rewritten.ContainsKey(offset) ? null : _tooLarge.GetValueOrDefault(offset);
 
-    /// <summary>False if the record must wait for the next move.</summary>
-    /// <param name="found">Null if the log has no such record, or no copy was made.</param>
+    /// <summary>False if the record must wait for the next delivery.</summary>
+    /// <param name="found">Null if the log has no such record, or if it was skipped.</param>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public bool TryPick(long offset, out Range? found)
     {
         found = null;
         if (_wanted.Contains(offset))
         {
-            if (_budget <= 0) return false;
+            if (_bytesLeft <= 0) return false;
             ReadBatchOf(offset);
         }
 
-        if (_copies.TryGetValue(offset, out Range range)) found = range;
+        if (_rewritten.TryGetValue(offset, out Range range)) found = range;
         return true;
     }
 
@@ -64,13 +67,18 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
         if (batch.Compression != CompressionType.None) Compression = batch.Compression;
         foreach (RecordView record in batch.BoundedRecords())
         {
-            _budget -= record.Bytes;
-            bool hasRoom = _copiedBytes < scanBytes || record.Offset.Value == needed;
+            _bytesLeft -= record.Bytes;
+            bool hasRoom = _rewrittenBytes < scanBytes || record.Offset.Value == needed;
             if (!hasRoom || !_wanted.Remove(record.Offset.Value)) continue;
-            if (record.IsValueSkipped) _tooLarge[record.Offset.Value] = record.WhySkipped;
-            if (record.IsValueSkipped || copy(record) is not { } made) continue;
-            _copies[record.Offset.Value] = made;
-            _copiedBytes += record.Bytes;
+            if (record.IsValueSkipped)
+            {
+                _tooLarge[record.Offset.Value] = record.WhySkipped;
+                continue;
+            }
+
+            if (rewrite(record) is not { } range) continue;
+            _rewritten[record.Offset.Value] = range;
+            _rewrittenBytes += record.Bytes;
         }
     }
 }

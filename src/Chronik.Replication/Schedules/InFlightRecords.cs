@@ -5,18 +5,18 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>The records in a schedule's open move. They can still be cancelled while the target does not take them.</summary>
-/// <param name="readTo">The cancellations before this offset were known when the move was made.</param>
-internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
+/// <summary>The records in a schedule's open delivery. They can still be cancelled while the target does not take them.</summary>
+/// <param name="readTo">The cancellations before this offset were known when the delivery was made.</param>
+internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long readTo)
 {
     private readonly List<NamedRecord> _found = [];
 
-    /// <summary>Each with the time of the move.</summary>
+    /// <summary>The records that are not cancelled, each with the time of the delivery.</summary>
     public IEnumerable<WaitingRecord> All => Index.Offsets.Select(offset => new WaitingRecord(TimeMs, offset));
 
-    private long TimeMs => new RecordBatchView(move.Batch).MaxTimestamp;
+    private long TimeMs => new RecordBatchView(delivery.Batch).MaxTimestamp;
 
-    /// <summary>Most moves end before a cancellation or a question needs this.</summary>
+    /// <summary>Built on demand: most deliveries end before a cancellation or a query needs it.</summary>
     private Contents Index => field ??= Read();
 
     /// <exception cref="StorageException">The log cannot be read.</exception>
@@ -28,7 +28,8 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
             if (Index.Offsets.Contains(record.Offset)) found.Add(record with { AppendedMs = AppendTimeOf(record.Offset, log) });
     }
 
-    public void Obey(in Instruction later)
+    /// <summary>Removes the records that a later record cancels or replaces.</summary>
+    public void ApplyRemovals(in Instruction later)
     {
         long offset = later.Place.Offset;
         if (offset < readTo) return;
@@ -40,9 +41,14 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
     }
 
     /// <summary>The offset of a record that a compacted target would not keep; null for none.</summary>
-    public long? FindKeyless() => Index.Keyless.Where(Index.Offsets.Contains).Cast<long?>().FirstOrDefault();
+    public long? FindKeyless()
+    {
+        foreach (long offset in Index.Keyless)
+            if (Index.Offsets.Contains(offset)) return offset;
+        return null;
+    }
 
-    /// <summary>The move without its cancelled records; null if none is left. It keeps its producer id and first sequence.</summary>
+    /// <summary>The delivery without its cancelled records; null if none is left. It keeps its producer id and first sequence.</summary>
     public Delivery? Trim(Delivery open)
     {
         if (Index.Offsets.Count == open.Records) return open;
@@ -55,14 +61,14 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
             BaseSequence = batch.BaseSequence,
             Compression = batch.Compression,
         };
-        RecordRewriter copies = new();
-        foreach (RecordView copy in batch.BoundedRecords())
+        RecordRewriter rewriter = new();
+        foreach (RecordView outgoing in batch.BoundedRecords())
         {
-            if (!Index.Offsets.Contains(SourceOf(copy))) continue;
-            if (copy.IsValueSkipped) return open;
-            copies.Begin(copy);
-            foreach (RecordHeaderView header in copy.Headers) copies.AddHeader(header);
-            rest.AddEncoded(batch.MaxTimestamp, copies[copies.End()]);
+            if (!Index.Offsets.Contains(SourceOffsetOf(outgoing))) continue;
+            if (outgoing.IsValueSkipped) return open;
+            rewriter.Begin(outgoing);
+            foreach (RecordHeaderView header in outgoing.Headers) rewriter.AddHeader(header);
+            rest.AddEncoded(batch.MaxTimestamp, rewriter[rewriter.End()]);
         }
 
         return open with { Batch = rest.Build() };
@@ -76,9 +82,9 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
         return timeMs ?? 0;
     }
 
-    private static long SourceOf(in RecordView copy)
+    private static long SourceOffsetOf(in RecordView outgoing)
     {
-        foreach (RecordHeaderView header in copy.Headers)
+        foreach (RecordHeaderView header in outgoing.Headers)
         {
             if (Ascii.Equals(header.Key, ScheduleHeaders.Source))
                 return long.Parse(header.Value[(header.Value.LastIndexOf((byte)'@') + 1)..], CultureInfo.InvariantCulture);
@@ -90,13 +96,13 @@ internal sealed class InFlightRecords(Delivery move, KeyHash hash, long readTo)
     private Contents Read()
     {
         Contents contents = new([], [], new());
-        foreach (RecordView copy in new RecordBatchView(move.Batch).BoundedRecords())
+        foreach (RecordView outgoing in new RecordBatchView(delivery.Batch).BoundedRecords())
         {
-            Instruction record = Instruction.Read(copy, hash, TimeMs);
-            long offset = SourceOf(copy);
+            Instruction record = Instruction.Read(outgoing, hash, TimeMs);
+            long offset = SourceOffsetOf(outgoing);
             contents.Offsets.Add(offset);
             contents.Ids.Add(record.Id, record.Named with { Offset = offset, Replaces = false });
-            if (copy.IsKeyNull) contents.Keyless.Add(offset);
+            if (outgoing.IsKeyNull) contents.Keyless.Add(offset);
         }
 
         return contents;

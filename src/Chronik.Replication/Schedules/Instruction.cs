@@ -5,9 +5,13 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>What one record of a schedule asks for. Ids and keys are hashed alike in all partitions of the topic.</summary>
-/// <param name="Id">Default for none.</param>
-/// <param name="Key">0 without a key or an id.</param>
+/// <summary>
+/// The parsed headers of a scheduled record: when it is due, and which earlier records it cancels or replaces. Ids and keys are hashed
+/// alike in all partitions of the topic.
+/// </summary>
+/// <param name="Place">Its due time and offset.</param>
+/// <param name="Id">The hash of its id; default for none.</param>
+/// <param name="Key">The hash of its key; 0 without a key or an id.</param>
 /// <param name="RemovesId">True if earlier records with the id are replaced or cancelled.</param>
 internal readonly record struct Instruction(
     WaitingRecord Place, long AppendedMs, KeyId Id, uint Key, bool RemovesId, long? RemovedOffset, bool IsCancellation)
@@ -25,9 +29,16 @@ internal readonly record struct Instruction(
     public static Instruction Read(in RecordView record, KeyHash hash, long appendedMs = 0, long delayMs = 0)
     {
         ScheduleHeaders headers = ScheduleHeaders.Read(record);
-        (ulong low, ulong high) = headers.OwnId.IsEmpty ? default : hash.Compute(headers.OwnId);
-        uint key = headers.OwnId.IsEmpty || record.Key.IsEmpty ? 0 : Math.Max(1, (uint)hash.Compute(record.Key).Low);
+        KeyId id = default;
+        uint key = 0;
+        if (!headers.OwnId.IsEmpty)
+        {
+            (ulong low, ulong high) = hash.Compute(headers.OwnId);
+            id = new KeyId(low, high);
+            if (!record.Key.IsEmpty) key = Math.Max(1, (uint)hash.Compute(record.Key).Low);
+        }
+
         WaitingRecord place = new(headers.DueMs(appendedMs, delayMs), record.Offset.Value);
-        return new(place, appendedMs, new KeyId(low, high), key, !headers.NamedId.IsEmpty, headers.NamedOffset, headers.IsCancellation);
+        return new(place, appendedMs, id, key, RemovesId: !headers.NamedId.IsEmpty, headers.NamedOffset, headers.IsCancellation);
     }
 }

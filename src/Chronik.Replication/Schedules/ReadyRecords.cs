@@ -6,19 +6,19 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// Copies of the records that are due next, so that a move need not expand a whole batch for each of its records. As in a merge sort, each
-/// batch gives one run at a time: as many of its next records as the memory allows. Only speed depends on these copies.
+/// A cache of the records that are due next, already rewritten for their delivery. Without it, a delivery would decompress a whole batch
+/// for each record. As in a merge sort, each batch gives one run at a time: as many of its next records as the memory allows.
 /// </summary>
 internal sealed class ReadyRecords(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
 {
     private const int RecordsMin = 8; // A smaller batch is cheap to read again.
     private const int EntryBytes = 56;
     private const int SpareBatches = 1_024;
-    private const long LeadMs = 15_000; // Longer than the movers' timer.
+    private const long ReadAheadMs = 15_000; // Longer than the senders' timer.
     private const long FarthestMs = TimeSpan.MillisecondsPerHour;
 
     private readonly string _source = $"{group.Name}@";
-    private readonly Dictionary<long, (Run Run, Range Range)> _copies = [];
+    private readonly Dictionary<long, (Run Run, Range Range)> _cached = [];
     private readonly PriorityQueue<Run, WaitingRecord> _runs = new(); // By their last record.
     private readonly List<(WaitingRecord Place, int Bytes)> _candidates = [];
     private PriorityQueue<ValueTuple, WaitingRecord> _batches = new(); // The first record of each batch that is in no run yet.
@@ -26,7 +26,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     private long _readBytes;
     private bool _isInOrder; // The last run ends before the next batch begins. Such batches are needed one by one, and are not read early.
 
-    private long Share => group.Node.ScheduleMemory.ShareOfCopies(waiting.Bytes);
+    private long Share => group.Node.ScheduleMemory.ShareOfCache(waiting.Bytes);
 
     private long Room => Math.Min(Share - _bytes, group.Node.ScheduleMemory.Copies.Limit - group.Node.ScheduleMemory.Copies.Used);
 
@@ -35,16 +35,16 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     {
         if (records < RecordsMin) return;
         if (_batches.Count > (2 * waiting.Count) + SpareBatches)
-            _batches = new(_batches.UnorderedItems.Where(one => waiting.Contains(one.Priority.Offset)));
+            _batches = new(_batches.UnorderedItems.Where(item => waiting.Contains(item.Priority.Offset)));
         _batches.Enqueue(default, first);
     }
 
-    public Range Make(in RecordView record, RecordRewriter copies)
+    public Range Rewrite(in RecordView record, RecordRewriter rewriter)
     {
-        copies.Begin(record);
-        ScheduleHeaders.Copy(record, copies, marksSpent);
-        copies.AddHeader(ScheduleHeaders.Source, _source, record.Offset.Value);
-        return copies.End();
+        rewriter.Begin(record);
+        ScheduleHeaders.Copy(record, rewriter, marksSpent);
+        rewriter.AddHeader(ScheduleHeaders.Source, _source, record.Offset.Value);
+        return rewriter.End();
     }
 
     /// <summary>Frees the delivered runs, and reads one batch before its time. True if it has read one.</summary>
@@ -53,7 +53,8 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
         _readBytes = 0;
         Free(waiting.Next(1) is [var first] ? first : null);
         if (_isInOrder && _runs.Count > 0) return false;
-        if (!_batches.TryPeek(out _, out WaitingRecord next) || next.DueMs > nowMs + LeadMs || Room <= Share / 3) return false;
+        bool isBatchDueSoon = _batches.TryPeek(out _, out WaitingRecord next) && next.DueMs <= nowMs + ReadAheadMs;
+        if (!isBatchDueSoon || Room <= Share / 3) return false;
         ReadRun(nowMs);
         return true;
     }
@@ -70,30 +71,31 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
         return true;
     }
 
-    public bool TryFind(long offset, out ReadOnlySpan<byte> copy, out CompressionType codec)
+    public bool TryFind(long offset, out ReadOnlySpan<byte> rewritten, out CompressionType codec)
     {
-        bool has = _copies.TryGetValue(offset, out (Run Run, Range Range) found);
-        copy = has ? found.Run.Copies[found.Range] : [];
-        codec = has ? found.Run.Codec : default;
-        return has;
+        bool isCached = _cached.TryGetValue(offset, out (Run Run, Range Range) found);
+        rewritten = isCached ? found.Run.Records[found.Range] : [];
+        codec = isCached ? found.Run.Codec : default;
+        return isCached;
     }
 
     public void End() => Free(before: null);
 
     private void Free(WaitingRecord? before)
     {
-        while (_runs.TryPeek(out Run? run, out WaitingRecord last) && !(before?.CompareTo(last) <= 0))
+        while (_runs.TryPeek(out Run? run, out WaitingRecord last))
         {
+            if (before is { } firstWaiting && firstWaiting.CompareTo(last) <= 0) break;
             _runs.Dequeue();
-            foreach (long offset in run.Offsets) _copies.Remove(offset);
-            Count(-run.Bytes);
+            foreach (long offset in run.Offsets) _cached.Remove(offset);
+            AccountBytes(-run.Bytes);
         }
 
-        if (_copies.Capacity > (4L * _copies.Count) + DeliveryBatch.RecordsMax) _copies.TrimExcess();
+        if (_cached.Capacity > (4L * _cached.Count) + DeliveryBatch.RecordsMax) _cached.TrimExcess();
         if (_runs.Count == 0 && _candidates.Capacity > DeliveryBatch.RecordsMax) _candidates.TrimExcess();
     }
 
-    private void Count(long bytes)
+    private void AccountBytes(long bytes)
     {
         _bytes += bytes;
         group.Node.ScheduleMemory.Copies.Add(group.Name.Topic, bytes);
@@ -110,8 +112,10 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
             {
                 ListCandidates(batch, first);
                 int count = CountRun(nowMs + FarthestMs);
-                if (count > 0) Copy(batch, count);
-                int next = count > 0 || IsOnlyDistant(nowMs) ? count : DeliveryBatch.RecordsMax; // Their moves read the records without room.
+                if (count > 0) CacheRun(batch, count);
+                // Records without room in the cache are skipped: their delivery reads them from the log.
+                bool lacksRoom = count == 0 && !IsOnlyDistant(nowMs);
+                int next = lacksRoom ? DeliveryBatch.RecordsMax : count;
                 if (next < _candidates.Count) _batches.Enqueue(default, _candidates[next].Place);
             }
             catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
@@ -139,45 +143,48 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
             if (place.CompareTo(first) >= 0) _candidates.Add((place, record.Bytes + added));
         }
 
-        _candidates.Sort((one, other) => one.Place.CompareTo(other.Place));
+        _candidates.Sort((left, right) => left.Place.CompareTo(right.Place));
     }
 
     /// <summary>One run of each batch fills a third of the share. A run is longer if no other batch is needed before its end.</summary>
     private int CountRun(long untilMs)
     {
         long room = Room;
-        long fair = Share / 3 * _candidates.Count / Math.Max(1, waiting.Count);
+        long fairBytes = Share / 3 * _candidates.Count / Math.Max(1, waiting.Count);
         bool hasOther = _batches.TryPeek(out _, out WaitingRecord other);
-        (int count, long bytes) = (0, 0);
+        int count = 0;
+        long bytes = 0;
         foreach ((WaitingRecord place, int size) in _candidates)
         {
             bytes += size + EntryBytes;
             if (bytes > room) return count < RecordsMin ? 0 : count;
             if (place.DueMs > untilMs) break;
-            if (count > 0 && bytes > fair && hasOther && place.CompareTo(other) > 0) break;
+            bool isOtherBatchFirst = hasOther && place.CompareTo(other) > 0;
+            if (count > 0 && bytes > fairBytes && isOtherBatchFirst) break;
             count++;
         }
 
         return count;
     }
 
-    private void Copy(in RecordBatchView batch, int count)
+    private void CacheRun(in RecordBatchView batch, int count)
     {
-        int bytes = _candidates.Take(count).Sum(one => one.Bytes);
-        long[] offsets = [.. _candidates.Take(count).Select(one => one.Place.Offset)];
+        int bytes = _candidates.Take(count).Sum(item => item.Bytes);
+        long[] offsets = [.. _candidates.Take(count).Select(item => item.Place.Offset)];
         Array.Sort(offsets);
         Run run = new(new RecordRewriter(bytes), offsets, batch.Compression, bytes + ((long)EntryBytes * count));
         _runs.Enqueue(run, _candidates[count - 1].Place);
         _isInOrder = _batches.TryPeek(out _, out WaitingRecord other) && _candidates[count - 1].Place.CompareTo(other) < 0;
-        Count(run.Bytes);
+        AccountBytes(run.Bytes);
         int next = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
             if (record.Offset.Value != offsets[next]) continue;
-            if (!record.IsValueSkipped) _copies[offsets[next]] = (run, Make(record, run.Copies));
-            if (++next == count) return;
+            if (!record.IsValueSkipped) _cached[offsets[next]] = (run, Rewrite(record, run.Records));
+            next++;
+            if (next == count) return;
         }
     }
 
-    private sealed record Run(RecordRewriter Copies, long[] Offsets, CompressionType Codec, long Bytes);
+    private sealed record Run(RecordRewriter Records, long[] Offsets, CompressionType Codec, long Bytes);
 }

@@ -10,6 +10,8 @@ internal readonly record struct WaitingRecord(long DueMs, long Offset) : ICompar
 
 /// <summary>Says which records of a schedule are delivered: those below the mark that do not come after the last one.</summary>
 /// <param name="Oldest">No record before this offset waits, so a new leader reads from here.</param>
+/// <param name="Mark">The records from this offset on are not delivered, whatever their due time.</param>
+/// <param name="Last">The last delivered record, in the order of due times.</param>
 /// <param name="ResumedAtMs">The last schedule.resume.at that has taken effect.</param>
 internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last, long ResumedAtMs)
 {
@@ -34,7 +36,8 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
     {
         ScheduleCursor cursor =
             new(reader.ReadInt64(), reader.ReadInt64(), new WaitingRecord(reader.ReadInt64(), reader.ReadInt64()), reader.ReadInt64());
-        return !isExtended ? cursor : cursor with
+        if (!isExtended) return cursor;
+        return cursor with
         {
             ResumeVersion = reader.ReadInt64(),
             RepeatsTo = reader.ReadInt64(),
@@ -47,8 +50,12 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
     public bool IsDelivered(WaitingRecord record) => (record.Offset < Mark && HasPassed(record)) || Ahead?.IsDelivered(record) == true;
 
     /// <summary>False for the value that has taken effect, and for an older one, which a leader with late metadata sees.</summary>
-    public bool MustResume(ScheduleConfig config) => config.ResumeAtMs != 0 && config.ResumeAtMs != ResumedAtMs
-        && (config.ResumeVersion, config.ResumeAtMs).CompareTo((ResumeVersion, ResumedAtMs)) > 0;
+    public bool MustResume(ScheduleConfig config)
+    {
+        if (config.ResumeAtMs == 0 || config.ResumeAtMs == ResumedAtMs) return false;
+        if (config.ResumeVersion != ResumeVersion) return config.ResumeVersion > ResumeVersion;
+        return config.ResumeAtMs > ResumedAtMs;
+    }
 
     /// <summary>Makes the records wait again that were due from schedule.resume.at on.</summary>
     public ScheduleCursor Resume(ScheduleConfig config, long end) => BackTo(config.ResumeAtMs) with
@@ -59,11 +66,11 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
         RepeatsTo = end,
     };
 
-    /// <summary>The cursor after a move.</summary>
+    /// <summary>The cursor after a delivery.</summary>
     public ScheduleCursor Advance(long oldest, long mark, WaitingRecord last)
     {
         ScheduleCursor? ahead = this;
-        while (ahead?.Last.CompareTo(last) <= 0) ahead = ahead.Ahead;
+        while (ahead is not null && ahead.Last.CompareTo(last) <= 0) ahead = ahead.Ahead;
         return this with { Oldest = oldest, Mark = mark, Last = last, Ahead = ahead };
     }
 

@@ -6,7 +6,7 @@ internal sealed class ScheduleMemory(long limit)
     public const string Key = "chronik.limits.schedule-memory";
 
     private const int HeldPercent = 90; // The rest is for small topics.
-    private const long CopiesMax = 256 << 20;
+    private const long CacheBytesMax = 256 << 20;
 
     private readonly Dictionary<Holder, long> _sizes = [];
     private readonly Lock _lock = new();
@@ -14,7 +14,7 @@ internal sealed class ScheduleMemory(long limit)
     public MemoryAccount Account { get; } = new(limit);
 
     /// <summary>For <see cref="ReadyRecords"/>, in addition. They must not take the room of waiting records.</summary>
-    public MemoryAccount Copies { get; } = new(Math.Min(limit / 4, CopiesMax));
+    public MemoryAccount Copies { get; } = new(Math.Min(limit / 4, CacheBytesMax));
 
     public string Shortage => $"the node's waiting records use {Account.Used} of {limit} bytes ({Key})";
 
@@ -25,7 +25,8 @@ internal sealed class ScheduleMemory(long limit)
     {
         lock (_lock)
         {
-            (long before, bool wasFull) = (_sizes.GetValueOrDefault(holder), IsFull);
+            long before = _sizes.GetValueOrDefault(holder);
+            bool wasFull = IsFull;
             if (bytes > 0) _sizes[holder] = bytes;
             else _sizes.Remove(holder);
             Account.Add(holder.Topic, bytes - before);
@@ -40,8 +41,8 @@ internal sealed class ScheduleMemory(long limit)
         lock (_lock) return IsFull && bytes * _sizes.Count >= Account.Percent(HeldPercent);
     }
 
-    /// <summary>The bytes of copies for a partition of this size.</summary>
-    public long ShareOfCopies(long bytes) => (long)((double)Copies.Limit * bytes / Math.Max(bytes + 1, Account.Used));
+    /// <summary>The bytes of <see cref="ReadyRecords"/> that a partition of this size may keep.</summary>
+    public long ShareOfCache(long bytes) => (long)((double)Copies.Limit * bytes / Math.Max(bytes + 1, Account.Used));
 
     private void WakeLarge()
     {

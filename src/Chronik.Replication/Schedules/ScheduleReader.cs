@@ -14,7 +14,7 @@ internal sealed class ScheduleReader
     private readonly LogScanner _scanner;
     private readonly ScheduleMemory.Holder _holder;
     private readonly KeyHash _hash;
-    private KafkaOffset _read; // The records before it are in Waiting, or are over.
+    private KafkaOffset _readTo; // The records before it are in Waiting, delivered or cancelled.
     private bool _isExtended; // The cursor may have the parts of level 6.
     private long _countedBytes;
     private long _halvedAt;
@@ -22,39 +22,44 @@ internal sealed class ScheduleReader
 
     public ScheduleReader(GroupContext group, StateMachine machine)
     {
-        (_group, _machine, _hash) = (group, machine, Instruction.HashOf(group.Id.Topic));
+        _group = group;
+        _machine = machine;
+        _hash = Instruction.HashOf(group.Id.Topic);
         _scanner = new LogScanner(group, machine, Read);
         _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.DeliverRecords));
-        Tail = new UnstableTail(group, machine, later => Obey(later));
-        Copies = new ReadyRecords(group, machine, Waiting, marksSpent: false);
+        Tail = new UnstableTail(group, machine, later => ApplyRemovals(later));
+        Ready = new ReadyRecords(group, machine, Waiting, marksSpent: false);
     }
 
     public WaitingRecords Waiting { get; private set; } = new();
 
-    public ReadyRecords Copies { get; private set; }
+    public ReadyRecords Ready { get; private set; }
 
     public UnstableTail Tail { get; private set; }
 
-    /// <summary>Null without an open move.</summary>
-    public InFlightRecords? Moving { get; set; }
+    /// <summary>Null without an open delivery.</summary>
+    public InFlightRecords? InFlight { get; set; }
 
-    /// <summary>With the proposed moves. Null until the first read.</summary>
+    /// <summary>Includes the deliveries that are only proposed. Null until the first read.</summary>
     public ScheduleCursor? Cursor { get; private set; }
 
-    public long Oldest => Waiting.FindOldest() ?? _read.Value;
+    public long Oldest => Waiting.FindOldest() ?? _readTo.Value;
 
     public bool HasReadAll => Cursor is not null && HasReadStable && Tail.IsRead;
 
     /// <summary>False until this leader has reached the end of its log once.</summary>
     public bool HasCounted { get; private set; }
 
-    public bool AwaitsResume => HasLostCursor && Cursor is null && (Config.ResumeAtMs == 0 || Config.ResumeAtMs > _group.Node.ExpiryMs);
+    /// <summary>True if a restore has lost the cursor, and schedule.resume.at does not name a time in the past yet.</summary>
+    public bool AwaitsResume => HasLostCursor && Cursor is null && !HasResumeTime;
+
+    private bool HasResumeTime => Config.ResumeAtMs != 0 && Config.ResumeAtMs <= _group.Node.ExpiryMs;
 
     private ScheduleConfig Config => _group.Config.Schedule!;
 
-    private bool HasNewestLevel => _group.Node.Level() >= FeatureLevel.Recoverable;
+    private bool MayExtendCursor => _group.Node.Level() >= FeatureLevel.ExtendedSchedules;
 
-    private bool HasReadStable => _read >= _scanner.End;
+    private bool HasReadStable => _readTo >= _scanner.End;
 
     private bool HasLostCursor => _machine.Moves.Cursor is null && _group.Name.Partition < _group.Config.RestoredPartitions;
 
@@ -70,18 +75,18 @@ internal sealed class ScheduleReader
 
     /// <summary>Reads a part of the new records. True if there are more.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
-    public bool ReadOn()
+    public bool ReadMore()
     {
         if (AwaitsResume) return false;
         if (Cursor is null) Begin();
         if (Cursor!.MustResume(Config)) ReadAgain(Cursor.Resume(Config, _machine.Log.NextOffset.Value));
-        if (HasNewestLevel && !_isExtended) ReadAgain(Cursor);
+        if (MayExtendCursor && !_isExtended) ReadAgain(Cursor);
         if (Oldest < _machine.Log.LogStartOffset.Value) ReadAgain(Cursor); // An operator has deleted waiting records.
-        if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_read.Value));
+        if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_readTo.Value));
         else if (ShouldRecount) Recount();
         try
         {
-            _scanner.Step(_read);
+            _scanner.Step(_readTo);
         }
         catch (UnreadableRecordsException failure) when (failure.IsOutOfMemory)
         {
@@ -89,27 +94,27 @@ internal sealed class ScheduleReader
             throw;
         }
 
-        Tail.ReadOn(_read);
+        Tail.ReadMore(_readTo);
         FitMemory();
         HasCounted |= HasReadStable;
         if (HasReadStable && Waiting.LeftOut == 0) _isRecounted = false;
         return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
     }
 
-    /// <summary>Takes the next records out for their move. Returns the cursor to store with it.</summary>
-    public ScheduleCursor Take(List<WaitingRecord> records, Delivery move)
+    /// <summary>Takes the next records out for their delivery. Returns the cursor to store with it.</summary>
+    public ScheduleCursor Take(List<WaitingRecord> records, Delivery delivery)
     {
         foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
-        Moving = new InFlightRecords(move, _hash, _read.Value);
+        InFlight = new InFlightRecords(delivery, _hash, _readTo.Value);
         WaitingRecord last = IsBehind(records[^1]) ? Cursor!.Last : records[^1];
-        Cursor = Cursor!.Advance(Oldest, Waiting.FindBehind() ?? _read.Value, last);
+        Cursor = Cursor!.Advance(Oldest, Waiting.FindBehind() ?? _readTo.Value, last);
         return _isExtended ? Cursor : Cursor with { ResumeVersion = 0, RepeatsTo = 0 };
     }
 
     public void End()
     {
         CountMemory(0);
-        Copies.End();
+        Ready.End();
         Tail.End();
     }
 
@@ -117,19 +122,21 @@ internal sealed class ScheduleReader
     {
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
         ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Moves.Cursor ?? ScheduleCursor.Start;
-        if (_machine.Moves.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) Moving = new(open, _hash, cursor.Mark);
+        if (_machine.Moves.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
         _isExtended = cursor.IsExtended; // This node may hear of the level late.
         ReadAgain(cursor);
     }
 
     private void ReadAgain(ScheduleCursor cursor, WaitingRecords? into = null)
     {
-        (Cursor, Waiting, _read) = (cursor, into ?? new(), new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value)));
-        _isExtended |= HasNewestLevel && into is null; // A horizon holds only for the order in which it was drawn.
-        Copies.End();
-        Copies = new ReadyRecords(_group, _machine, Waiting, marksSpent: _isExtended);
+        Cursor = cursor;
+        Waiting = into ?? new();
+        _readTo = new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value));
+        _isExtended |= MayExtendCursor && into is null; // A horizon holds only for the order in which it was drawn.
+        Ready.End();
+        Ready = new ReadyRecords(_group, _machine, Waiting, marksSpent: _isExtended);
         Tail.End();
-        Tail = new UnstableTail(_group, _machine, later => Obey(later));
+        Tail = new UnstableTail(_group, _machine, later => ApplyRemovals(later));
     }
 
     private void Recount()
@@ -167,16 +174,16 @@ internal sealed class ScheduleReader
             foreach (RecordView record in batch.BoundedRecords())
             {
                 bytes += record.Bytes;
-                if (record.Offset < _read) continue;
+                if (record.Offset < _readTo) continue;
                 Instruction read = Instruction.Read(record, _hash, batch.MaxTimestamp, Config.DelayMs);
-                if (Add(read) && !(first?.DueMs <= read.Place.DueMs)) first = read.Place;
-                _read = record.Offset + 1;
+                if (Add(read) && (first is null || read.Place.DueMs < first.Value.DueMs)) first = read.Place;
+                _readTo = record.Offset + 1;
                 if (Waiting.Bytes - _countedBytes > UncountedBytesMax) FitMemory();
             }
         }
 
-        if (first is not null) Copies.Add(first.Value, batch.RecordCount);
-        _read = batch.NextOffset;
+        if (first is not null) Ready.Add(first.Value, batch.RecordCount);
+        _readTo = batch.NextOffset;
         return bytes;
     }
 
@@ -184,7 +191,7 @@ internal sealed class ScheduleReader
     private bool Add(in Instruction record)
     {
         int held = Waiting.Count;
-        Obey(record);
+        ApplyRemovals(record);
         if (record.IsCancellation && Waiting.Count == held) Waiting.AssumeOneCancelled();
         bool isDelivered = _group.Has(ReplicaFault.SkipBehind) ? Cursor!.HasPassed(record.Place) : Cursor!.IsDelivered(record.Place);
         if (record.IsCancellation || isDelivered || Tail.Removes(record.Id, record.Place.Offset)) return false;
@@ -192,11 +199,11 @@ internal sealed class ScheduleReader
         return true;
     }
 
-    private void Obey(in Instruction later)
+    private void ApplyRemovals(in Instruction later)
     {
         if (!later.Removes) return;
         bool sparesDue = !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo;
-        Waiting.Obey(later, sparesDue);
-        if (!sparesDue) Moving?.Obey(later);
+        Waiting.ApplyRemovals(later, sparesDue);
+        if (!sparesDue) InFlight?.ApplyRemovals(later);
     }
 }

@@ -6,15 +6,15 @@ namespace Chronik.Replication;
 /// <summary>Refuses a batch for a schedule while its producer can still hear why it could not be delivered.</summary>
 internal static class ScheduleRules
 {
-    private const int SourceBytes = 80; // The header that the copy gets, without the topic's name, and the lengths of the record's parts.
+    private const int SourceBytes = 80; // The header that a delivery adds, without the topic's name, and the lengths of the record's parts.
     private const double DayMs = TimeSpan.MillisecondsPerDay;
-    private const int Expansion = 16; // A move may expand a whole batch for one record.
+    private const int Expansion = 16; // A delivery may expand a whole batch for one record.
 
     // Due times, and the order of ids, follow from the timestamp.
     private static readonly BatchRefusal WithoutTime =
         new(KafkaError.NotEnoughReplicas, "no majority of the nodes agrees on the time yet. If this lasts, correct their clocks");
 
-    /// <summary>By how much a record's copy is larger, at most.</summary>
+    /// <summary>By how much a record grows in its delivery, at most.</summary>
     public static int AddedBytes(string topic) => SourceBytes + topic.Length + SpentMark.Bytes;
 
     /// <summary>How large a batch may be without its compression.</summary>
@@ -28,47 +28,50 @@ internal static class ScheduleRules
         return true;
     }
 
-    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, Schedule? held)
+    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, Schedule? current)
     {
         if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int added = DeliveryBatch.Overhead + SourceBytes + group.Name.Topic.Length;
         DeliverySizeLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.DeliveryBytes);
-        (int level, bool isClockDisputed) = (group.Node.Level(), group.Node.IsClockDisputed());
+        int level = group.Node.Level();
+        bool isClockDisputed = group.Node.IsClockDisputed();
         long room = ExpandedMax(group.Config);
-        (int number, long memory) = (-1, 0);
+        int recordIndex = -1;
+        long memory = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
-            number++;
+            recordIndex++;
             room -= record.Bytes;
             if (room < 0)
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
-            if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(number, flaw);
-            if (level < FeatureLevel.Recoverable && headers.NewerPart is { } part)
-                return BatchRefusal.Of(number, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}");
+            if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(recordIndex, flaw);
+            if (level < FeatureLevel.ExtendedSchedules && headers.NewerPart is { } part)
+                return BatchRefusal.Of(recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
             if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;
             if (headers.IsCancellation) continue;
-            if (record.IsValueSkipped) return BatchRefusal.Of(number, record.WhySkipped);
+            if (record.IsValueSkipped) return BatchRefusal.Of(recordIndex, record.WhySkipped);
             memory += WaitingRecords.RecordBytes + (headers.OwnId.IsEmpty ? 0 : WaitingIds.RecordBytes);
             if (headers.AtMs > latestMs)
-                return BatchRefusal.Of(number, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
+                return BatchRefusal.Of(recordIndex, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
-                return BatchRefusal.Of(number, $"{schedule.Target} is compacted, and needs a key");
+                return BatchRefusal.Of(recordIndex, $"{schedule.Target} is compacted, and needs a key");
             if (record.Bytes + added > limit.Bytes)
-                return BatchRefusal.Of(number, $"its copy has {record.Bytes + added} bytes, but {limit}");
+                return BatchRefusal.Of(recordIndex, $"its copy has {record.Bytes + added} bytes, but {limit}");
         }
 
-        return memory == 0 ? null : Shortage(group, held, memory);
+        return memory == 0 ? null : Shortage(group, current, memory);
     }
 
-    private static BatchRefusal? Shortage(GroupContext group, Schedule? held, long bytes)
+    private static BatchRefusal? Shortage(GroupContext group, Schedule? current, long bytes)
     {
         long max = group.Config.Schedule!.MaxRecords;
-        if (held?.Waiting >= max) return new(KafkaError.NotEnoughReplicas, $"{held.Waiting} records wait (schedule.max.records = {max})");
+        if (current is not null && current.Waiting >= max)
+            return new(KafkaError.NotEnoughReplicas, $"{current.Waiting} records wait (schedule.max.records = {max})");
         ScheduleMemory memory = group.Node.ScheduleMemory;
-        long leftOut = WaitingRecords.RecordBytes * (held?.LeftOut ?? 0);
+        long leftOut = WaitingRecords.RecordBytes * (current?.LeftOut ?? 0);
         if (memory.Account.Admits(group.Name.Topic, leftOut + bytes)) return null;
         return new(KafkaError.PolicyViolation, $"{memory.Shortage}. With this batch, they would need over {MemoryAccount.NewPercent} %");
     }

@@ -8,19 +8,21 @@ namespace Chronik.Replication;
 /// The ids and cancellations behind an open transaction. Those records cannot be delivered yet. But a cancellation outside of
 /// transactions is acknowledged, and so counts at once.
 /// </summary>
-/// <param name="obey">Gets each record that removes earlier ones for certain.</param>
-internal sealed class UnstableTail(GroupContext group, StateMachine machine, Action<Instruction> obey)
+/// <param name="applyRemovals">Gets each record that removes earlier ones for certain.</param>
+internal sealed class UnstableTail(GroupContext group, StateMachine machine, Action<Instruction> applyRemovals)
 {
     private const int EntryBytes = 200;
     private const int AlwaysAllowed = 5_000; // Entries, even if other partitions have filled the memory.
     private const int FullPercent = 88; // Above the limit for new records, and below the one at which partitions must shrink.
 
     private readonly KeyHash _hash = Instruction.HashOf(group.Id.Topic);
-    private readonly Queue<(long Offset, KeyId Id, long? RemovedOffset)> _entries = new();
+    private readonly Queue<Entry> _entries = new();
     private readonly Dictionary<KeyId, long> _removedAt = new(WaitingIds.Comparer);
     private readonly HashSet<long> _removedOffsets = [];
-    private KafkaOffset _read;
+    private KafkaOffset _readTo;
     private int _counted;
+
+    private readonly record struct Entry(long Offset, KeyId Id, long? RemovedOffset);
 
     public WaitingIds Ids { get; } = new();
 
@@ -28,17 +30,22 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     public bool IsFull => _entries.Count > AlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0, FullPercent);
 
-    private KafkaOffset Next => new(Math.Max(_read.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
+    private KafkaOffset Next => new(Math.Max(_readTo.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
 
     private LogScanner Scanner => field ??= new(group, machine, Read);
 
     public bool Removes(KeyId id, long offset) => _removedOffsets.Contains(offset) || _removedAt.GetValueOrDefault(id) > offset;
 
     /// <summary>Reads a part of the new records. It waits until all stable records are read.</summary>
-    public void ReadOn(KafkaOffset stableReadTo)
+    public void ReadMore(KafkaOffset stableReadTo)
     {
         Forget(stableReadTo.Value);
-        if (stableReadTo >= Scanner.End && !IsRead && !IsFull) Scanner.Step(_read = Next, machine.Log.NextOffset);
+        if (stableReadTo >= Scanner.End && !IsRead && !IsFull)
+        {
+            _readTo = Next;
+            Scanner.Step(_readTo, machine.Log.NextOffset);
+        }
+
         CountMemory(_entries.Count);
     }
 
@@ -46,7 +53,7 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     private void Forget(long before)
     {
-        while (_entries.TryPeek(out (long Offset, KeyId Id, long? RemovedOffset) entry) && entry.Offset < before)
+        while (_entries.TryPeek(out Entry entry) && entry.Offset < before)
         {
             _entries.Dequeue();
             Ids.Remove(entry.Id, entry.Offset);
@@ -75,13 +82,13 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
             foreach (RecordView record in batch.BoundedRecords())
             {
                 bytes += record.Bytes;
-                if (record.Offset < _read) continue;
+                if (record.Offset < _readTo) continue;
                 Add(Instruction.Read(record, _hash, batch.MaxTimestamp), isCertain: !batch.IsTransactional);
-                _read = record.Offset + 1;
+                _readTo = record.Offset + 1;
             }
         }
 
-        _read = batch.NextOffset;
+        _readTo = batch.NextOffset;
         return bytes;
     }
 
@@ -90,11 +97,11 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
         long offset = record.Place.Offset;
         long? removed = isCertain && record.RemovedOffset < offset ? record.RemovedOffset : null;
         if (record.Id == default && removed is null) return;
-        _entries.Enqueue((offset, record.Id, removed));
+        _entries.Enqueue(new Entry(offset, record.Id, removed));
         if (!record.IsCancellation) Ids.Add(record.Id, record.Named with { Replaces = isCertain && record.RemovesId });
         if (!isCertain) return;
         if (record.RemovesId) _removedAt[record.Id] = offset;
         if (removed is not null) _removedOffsets.Add(removed.Value);
-        obey(record);
+        applyRemovals(record);
     }
 }

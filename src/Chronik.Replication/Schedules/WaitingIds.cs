@@ -27,7 +27,7 @@ internal sealed class WaitingIds
 
     /// <summary>Clients know the key of the ids' hash, so they must not be able to choose a bucket.</summary>
     public static readonly EqualityComparer<KeyId> Comparer = EqualityComparer<KeyId>.Create(
-        (one, other) => one == other, id => HashCode.Combine(id.Low, id.High));
+        (left, right) => left == right, id => HashCode.Combine(id.Low, id.High));
 
     private const int SharedIdBytes = 300;
 
@@ -41,15 +41,24 @@ internal sealed class WaitingIds
     {
         if (id == default) return;
         _count++;
-        if (!_first.TryAdd(id, record)) (CollectionsMarshal.GetValueRefOrAddDefault(_further, id, out _) ??= [])[record.Offset] = record;
+        if (_first.TryAdd(id, record)) return;
+        ref Dictionary<long, NamedRecord>? further = ref CollectionsMarshal.GetValueRefOrAddDefault(_further, id, out _);
+        further ??= [];
+        further[record.Offset] = record;
     }
 
     public void Remove(KeyId id, long offset)
     {
-        if (_first.TryGetValue(id, out NamedRecord first) && first.Offset == offset) _first.Remove(id);
-        else if (!_further.TryGetValue(id, out Dictionary<long, NamedRecord>? further) || !further.Remove(offset)) return;
-        else if (further.Count == 0) _further.Remove(id);
-        _count--;
+        if (_first.TryGetValue(id, out NamedRecord first) && first.Offset == offset)
+        {
+            _first.Remove(id);
+            _count--;
+        }
+        else if (_further.TryGetValue(id, out Dictionary<long, NamedRecord>? further) && further.Remove(offset))
+        {
+            if (further.Count == 0) _further.Remove(id);
+            _count--;
+        }
     }
 
     /// <summary>Adds the records with an id to a list.</summary>

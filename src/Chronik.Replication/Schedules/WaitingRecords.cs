@@ -45,7 +45,7 @@ internal sealed class WaitingRecords
         WaitingRecord record = added.Place;
         WaitingRecord place = isBehind ? PlaceBehind(record) : record;
         if (record.Offset < _finished.ReadTo && place.CompareTo(_finished.Horizon) < 0) return;
-        if (Horizon?.CompareTo(place) <= 0)
+        if (Horizon is { } horizon && horizon.CompareTo(place) <= 0)
         {
             CountLeftOut(record.Offset);
             return;
@@ -61,7 +61,7 @@ internal sealed class WaitingRecords
 
     /// <summary>Removes the records that a later one replaces or cancels.</summary>
     /// <param name="sparesDue">A record that was due by then only loses its id: it was probably delivered, and is to be repeated.</param>
-    public void Obey(in Instruction later, bool sparesDue)
+    public void ApplyRemovals(in Instruction later, bool sparesDue)
     {
         if (later.RemovedOffset is { } offset) Remove(offset);
         if (!later.RemovesId) return;
@@ -86,11 +86,12 @@ internal sealed class WaitingRecords
         if (LeftOut > 1) LeftOut--;
     }
 
-    /// <summary>Moves the horizon, so that only the first half of the records stays in memory.</summary>
+    /// <summary>Lowers the horizon, so that only the first half of the records stays in memory.</summary>
     public void Halve()
     {
         List<WaitingRecord> places = new(Count);
-        places.AddRange(_behind.Select(PlaceBehind).Concat(_ahead.UnorderedItems.Select(item => item.Priority)).Where(Waits));
+        places.AddRange(_behind.Select(PlaceBehind).Where(Waits));
+        places.AddRange(_ahead.UnorderedItems.Select(item => item.Priority).Where(Waits));
         places.Sort();
         Horizon = places[places.Count / 2];
         foreach (WaitingRecord place in places.Skip(places.Count / 2))
@@ -109,7 +110,14 @@ internal sealed class WaitingRecords
     public long? FindOldest()
     {
         if (Count == 0) return _oldestLeftOut;
-        for (int steps = 0; !_idByOffset.ContainsKey(_oldest); steps++) _oldest = steps < Count ? _oldest + 1 : _idByOffset.Keys.Min();
+
+        // The next offset is usually near. After as many steps as there are records, a full search is cheaper.
+        for (int steps = 0; !_idByOffset.ContainsKey(_oldest); steps++)
+        {
+            if (steps < Count) _oldest++;
+            else _oldest = _idByOffset.Keys.Min();
+        }
+
         return Math.Min(_oldest, _oldestLeftOut ?? long.MaxValue);
     }
 
@@ -125,7 +133,8 @@ internal sealed class WaitingRecords
     public List<WaitingRecord> Next(int count, long untilMs = long.MaxValue)
     {
         List<WaitingRecord> next = FindBehind() is null ? [] : [.. _behind.Where(Waits).Take(count)];
-        if (next.FindIndex(record => record.DueMs > untilMs) is >= 0 and int early) return next[..early];
+        int firstNotDue = next.FindIndex(record => record.DueMs > untilMs);
+        if (firstNotDue >= 0) return next[..firstNotDue];
         int behind = next.Count;
         while (next.Count < count && _ahead.TryPeek(out _, out WaitingRecord record) && record.DueMs <= untilMs)
         {
@@ -139,7 +148,11 @@ internal sealed class WaitingRecords
 
     private static WaitingRecord PlaceBehind(WaitingRecord record) => record with { DueMs = BehindMs };
 
-    private void CountLeftOut(long offset) => (LeftOut, _oldestLeftOut) = (LeftOut + 1, Math.Min(offset, _oldestLeftOut ?? offset));
+    private void CountLeftOut(long offset)
+    {
+        LeftOut++;
+        if (_oldestLeftOut is null || offset < _oldestLeftOut) _oldestLeftOut = offset;
+    }
 
     private bool Waits(WaitingRecord record) => Contains(record.Offset);
 

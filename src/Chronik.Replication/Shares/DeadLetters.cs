@@ -7,14 +7,14 @@ namespace Chronik.Replication;
 internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IDeliverySource
 {
     /// <summary>A new leader's metadata may not have the group's setting yet.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MetadataGracePeriod = TimeSpan.FromSeconds(30);
 
     private readonly long _begunAt = group.Node.Time.GetTimestamp();
     private readonly string _topicId = $"{group.Id.Topic}";
 
     public string? Topic => ConfigOf(group, groupId)?.Topic;
 
-    public bool IsGivenUp => Topic is null && group.Node.Time.GetElapsedTime(_begunAt) > Patience;
+    public bool IsGivenUp => Topic is null && group.Node.Time.GetElapsedTime(_begunAt) > MetadataGracePeriod;
 
     public long Waiting => shares.DeadOf(groupId).Sum(range => range.Next - range.First);
 
@@ -42,7 +42,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         DeliveryBatch batch = newBatch(target);
         Fill(batch, dead, config);
         if (batch.Count == 0) return (null, $"not even the headers of a letter fit: {batch.Limit}");
-        ShareRange[] finished = [.. dead[..batch.Count].Select(one => new ShareRange(one.First, one.Next, 0, IsFinished: true))];
+        ShareRange[] finished = [.. dead[..batch.Count].Select(range => new ShareRange(range.First, range.Next, 0, IsFinished: true))];
         shares.FinishDead(groupId, finished);
         return (new DeliveryChange(groupId, batch.Build()) { Finished = group.Has(ReplicaFault.FinishDeadApart) ? [] : finished }, null);
     }
@@ -55,11 +55,12 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
     private void Fill(DeliveryBatch batch, ShareRange[] dead, DeadLetterConfig config)
     {
         bool copiesRecords = config.CopiesRecords && group.Node.Targets.MayCopy(config, group.Name.Topic);
-        string? whyNoCopy = copiesRecords ? "The record is no longer on the broker."
-            : config.CopiesRecords ? "The user who configured the group's letters may not read this topic."
-            : null;
+        string? whyNoCopy = null;
+        if (copiesRecords) whyNoCopy = "The record is no longer on the broker.";
+        else if (config.CopiesRecords) whyNoCopy = "The user who configured the group's letters may not read this topic.";
+
         RecordRewriter letters = new();
-        Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(one => one.First.Value) : [];
+        Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(range => range.First.Value) : [];
         RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
         {
             letters.Begin(record, dropped: DeadLetterHeaders.Prefix);

@@ -40,7 +40,8 @@ internal sealed class GroupDelivery(string groupId, ShareState state)
 
     public void Remove(IShareReader reader)
     {
-        if (!_waiting.Remove(reader) && ReferenceEquals(_offered, reader)) _offered = null;
+        if (_waiting.Remove(reader)) return;
+        if (ReferenceEquals(_offered, reader)) _offered = null;
     }
 
     /// <summary>Offers free records to the reader that has waited longest.</summary>

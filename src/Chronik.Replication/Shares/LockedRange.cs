@@ -17,6 +17,7 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// <summary>When the holder's lock ends; without a holder, when the pause does. 0 for neither.</summary>
     public long LockedUntilMs { get; init; }
 
+    /// <summary>True if the state has changed, and is not proposed to the log yet.</summary>
     public bool IsUnwritten { get; init; }
 
     public bool IsFree => Holder is null && LockedUntilMs == 0 && !IsFinished && Death == ShareDeath.None;
@@ -36,6 +37,11 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
         ? Fail(terms, ShareDeath.Exhausted)
         : Pause(terms, failedAtMs) with { Holder = null, IsUnwritten = true };
 
-    public LockedRange Pause(ShareTerms terms, long? fromMs) =>
-        this with { LockedUntilMs = fromMs is { } from && terms.PauseAfter(Deliveries) is > 0 and var pause ? from + pause : 0 };
+    /// <summary>Starts the backoff before the next delivery, if the group has one.</summary>
+    public LockedRange Pause(ShareTerms terms, long? fromMs)
+    {
+        if (fromMs is null) return this with { LockedUntilMs = 0 };
+        long pauseMs = terms.PauseAfter(Deliveries);
+        return this with { LockedUntilMs = pauseMs > 0 ? fromMs.Value + pauseMs : 0 };
+    }
 }

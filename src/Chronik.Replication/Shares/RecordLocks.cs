@@ -150,7 +150,7 @@ internal sealed class RecordLocks
     public bool TryAcknowledge(ShareMember member, IReadOnlyList<Acknowledgement> acknowledgements, long nowMs)
     {
         if (!Holds(member, acknowledgements)) return false;
-        Change(acknowledgements, (part, one) => part.Holder != member ? part : one.Type switch
+        Change(acknowledgements, (part, acknowledgement) => part.Holder != member ? part : acknowledgement.Type switch
         {
             AcknowledgeType.Release => part.GiveBack(Terms, nowMs),
             AcknowledgeType.Reject => part.Fail(Terms, ShareDeath.Rejected),
@@ -241,13 +241,13 @@ internal sealed class RecordLocks
     private bool Holds(ShareMember member, IReadOnlyList<Acknowledgement> acknowledgements)
     {
         int at = 0;
-        foreach (Acknowledgement one in acknowledgements)
+        foreach (Acknowledgement acknowledgement in acknowledgements)
         {
-            KafkaOffset from = one.First > _logStart ? one.First : _logStart;
-            if (from >= one.Next) continue; // The records were deleted meanwhile.
-            if (from < Start || one.Next > End) return false;
+            KafkaOffset from = acknowledgement.First > _logStart ? acknowledgement.First : _logStart;
+            if (from >= acknowledgement.Next) continue; // The records were deleted meanwhile.
+            if (from < Start || acknowledgement.Next > End) return false;
             while (_parts[at].Next <= from) at++;
-            for (int i = at; i < _parts.Count && _parts[i].First < one.Next; i++)
+            for (int i = at; i < _parts.Count && _parts[i].First < acknowledgement.Next; i++)
                 if (_parts[i].Holder != member) return false;
         }
 
@@ -285,7 +285,8 @@ internal sealed class RecordLocks
     private void Add(LockedRange part)
     {
         HasChanges |= part.IsUnwritten;
-        if (_changed.Count > 0 && _changed[^1] with { First = part.First, Next = part.Next } == part)
+        bool hasSameState = _changed.Count > 0 && _changed[^1] with { First = part.First, Next = part.Next } == part;
+        if (hasSameState)
             _changed[^1] = _changed[^1] with { Next = part.Next };
         else _changed.Add(part);
     }

@@ -18,7 +18,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private bool _isProposing;
     private bool _awaitsTransfer;
     private bool _hasLoggedLimit;
-    private (KafkaOffset Start, KafkaOffset End) _log; // When readers last heard of new records.
+    private (KafkaOffset Start, KafkaOffset End) _offeredLog; // When readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
 
     private long NowMs => (long)group.Node.Time.GetElapsedTime(0).TotalMilliseconds;
@@ -105,12 +105,13 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     /// <summary>Called after each step.</summary>
     public void AfterStep()
     {
-        Term? leads = leadership.IsServing ? leadership.Term : null;
-        if (leads != _term)
+        Term? servingTerm = leadership.IsServing ? leadership.Term : null;
+        if (servingTerm != _term)
         {
             Refuse(KafkaError.NotLeaderOrFollower);
-            (_term, _log) = (leads, default);
-            if (leads is not null)
+            _term = servingTerm;
+            _offeredLog = default;
+            if (servingTerm is not null)
                 foreach ((string id, ShareState state) in machine.Shares.Groups) _groups.Add(id, new GroupDelivery(id, state));
         }
 
@@ -121,8 +122,8 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             ProposeSoon();
         }
 
-        if (_groups.Count == 0 || _log == (machine.LogStartOffset, machine.Log.NextOffset)) return;
-        _log = (machine.LogStartOffset, machine.Log.NextOffset);
+        if (_groups.Count == 0 || _offeredLog == (machine.LogStartOffset, machine.Log.NextOffset)) return;
+        _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
         foreach (GroupDelivery records in _groups.Values)
         {
             if (machine.Shares.WithDead.Contains(records.GroupId)) ForgetDeleted(records);
@@ -251,7 +252,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private KafkaError Validate(CoordinatorOrder request, GroupDelivery? known)
     {
-        if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
+        if (group.Node.Level() < FeatureLevel.NewGroupProtocols) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
         if (request.Kind == ShareOrderKind.Reset && known is { Locks.IsAnyHeld: true }) return KafkaError.NonEmptyGroup;

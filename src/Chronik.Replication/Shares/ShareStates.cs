@@ -13,8 +13,11 @@ public sealed class ShareStates
 
     private const byte Finished = 1;
 
-    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead) =>
-        (Groups, WithDead) = (groups, withDead);
+    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead)
+    {
+        Groups = groups;
+        WithDead = withDead;
+    }
 
     /// <summary>By the group's id.</summary>
     public ImmutableSortedDictionary<string, ShareState> Groups { get; }
@@ -86,7 +89,8 @@ public sealed class ShareStates
         {
             KafkaOffset first = new(reader.ReadInt64());
             KafkaOffset next = new(reader.ReadInt64());
-            (short deliveries, byte state) = (reader.ReadInt16(), reader.ReadByte());
+            short deliveries = reader.ReadInt16();
+            byte state = reader.ReadByte();
             ShareDeath death = state == Finished ? ShareDeath.None : (ShareDeath)state;
             ranges[i] = new ShareRange(first, next, deliveries, state == Finished) { Death = death };
         }

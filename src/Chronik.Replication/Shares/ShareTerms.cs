@@ -32,6 +32,10 @@ public sealed record ShareTerms
 
     internal bool HasDeadLetters { get; init; }
 
-    internal long PauseAfter(int deliveries) =>
-        deliveries == 0 ? 0 : Math.Max(BackoffMs, Math.Min(BackoffMaxMs, (long)BackoffMs << Math.Min(deliveries - 1, 31)));
+    internal long PauseAfter(int deliveries)
+    {
+        if (deliveries == 0) return 0;
+        long doubledMs = (long)BackoffMs << Math.Min(deliveries - 1, 31);
+        return Math.Max(BackoffMs, Math.Min(BackoffMaxMs, doubledMs));
+    }
 }
