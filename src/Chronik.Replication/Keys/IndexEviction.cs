@@ -13,10 +13,12 @@ internal sealed class IndexEviction(GroupContext group)
     public string? Check(KeyIndex index)
     {
         if (!index.IsEvicted) return null;
-        (KeyMemory memory, TimeProvider time) = (group.Node.KeyMemory, group.Node.Time);
+        KeyMemory memory = group.Node.KeyMemory;
+        TimeProvider time = group.Node.Time;
         if (_evictedAt is not { } evictedAt)
         {
-            (_evictedAt, _neededBytes) = (time.GetTimestamp(), index.Bytes);
+            _evictedAt = time.GetTimestamp();
+            _neededBytes = index.Bytes;
             _pauseSeconds = Math.Clamp(2 * _pauseSeconds, 1, PauseSecondsMax);
             index.Clear();
         }

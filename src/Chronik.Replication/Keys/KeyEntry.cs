@@ -26,39 +26,62 @@ internal struct KeyEntry(IndexedRecord first, long version)
 {
     private const int ArrayOverhead = 24;
 
-    private long _countOrOnly = first.Bits;
+    private long _countOrOnly = first.Bits; // Without an array: the bits of the only record. Otherwise: the records in the array.
     private IndexedRecord[]? _records;
 
     // A deleted key has no version, so its tombstone is stored here, with all bits inverted. Deleting keys then needs no memory.
     private long _versionOrTombstone = first.IsTombstone ? 0 : Math.Max(0, version);
 
-    /// <summary>That of the last record with a version; 0 after a tombstone.</summary>
+    /// <summary>The version of the last record with a version; 0 after a tombstone.</summary>
     public readonly long Version => Math.Max(0, _versionOrTombstone);
 
-    public readonly int Count => Listed + (_versionOrTombstone < 0 ? 1 : 0);
+    public readonly int Count => StoredCount + (EndsWithTombstone ? 1 : 0);
 
     public readonly long ArrayBytes => _records is null ? 0 : ArrayOverhead + ((long)sizeof(long) * _records.Length);
 
-    private readonly int Listed => _records is null ? 1 : (int)_countOrOnly;
+    private readonly int StoredCount => _records is null ? 1 : (int)_countOrOnly;
 
-    public readonly IndexedRecord this[int index] =>
-        index == Listed ? new IndexedRecord(~_versionOrTombstone) : _records?[index] ?? new IndexedRecord(_countOrOnly);
+    private readonly bool EndsWithTombstone => _versionOrTombstone < 0;
+
+    public readonly IndexedRecord this[int index]
+    {
+        get
+        {
+            if (index == StoredCount) return new IndexedRecord(~_versionOrTombstone);
+            return _records is null ? new IndexedRecord(_countOrOnly) : _records[index];
+        }
+    }
 
     public void Add(IndexedRecord record, long version)
     {
-        if (_versionOrTombstone < 0) List(this[Listed]);
+        if (EndsWithTombstone) AppendToArray(this[StoredCount]);
         bool deletes = record is { IsTombstone: true, HasVersion: true };
-        if (!deletes) List(record);
-        _versionOrTombstone = deletes ? ~record.Bits : record.HasVersion ? version : Version;
+        if (deletes)
+        {
+            _versionOrTombstone = ~record.Bits;
+            return;
+        }
+
+        AppendToArray(record);
+        _versionOrTombstone = record.HasVersion ? version : Version;
     }
 
     /// <summary>Forgets the first records, but not all.</summary>
     public void Skip(int records)
     {
         if (records == 0) return;
-        int left = Listed - records;
-        if (left <= 1) (_countOrOnly, _records) = (this[records].Bits, null);
-        else (_countOrOnly, _records) = (left, _records![records..Listed]);
+        int left = StoredCount - records;
+        if (left <= 1)
+        {
+            _countOrOnly = this[records].Bits;
+            _records = null;
+        }
+        else
+        {
+            _records = _records![records..StoredCount];
+            _countOrOnly = left;
+        }
+
         if (left == 0) _versionOrTombstone = 0;
     }
 
@@ -80,7 +103,8 @@ internal struct KeyEntry(IndexedRecord first, long version)
     /// <summary>How many records lie before an offset.</summary>
     public readonly int CountBefore(long offset)
     {
-        (int low, int high) = (0, Count);
+        int low = 0;
+        int high = Count;
         while (low < high)
         {
             int middle = low + ((high - low) / 2);
@@ -95,18 +119,28 @@ internal struct KeyEntry(IndexedRecord first, long version)
     public readonly int IndexOf(long version)
     {
         int index = Count;
-        for (long next = Version; next >= version && --index >= 0;)
+        long next = Version;
+        while (next >= version)
+        {
+            index--;
+            if (index < 0) break;
             if (this[index].HasVersion) next--;
+        }
+
         return index;
     }
 
     /// <summary>A key whose last version lies before the log's start is new again. All replicas agree on that start.</summary>
-    public readonly long VersionFrom(long logStart) =>
-        Version > 0 && IndexOf(Version) is >= 0 and int index && this[index].Offset >= logStart ? Version : 0;
-
-    private void List(IndexedRecord record)
+    public readonly long VersionFrom(long logStart)
     {
-        int count = Listed;
+        if (Version == 0) return 0;
+        int index = IndexOf(Version);
+        return index >= 0 && this[index].Offset >= logStart ? Version : 0;
+    }
+
+    private void AppendToArray(IndexedRecord record)
+    {
+        int count = StoredCount;
         _records ??= [this[0], default];
         if (count == _records.Length) Array.Resize(ref _records, count + Math.Max(2, count / 2));
         _records[count] = record;

@@ -23,7 +23,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private readonly Lock _lock = new();
     private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
     private HashSet<KeyId>? _marked; // The keys with a mark in the batch that is being added.
-    private int _clearings;
+    private int _generation;
     private volatile bool _isEvicted;
 
     public string Topic => topic;
@@ -62,7 +62,8 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     /// <summary>Null for a key without records. Only for the replica's thread.</summary>
     public KeyState? StateOf(KeyId key, KafkaOffset logStart)
     {
-        (long? version, Mark? mark) = (EntryOf(key)?.VersionFrom(logStart.Value), MarkOf(key, logStart));
+        long? version = EntryOf(key)?.VersionFrom(logStart.Value);
+        Mark? mark = MarkOf(key, logStart);
         if (version is null && mark is null) return null;
         return new KeyState(Math.Max(version ?? 0, mark?.To ?? 0), mark?.To ?? 0);
     }
@@ -142,7 +143,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             }
 
             if (table.Count < capacity / 2 || memory.IsShort) table.TrimExcess();
-            Count(bytes + ((long)SlotBytes * (table.Capacity - capacity)));
+            AccountBytes(bytes + ((long)SlotBytes * (table.Capacity - capacity)));
             return capacity;
         }
     }
@@ -163,32 +164,39 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             Array.Clear(_tables);
             Array.Clear(_marks);
             Positions?.Clear();
-            _clearings++;
-            End = _addedTo = KafkaOffset.Zero;
-            Count(-Bytes);
+            _generation++;
+            _addedTo = KafkaOffset.Zero;
+            End = KafkaOffset.Zero;
+            AccountBytes(-Bytes);
         }
     }
 
-    private Mark? MarkOf(KeyId key, KafkaOffset logStart) =>
-        _marks[key.High % Tables] is { } marks && marks.TryGetValue(key, out Mark mark) && mark.Record.Offset >= logStart.Value
-            ? mark
-            : null;
+    private Mark? MarkOf(KeyId key, KafkaOffset logStart)
+    {
+        if (_marks[key.High % Tables] is not { } marks || !marks.TryGetValue(key, out Mark mark)) return null;
+        return mark.Record.Offset >= logStart.Value ? mark : null;
+    }
 
     /// <summary>
-    /// One record of each key, from an offset on: its mark, or else the first that compaction keeps. That place only moves forward, so
+    /// One record of each key, from an offset on: its mark, or else the first that compaction keeps. That place only advances, so
     /// pages may repeat a key, but never miss one. The replica gets the lock between two tables.
     /// </summary>
     private KeyLookup FindOneOfEach(KeyQuery query, KafkaOffset logStart, bool isCompacted)
     {
         PriorityQueue<IndexedRecord, long> firsts = new(); // The latest is on top.
         KafkaOffset end;
-        int clearings;
-        lock (_lock) (end, clearings) = (End, _clearings);
+        int generation;
+        lock (_lock)
+        {
+            end = End;
+            generation = _generation;
+        }
+
         for (int number = 0; number < Tables; number++)
         {
             lock (_lock)
             {
-                if (clearings != _clearings) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
+                if (generation != _generation) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
                 foreach ((KeyId key, KeyEntry entry) in _tables[number] ?? [])
                 {
                     if (entry[^1].IsTombstone || entry[^1].Offset < logStart.Value) continue;
@@ -220,14 +228,15 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             foreach ((KeyId key, Mark mark) in marks)
                 if (mark.Record.Offset < logStart.Value) marks.Remove(key);
             if (marks.Count < capacity / 2) marks.TrimExcess();
-            Count((long)SlotBytes * (marks.Capacity - capacity));
+            AccountBytes((long)SlotBytes * (marks.Capacity - capacity));
         }
     }
 
     private void AddMark(KeyId key, in RecordView record, long to)
     {
         TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(record, hasVersion: false), to);
-        (_marked ??= []).Add(key);
+        _marked ??= [];
+        _marked.Add(key);
     }
 
     /// <summary>Erasing copies a key's history, so it happens once for all marks of a batch. Returns the copied bytes.</summary>
@@ -242,22 +251,23 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     {
         if (EntryOf(key) is not { } entry || MarkOf(key, KafkaOffset.Zero) is not { } mark) return 0;
         Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
-        (KeyEntry? kept, int capacity) = (entry.After(mark.To, mark.Record.Offset), table.Capacity);
+        KeyEntry? kept = entry.After(mark.To, mark.Record.Offset);
+        int capacity = table.Capacity;
         if (kept is null) table.Remove(key);
         else table[key] = kept.Value;
 
         // Marks are accepted when memory is short, so the keys that they empty must pay for them soon.
         if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
-        Count((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
+        AccountBytes((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
         return entry.ArrayBytes;
     }
 
     private void AddHeaders(in RecordView record)
     {
-        foreach (RecordHeaderView one in record.Headers)
+        foreach (RecordHeaderView recordHeader in record.Headers)
         {
-            if (!Ascii.Equals(one.Key, header)) continue;
-            KeyId value = IdOf(one.Value);
+            if (!Ascii.Equals(recordHeader.Key, header)) continue;
+            KeyId value = IdOf(recordHeader.Value);
             if (EntryOf(value)?[^1].Offset != record.Offset.Value) Add(value, record, VersionHeader.Missing);
         }
     }
@@ -268,7 +278,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         Dictionary<KeyId, T> table = tables[key.High % Tables] ??= [];
         int capacity = table.Capacity;
         if (table.Count == capacity && !table.ContainsKey(key))
-            Count((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
+            AccountBytes((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
         return table;
     }
 
@@ -282,15 +292,16 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         long bytes = entry.ArrayBytes;
         if (isKnown) entry.Add(indexed, version);
         else entry = new KeyEntry(indexed, version);
-        if (entry.ArrayBytes != bytes) Count(entry.ArrayBytes - bytes);
+        if (entry.ArrayBytes != bytes) AccountBytes(entry.ArrayBytes - bytes);
     }
 
-    private void Count(long bytes)
+    private void AccountBytes(long bytes)
     {
         Bytes += bytes;
         if (hasVersions) memory.AddForVersions(topic, bytes);
         else memory.Resize(this, Bytes);
     }
 
+    /// <summary>A deletion mark: a record that erases its key's versions up to <paramref name="To"/>.</summary>
     private readonly record struct Mark(IndexedRecord Record, long To);
 }

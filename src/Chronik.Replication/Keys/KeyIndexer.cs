@@ -17,16 +17,19 @@ internal sealed class KeyIndexer(
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromMinutes(1); // Each attempt may read the whole log.
 
-    private (KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo) _swept;
+    private RemovalOffsets _swept;
     private KafkaOffset _tombstonesTo;
     private KafkaOffset _cleanedTo;
-    private int _unswept; // Tables.
+    private int _tablesToSweep;
     private IndexEviction _eviction = new(group);
     private TimeSpan _pause = Pause;
     private bool _isScheduled;
     private bool _isStopped; // Inside a batch, so the later batches of this step must not be added.
     private bool _wasComplete;
     private string? _damage; // Reporting it steps the replica, which must not happen inside another step.
+
+    /// <summary>How far retention and compaction have removed records from the log.</summary>
+    private readonly record struct RemovalOffsets(KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo);
 
     private bool IsForHeader => task == ReplicaTask.IndexHeader;
 
@@ -68,13 +71,15 @@ internal sealed class KeyIndexer(
         Report(index, problem: null);
         index.Positions?.Close();
         index.Clear();
-        (Index, _eviction) = (null, new IndexEviction(group));
+        Index = null;
+        _eviction = new IndexEviction(group);
     }
 
     public void TaskDue()
     {
         if (_damage is not null) damage.Report(_damage);
-        (_damage, _isScheduled) = (null, false);
+        _damage = null;
+        _isScheduled = false;
         Advance();
         if (Index is { IsFitToLead: false }) transfer.TransferAway();
     }
@@ -87,13 +92,14 @@ internal sealed class KeyIndexer(
         if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) return; // Writes wait for the keys, so those come first.
         string? problem = _eviction.Check(index);
         SkipDeleted(index);
-        problem ??= MissingRecords() ?? (index.End < stable ? Read(index) : null);
+        problem ??= MissingRecords();
+        if (problem is null && index.End < stable) problem = Read(index);
         Report(index, problem);
         if (index.End >= stable && problem is null) _eviction.IndexCompleted();
         if (HasVersions) TellLeader(index, stable);
         Sweep(index);
-        _isScheduled = problem is not null || index.End < stable || _unswept > 0;
-        if (_isScheduled) group.Effects.Schedule(task, problem is null || _unswept > 0 ? TimeSpan.Zero : _pause);
+        _isScheduled = problem is not null || index.End < stable || _tablesToSweep > 0;
+        if (_isScheduled) group.Effects.Schedule(task, problem is null || _tablesToSweep > 0 ? TimeSpan.Zero : _pause);
     }
 
     private void SkipDeleted(KeyIndex index)
@@ -118,9 +124,14 @@ internal sealed class KeyIndexer(
 
     private void Report(KeyIndex index, string? problem)
     {
-        if (problem is not null && index.Problem is null) group.Effects.Log($"{Subject} waits: {problem}");
-        if (problem is null && index.Problem is not null) group.Effects.Log($"{Subject} no longer waits");
-        if (problem is null != index.Problem is null) group.Node.KeyMemory.CountBlocked(problem is null ? -1 : 1);
+        bool isBlocked = problem is not null;
+        bool wasBlocked = index.Problem is not null;
+        if (isBlocked != wasBlocked)
+        {
+            group.Effects.Log(isBlocked ? $"{Subject} waits: {problem}" : $"{Subject} no longer waits");
+            group.Node.KeyMemory.CountBlocked(isBlocked ? 1 : -1);
+        }
+
         index.Problem = problem;
     }
 
@@ -138,9 +149,11 @@ internal sealed class KeyIndexer(
     {
         try
         {
-            (_isStopped, _pause) = (!index.MayGrow, Pause);
+            _isStopped = !index.MayGrow;
+            _pause = Pause;
             if (!_isStopped) Scanner.Step(index.End);
-            return _isStopped ? _eviction.Check(index) ?? group.Node.KeyMemory.Shortage : null;
+            if (!_isStopped) return null;
+            return _eviction.Check(index) ?? group.Node.KeyMemory.Shortage;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {
@@ -170,16 +183,22 @@ internal sealed class KeyIndexer(
     private void Sweep(KeyIndex index)
     {
         PartitionLog log = machine.Log;
-        (KafkaOffset, KafkaOffset, KafkaOffset) removed = (log.LogStartOffset, log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo);
+        RemovalOffsets removed = new(log.LogStartOffset, log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo);
         if (removed != _swept) _eviction.LogShrank();
-        if (_unswept == 0 && removed != _swept)
+        if (_tablesToSweep == 0 && removed != _swept)
         {
-            (_swept, _unswept) = (removed, KeyIndex.Tables);
+            _swept = removed;
+            _tablesToSweep = KeyIndex.Tables;
             index.Positions?.Clear();
         }
 
-        (KafkaOffset cleanedTo, KafkaOffset tombstonesTo) = MayBeCompacted ? (log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo) : default;
-        for (int slots = 0; _unswept > 0 && slots < SweptSlots;)
-            slots += index.Sweep(--_unswept, log.LogStartOffset, cleanedTo, tombstonesTo);
+        KafkaOffset cleanedTo = MayBeCompacted ? log.Cleaning.CleanedTo : KafkaOffset.Zero;
+        KafkaOffset tombstonesTo = MayBeCompacted ? log.Cleaning.TombstonesTo : KafkaOffset.Zero;
+        int slots = 0;
+        while (_tablesToSweep > 0 && slots < SweptSlots)
+        {
+            _tablesToSweep--;
+            slots += index.Sweep(_tablesToSweep, log.LogStartOffset, cleanedTo, tombstonesTo);
+        }
     }
 }

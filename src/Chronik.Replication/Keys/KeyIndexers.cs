@@ -21,7 +21,8 @@ internal sealed class KeyIndexers(GroupContext group, StateMachine machine, Dama
 
     public void TaskDue(ReplicaTask task)
     {
-        (task == ReplicaTask.IndexKeys ? _keys : _header)?.TaskDue();
+        if (task == ReplicaTask.IndexKeys) _keys.TaskDue();
+        else _header?.TaskDue();
         _header?.Advance();
     }
 

@@ -51,7 +51,12 @@ internal sealed class KeyMemory(long limit)
 
     private void Set(KeyIndex index, long bytes)
     {
-        if (!_evictable.TryGetValue(index.Topic, out Dictionary<KeyIndex, long>? sizes)) _evictable[index.Topic] = sizes = [];
+        if (!_evictable.TryGetValue(index.Topic, out Dictionary<KeyIndex, long>? sizes))
+        {
+            sizes = [];
+            _evictable[index.Topic] = sizes;
+        }
+
         _all.Add(index.Topic, bytes - sizes.GetValueOrDefault(index));
         if (bytes > 0) sizes[index] = bytes;
         else sizes.Remove(index);
@@ -66,7 +71,7 @@ internal sealed class KeyMemory(long limit)
         {
             while (_evictable.Keys.MaxBy(_all.UsedBy) is { } largest && !_all.Admits(largest, 0))
             {
-                KeyIndex index = _evictable[largest].MaxBy(one => one.Value).Key;
+                KeyIndex index = _evictable[largest].MaxBy(size => size.Value).Key;
                 Set(index, 0);
                 index.Evict();
             }

@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
+/// <summary>A read by key: its last record, or a page of its history.</summary>
 /// <param name="FromOffset">Where the history begins; negative for only the last record.</param>
 /// <param name="FromVersion">If above 0, the history begins no earlier than this version.</param>
 internal readonly record struct KeyQuery(
@@ -10,6 +11,7 @@ internal readonly record struct KeyQuery(
     public bool IsForLast => FromOffset < 0;
 }
 
+/// <summary>The current version of a key.</summary>
 /// <param name="DeletedTo">A deletion mark has erased the versions up to this one.</param>
 internal readonly record struct KeyState(long Version, long DeletedTo)
 {
@@ -21,5 +23,6 @@ internal readonly record struct KeyState(long Version, long DeletedTo)
     }
 }
 
+/// <summary>The answer of a <see cref="KeyIndex"/> to a <see cref="KeyQuery"/>.</summary>
 /// <param name="End">The index has all records before this offset.</param>
 internal readonly record struct KeyLookup(KafkaOffset End, long Version, IndexedRecord[] Records, bool HasMore, long DeletedTo = 0);

@@ -27,10 +27,12 @@ internal sealed record KeyRead(
         bool isBehind = found.End < view.LastStableOffset && fault != ReplicaFault.ReadBeforeIndexed;
 
         // A header's index answers for the part of the log that it has.
-        if (isBehind && (query.Kind != KeyQueryKind.Header || found.End.Value <= Math.Max(0, query.FromOffset))) return null;
+        bool mayAnswerPartly = query.Kind == KeyQueryKind.Header && found.End.Value > Math.Max(0, query.FromOffset);
+        if (isBehind && !mayAnswerPartly) return null;
         KafkaOffset next = isBehind ? found.End : KafkaOffset.Unknown;
         if (found.Records is not [.., var last]) return new KeyRead(found.Version, found.DeletedTo, found.End, next, default, 0);
-        Collector page = new(view.Log, view.Keys?.Positions, found.Records, query.Kind == KeyQueryKind.AllKeys ? new() : null);
+        RecordBatchBuilder? keysOnly = query.Kind == KeyQueryKind.AllKeys ? new() : null;
+        Collector page = new(view.Log, view.Keys?.Positions, found.Records, keysOnly);
         if (!page.TryFill()) return null;
 
         // A newer record has made compaction remove a wanted one meanwhile. The index knows that record now.
@@ -63,12 +65,14 @@ internal sealed record KeyRead(
 
         public KafkaOffset? Next => _done < wanted.Length ? new KafkaOffset(wanted[_done].Offset) : null;
 
+        private bool HasRoom => (keys?.RecordBytes ?? _batches.WrittenCount) < PageBytes && ReadBytes < ReadBytesMax;
+
         private RecordBatchFilter Filter => field ??= new();
 
         /// <summary>False if retention has deleted a wanted batch.</summary>
         public bool TryFill()
         {
-            while (Next is { } next && (keys?.RecordBytes ?? _batches.WrittenCount) < PageBytes && ReadBytes < ReadBytesMax)
+            while (Next is { } next && HasRoom)
             {
                 RecordPositions.Batch? known = positions?.Find(next);
                 bool wantsMany = _done + SingleReadsMax < wanted.Length && wanted[_done + SingleReadsMax].Offset <= known?.Last.Value;
@@ -90,13 +94,16 @@ internal sealed record KeyRead(
             return true;
         }
 
-        private bool TryReadBatch(KafkaOffset offset, RecordPositions? cache) =>
-            offset < log.WalkWhile(() => Next == offset, offset, log.NextOffset, maxBytes: 1, (in batch) =>
+        private bool TryReadBatch(KafkaOffset offset, RecordPositions? cache)
+        {
+            KafkaOffset readTo = log.WalkWhile(() => Next == offset, offset, log.NextOffset, maxBytes: 1, (in batch) =>
             {
                 if (batch.RecordCount > 0) _batches.Write(Filter.Apply(batch, Take));
                 SkipBefore(batch.NextOffset);
                 cache?.Add(log, batch);
             });
+            return readTo > offset;
+        }
 
         /// <summary>True if the whole record belongs in the page.</summary>
         private bool Take(in RecordView record)
@@ -104,7 +111,9 @@ internal sealed record KeyRead(
             ReadBytes += record.Bytes;
             SkipBefore(record.Offset);
             if (Next != record.Offset) return false;
-            (LastFound, _done, _found) = (record.Offset.Value, _done + 1, _found + 1);
+            LastFound = record.Offset.Value;
+            _done++;
+            _found++;
             keys?.Add(timestamp: 0, record.Key.ToArray(), []);
             return keys is null;
         }

@@ -5,7 +5,7 @@ namespace Chronik.Replication;
 
 /// <summary>
 /// Decides on the leader whether each record is the next version of its key. The index knows the committed versions, and this class those
-/// that the leader has proposed since. Followers never judge.
+/// that the leader has proposed since. Followers never validate.
 /// </summary>
 internal sealed class KeyVersions(GroupContext group, StateMachine machine)
 {
@@ -20,23 +20,23 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     private readonly HashSet<KeyId> _counted = []; // The keys of the batch, also those without a version.
     private readonly List<(KafkaOffset Batch, long Bytes)> _reserved = [];
     private Queue<(KeyId Key, Proposed Record)> _proposed = new();
-    private (Term Term, KafkaOffset From) _known; // This leadership has judged all records from this offset on.
+    private (Term Term, KafkaOffset From) _validated; // This leadership has validated all records from this offset on.
 
     private KeyMemory Memory => group.Node.KeyMemory;
 
-    /// <summary>Why no version can be judged at the moment; null if they can.</summary>
+    /// <summary>Why no version can be validated at the moment; null if they can.</summary>
     /// <param name="next">The offset of the next batch.</param>
     public string? Delay(KafkaOffset next)
     {
-        if (_known.Term != group.Core.Term)
+        if (_validated.Term != group.Core.Term)
         {
             if (!group.Has(ReplicaFault.KeepProposedVersions)) RollBack(KafkaOffset.Zero);
-            _known = (group.Core.Term, next);
+            _validated = (group.Core.Term, next);
         }
 
         KeyIndex index = machine.Keys!;
         ForgetIndexed(index.End);
-        bool isBehind = index.End < _known.From && !group.Has(ReplicaFault.JudgeBeforeIndexed);
+        bool isBehind = index.End < _validated.From && !group.Has(ReplicaFault.JudgeBeforeIndexed);
         return index.Problem ?? (isBehind ? $"the key index is being built: it is at offset {index.End} of {next}" : null);
     }
 
@@ -46,10 +46,14 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         RecordBatchView batch = new(request.Batch.Span);
         if (batch.IsControl) return null;
         if (batch.IsTransactional) return new(KafkaError.InvalidRecord, "a topic with key.index=versions takes no transactions");
-        BatchRefusal? refusal = Judge(batch, request, next);
+        BatchRefusal? refusal = Validate(batch, request, next);
         if (refusal is null && !group.Has(ReplicaFault.IgnoreProposedVersions))
         {
-            foreach ((KeyId key, Proposed record) in _ofBatch) _proposed.Enqueue((key, _newest[key] = record));
+            foreach ((KeyId key, Proposed record) in _ofBatch)
+            {
+                _newest[key] = record;
+                _proposed.Enqueue((key, record));
+            }
         }
 
         _ofBatch.Clear();
@@ -62,31 +66,34 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     public void Release()
     {
         if (_reserved.Count == 0) return;
-        if (_known.Term == group.Core.Term) ForgetIndexed(machine.Keys!.End);
+        if (_validated.Term == group.Core.Term) ForgetIndexed(machine.Keys!.End);
         else if (!group.Has(ReplicaFault.KeepProposedVersions)) RollBack(KafkaOffset.Zero);
     }
 
     /// <summary>Forgets the batches from an offset on, which the Raft core has not taken.</summary>
     public void RollBack(KafkaOffset from)
     {
-        _proposed = new(_proposed.Where(one => one.Record.Offset < from));
+        _proposed = new(_proposed.Where(proposal => proposal.Record.Offset < from));
         _newest.Clear();
         foreach ((KeyId key, Proposed record) in _proposed) _newest[key] = record;
         while (_reserved is [.., var last] && last.Batch >= from) Unreserve(_reserved.Count - 1, 1);
     }
 
-    private BatchRefusal? Judge(in RecordBatchView batch, BatchAppend request, KafkaOffset next)
+    private BatchRefusal? Validate(in RecordBatchView batch, BatchAppend request, KafkaOffset next)
     {
-        (int number, long bytes) = (0, 0);
+        int number = 0;
+        long bytes = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
             long version = VersionHeader.Read(record);
             if (VersionedRecords.Flaw(group, record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
             KeyState? known = StateOf(key);
-            (KeyState current, long? mark) = (known ?? default, DeletionMark.Read(record));
+            KeyState current = known ?? default;
+            long? mark = DeletionMark.Read(record);
             bytes += _counted.Add(key) ? ProposedBytes + GrowthOf(key) : RecordBytes;
-            bool needsMemory = mark is null ? !(record.IsValueNull && current.Version > 0) : current.DeletedTo == 0;
+            bool deletesKey = record.IsValueNull && current.Version > 0;
+            bool needsMemory = mark is null ? !deletesKey : current.DeletedTo == 0;
             string? obstacle = needsMemory ? Shortage(bytes, isNewKey: known is null, isMark: mark is not null) : null;
             obstacle ??= mark is { } to ? ConflictOfMark(to, known, request.MayRead) : Conflict(version, current.Version, request.MayRead);
             if (obstacle is not null) return BatchRefusal.Of(number, obstacle, KafkaError.PolicyViolation);
@@ -128,28 +135,36 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
             if (_newest.GetValueOrDefault(oldest.Key) == oldest.Record) _newest.Remove(oldest.Key);
         }
 
-        if (end > _known.From) _known.From = end;
+        if (end > _validated.From) _validated.From = end;
         int indexed = 0;
         while (indexed < _reserved.Count && _reserved[indexed].Batch < end) indexed++;
         Unreserve(0, indexed);
     }
 
     /// <summary>Null for a key without records.</summary>
-    private KeyState? StateOf(KeyId key) => _ofBatch.TryGetValue(key, out Proposed proposed) || _newest.TryGetValue(key, out proposed)
-        ? proposed.State
-        : machine.Keys!.StateOf(key, machine.LogStartOffset);
+    private KeyState? StateOf(KeyId key)
+    {
+        if (_ofBatch.TryGetValue(key, out Proposed inBatch)) return inBatch.State;
+        if (_newest.TryGetValue(key, out Proposed proposed)) return proposed.State;
+        return machine.Keys!.StateOf(key, machine.LogStartOffset);
+    }
 
     private string? Shortage(long bytes, bool isNewKey, bool isMark)
     {
-        int percent = isNewKey ? MemoryAccount.NewPercent : isMark ? MarksPercent : KnownKeysPercent;
+        int percent = KnownKeysPercent;
+        if (isNewKey) percent = MemoryAccount.NewPercent;
+        else if (isMark) percent = MarksPercent;
         if (Memory.Versions.Admits(group.Name.Topic, bytes, percent)) return null;
         string advice = Memory.Versions.Admits(group.Name.Topic, ProposedBytes, percent) ? ". A smaller batch may fit" : "";
         return $"{(isNewKey ? "its key is new, and " : "")}{Memory.Shortage}. With this batch, they would pass {percent} %{advice}";
     }
 
-    private static string? Conflict(long version, long current, bool mayRead) => version == VersionHeader.Missing || version == current + 1
-        ? null
-        : $"version {version} is not the next version of its key{(mayRead ? $", which is at version {current}" : "")}";
+    private static string? Conflict(long version, long current, bool mayRead)
+    {
+        if (version == VersionHeader.Missing || version == current + 1) return null;
+        string detail = mayRead ? $", which is at version {current}" : "";
+        return $"version {version} is not the next version of its key{detail}";
+    }
 
     /// <summary>Marks never go back, so that a key's newest mark says all that its earlier ones did.</summary>
     private string? ConflictOfMark(long to, KeyState? known, bool mayRead)

@@ -14,8 +14,11 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
     private const int OverheadBytes = 160; // The objects of one batch.
 
     // Batches that share an offset are equal, so a search for one offset finds its batch.
-    private static readonly Comparer<Batch> ByOffsets =
-        Comparer<Batch>.Create((one, other) => one.Last < other.First ? -1 : one.First > other.Last ? 1 : 0);
+    private static readonly Comparer<Batch> ByOffsets = Comparer<Batch>.Create((left, right) =>
+    {
+        if (left.Last < right.First) return -1;
+        return left.First > right.Last ? 1 : 0;
+    });
 
     private readonly SortedSet<Batch> _batches = new(ByOffsets);
     private readonly Lock _lock = new();
@@ -34,7 +37,7 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
         {
             if (_batches.TryGetValue(added, out Batch outdated)) Remove(outdated);
             while (budget.IsSpent && _batches.Count > 0) Remove(_batches.Min);
-            if (!budget.IsSpent && !_isClosed && _batches.Add(added)) Count(OverheadBytes + added.Layout.Bytes);
+            if (!budget.IsSpent && !_isClosed && _batches.Add(added)) AccountBytes(OverheadBytes + added.Layout.Bytes);
         }
     }
 
@@ -48,7 +51,7 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
         lock (_lock)
         {
             _batches.Clear();
-            Count(-_bytes);
+            AccountBytes(-_bytes);
         }
     }
 
@@ -61,10 +64,10 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
     private void Remove(Batch batch)
     {
         _batches.Remove(batch);
-        Count(-OverheadBytes - batch.Layout.Bytes);
+        AccountBytes(-OverheadBytes - batch.Layout.Bytes);
     }
 
-    private void Count(long bytes)
+    private void AccountBytes(long bytes)
     {
         _bytes += bytes;
         budget.Add(bytes);
