@@ -71,7 +71,7 @@ internal interface IReplicaEffects
     void Send(NodeId to, SnapshotMessage message);
 
     /// <summary>Sends a batch to the leader of another partition. Always answered with <see cref="Replica.DeliverySent"/>.</summary>
-    void Send(Delivery move);
+    void Send(Delivery delivery);
 
     void Report(ReplicaReport report);
 

@@ -72,7 +72,7 @@ internal interface IReplicaMeters
     {
     }
 
-    /// <summary>The time from the due time of a move's first record until the move begins.</summary>
+    /// <summary>The time from the due time of a delivery's first record until the delivery begins.</summary>
     void DeliveredLate(TimeSpan time)
     {
     }

@@ -86,6 +86,6 @@ public sealed record PartitionLimits
     /// <summary>How often retention is applied (Kafka: log.retention.check.interval.ms). Key: chronik.retention-check-interval.</summary>
     public TimeSpan RetentionCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The largest batch that the broker moves to another partition. Key: chronik.gateway.max-request-bytes.</summary>
+    /// <summary>The largest batch that the broker delivers to another partition. Key: chronik.gateway.max-request-bytes.</summary>
     internal int DeliveryBytes { get; init; } = 100 << 20;
 }

@@ -33,11 +33,11 @@ internal enum ReplicaFault
     ReadBeforeIndexed, // A read by key is answered before the index has the committed records.
     KeepStaleKeys, // An index reads on, although compaction has removed tombstones that it has not seen.
     IndexAborted, // The index has the records of aborted transactions.
-    DeliverBeforeCommit, // A mover sends a batch whose entry is not committed.
-    RenumberDelivery, // A new leader repeats the open move with a new producer id.
-    ForgetOpenDelivery, // A new leader does not repeat the open move.
-    DropRefusedDelivery, // A move counts as done although its target has refused it.
-    DeliverEarly, // A move also takes the records that will soon be due.
+    DeliverBeforeCommit, // A sender sends a batch whose entry is not committed.
+    RenumberDelivery, // A new leader repeats the open delivery with a new producer id.
+    ForgetOpenDelivery, // A new leader does not repeat the open delivery.
+    DropRefusedDelivery, // A delivery counts as done although its target has refused it.
+    DeliverEarly, // A delivery also takes the records that will soon be due.
     DeliverBeforeRead, // A schedule delivers before it has read all cancellations.
     DeliverAborted, // A schedule delivers the records of aborted transactions.
     SkipBehind, // A record counts as delivered because the cursor had passed its time when it appeared.

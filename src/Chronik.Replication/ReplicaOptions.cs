@@ -5,7 +5,7 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>Shared by all replicas of a node.</summary>
+/// <summary>The services and settings that are shared by all replicas of a node.</summary>
 internal sealed record ReplicaServices(
     NodeStorage Storage, BufferPool Buffers, TimeProvider Time, INodes Nodes, IReplicaMeters Meters, PartitionLimits Limits)
 {
@@ -57,6 +57,7 @@ internal sealed record ReplicaServices(
     private static long HeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 }
 
+/// <summary>The identity and the settings of one replica.</summary>
 /// <param name="Voters">The first voters of the group; empty for a replica that learns its members from the leader.</param>
 internal sealed record ReplicaOptions(
     TopicPartition Name, PartitionId Group, ImmutableArray<NodeId> Voters, TopicConfig Config, RaftOptions Raft)

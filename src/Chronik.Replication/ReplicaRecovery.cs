@@ -8,19 +8,19 @@ namespace Chronik.Replication;
 /// <summary>Opens a replica's log and its Raft core from the state that a restart has found on disk.</summary>
 internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices node)
 {
-    private readonly RecoveredGroup? _found = node.Storage.TakeRecovered(options.Group);
+    private readonly RecoveredGroup? _recovered = node.Storage.TakeRecovered(options.Group);
     private Membership? _members; // At the checkpoint.
 
     /// <param name="damaged">Called if stored bytes are damaged; then the replica cannot be opened.</param>
     public StateMachine OpenLog(Action<ReplicaDamaged> damaged)
     {
         ProducerStates producers = new(node.Limits.PartitionProducers);
-        ReadOnlyMemory<byte> state = _found?.Checkpoint?.State ?? default;
+        ReadOnlyMemory<byte> state = _recovered?.Checkpoint?.State ?? default;
         try
         {
             (_members, EpochHistory epochs) = ReplicaState.Read(state, producers);
             PartitionLog log = node.Storage.OpenLog(options.Group, StateMachine.LogOptionsOf(options.Config, options));
-            KafkaOffset appliedNext = _found?.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
+            KafkaOffset appliedNext = _recovered?.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
             StateMachine machine = new(options, node, log, epochs, producers, ReplicaState.ReadParts(state), appliedNext);
             machine.ForgetAborted();
             return machine;
@@ -35,8 +35,8 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
     public RaftCore OpenCore(out HeldPayloads held)
     {
         IReadOnlyList<LogEntry> entries = EntriesWithMembers();
-        HardState hardState = _found?.HardState ?? new HardState(Term.Zero, NodeId.None);
-        Checkpoint? checkpoint = _found?.Checkpoint;
+        HardState hardState = _recovered?.HardState ?? new HardState(Term.Zero, NodeId.None);
+        Checkpoint? checkpoint = _recovered?.Checkpoint;
         RaftCore core = new(options.Raft, new RaftRestart
         {
             HardState = options.PlantedFault == ReplicaFault.ForgetVote ? hardState with { Vote = NodeId.None } : hardState,
@@ -61,12 +61,12 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
 
     /// <summary>True if an exception means that stored bytes are damaged, while the disk itself works.</summary>
     public static bool IsDamage(Exception failure, ReplicaServices node) =>
-        failure is StorageException { IsDamage: true } or InvalidDataException && node.Storage.Failure is null;
+        failure is (StorageException { IsDamage: true } or InvalidDataException) && node.Storage.Failure is null;
 
     /// <summary>The recovered entries. Those that change the membership have their payload.</summary>
     private IReadOnlyList<LogEntry> EntriesWithMembers()
     {
-        IReadOnlyList<LogEntry> found = _found?.Entries ?? [];
+        IReadOnlyList<LogEntry> found = _recovered?.Entries ?? [];
         if (!found.Any(entry => entry.Kind == EntryKind.Membership)) return found;
         return [.. found.Select(entry => entry.Kind == EntryKind.Membership
             ? entry with { Payload = node.Storage.Wal.Read(options.Group, entry.Index) } : entry)];

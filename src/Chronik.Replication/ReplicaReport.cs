@@ -3,6 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
+/// <summary>An event that a replica reports to its node.</summary>
 internal abstract record ReplicaReport;
 
 /// <summary>The replica may vote again, and has everything that its node had lost.</summary>

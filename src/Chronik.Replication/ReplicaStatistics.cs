@@ -4,7 +4,10 @@ using Chronik.Raft;
 
 namespace Chronik.Replication;
 
-/// <summary>The replica writes this after each step, without a lock or an allocation; any thread may read it.</summary>
+/// <summary>
+/// A replica's position and its followers' lag. The replica writes them after each step, without a lock or an allocation; any thread may
+/// read it.
+/// </summary>
 internal sealed class ReplicaStatistics
 {
     private volatile FollowerStatistics[] _followers = [];
@@ -76,8 +79,9 @@ internal sealed class ReplicaStatistics
         bool hasEnd = reply.NextOffset != KafkaOffset.Unknown; // A sleeping core ignores the reply.
         KafkaOffset end = core.IsAsleep && progress.Match >= core.LastIndex ? core.NextOffset : progress.NextOffset;
         follower.ReportedEnd = hasEnd ? end : KafkaOffset.Unknown;
-        if (progress.Match >= core.LastIndex) follower.Has(core.NextOffset);
-        else if (progress.NextOffset != KafkaOffset.Unknown) follower.Has(progress.NextOffset); // A damaged follower does not say.
+        if (progress.Match >= core.LastIndex) follower.SetConfirmedEnd(core.NextOffset);
+        else if (progress.NextOffset != KafkaOffset.Unknown) // A damaged follower does not say.
+            follower.SetConfirmedEnd(progress.NextOffset);
     }
 
     private FollowerStatistics? Find(NodeId node)
@@ -100,7 +104,7 @@ internal sealed class ReplicaStatistics
             set => Volatile.Write(ref _reportedEnd, value.Value);
         }
 
-        public void Has(KafkaOffset end) => Volatile.Write(ref _end, end.Value);
+        public void SetConfirmedEnd(KafkaOffset end) => Volatile.Write(ref _end, end.Value);
 
         public long LagBehind(long end) => Math.Max(0, end - Volatile.Read(ref _end));
     }

@@ -54,8 +54,8 @@ internal sealed class AppendValidator(
             {
                 // The partition accepts any first batch of an unknown producer. If it took this one, the earlier batch that was refused
                 // could never be appended.
-                string before = $"producer {producer.ProducerId}: an earlier batch was refused, and must be sent again first";
-                Refuse(request, KafkaError.NotEnoughReplicas, before);
+                string reason = $"producer {producer.ProducerId}: an earlier batch was refused, and must be sent again first";
+                Refuse(request, KafkaError.NotEnoughReplicas, reason);
                 return;
             }
 
@@ -73,8 +73,8 @@ internal sealed class AppendValidator(
             }
         }
 
-        BatchRefusal? invalid =
-            request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Schedule) ?? Versions?.Take(request, proposal.NextOffset);
+        BatchRefusal? invalid = request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Schedule);
+        invalid ??= Versions?.Take(request, proposal.NextOffset); // Last, because it records the versions of an accepted batch.
         if (invalid is null) AssignOffset(request, proposal, batch.RecordCount, producer);
         else RefuseInvalid(request, proposal, producer, invalid);
     }
@@ -146,7 +146,7 @@ internal sealed class AppendValidator(
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
         if (Versions?.Delay(proposal.NextOffset) is { } delay) return (KafkaError.NotEnoughReplicas, delay);
-        if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } few) return (KafkaError.NotEnoughReplicas, few);
+        if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } tooFewInSync) return (KafkaError.NotEnoughReplicas, tooFewInSync);
         if (!HasRoomFor(request)) return (KafkaError.KafkaStorageError, NoRoom);
         if (machine.Shortage is { } why) return (KafkaError.KafkaStorageError, $"earlier writes must finish first: {why}");
         if (machine.Log.Prepare() is { } shortage) return (KafkaError.KafkaStorageError, shortage);
@@ -161,7 +161,7 @@ internal sealed class AppendValidator(
         return null;
     }
 
-    /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, moves and cancellations.</summary>
+    /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, deliveries and cancellations.</summary>
     private bool HasRoomFor(BatchAppend request)
     {
         if (group.Node.Storage.HasRoom || group.IsMetadata) return true;

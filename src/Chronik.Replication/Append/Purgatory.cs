@@ -17,7 +17,11 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
 
     private bool IsSchedule => group.Config.Schedule is not null;
 
-    public void Add(in PendingAppend append) => (append.Request.Acks == RequiredAcks.Leader ? _writing : _committing).Enqueue(append);
+    public void Add(in PendingAppend append)
+    {
+        if (append.Request.Acks == RequiredAcks.Leader) _writing.Enqueue(append);
+        else _committing.Enqueue(append);
+    }
 
     public void Add(in PendingDelete delete) => _deleting.Enqueue(delete);
 
@@ -75,14 +79,14 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
         new AppendResult(KafkaError.None, append.BaseOffset, append.AppendTimeMs, machine.LogStartOffset, null));
 
     /// <summary>Entries after the index may still be committed later; the error makes the producer retry.</summary>
-    public void Refuse(KafkaError error, string? message, LogIndex behind = default)
+    public void Refuse(KafkaError error, string? message, LogIndex after = default)
     {
         foreach (Queue<PendingAppend> queue in (Queue<PendingAppend>[])[_committing, _writing])
         {
             for (int left = queue.Count; left > 0; left--)
             {
                 PendingAppend append = queue.Dequeue();
-                if (append.Index > behind) append.Request.Answer(Failed(error, message));
+                if (append.Index > after) append.Request.Answer(Failed(error, message));
                 else queue.Enqueue(append);
             }
         }
@@ -91,7 +95,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
         for (int left = _deleting.Count; left > 0; left--)
         {
             PendingDelete waiting = _deleting.Dequeue();
-            if (waiting.Index > behind) waiting.Answer(new DeleteRecordsResult(error, KafkaOffset.Unknown));
+            if (waiting.Index > after) waiting.Answer(new DeleteRecordsResult(error, KafkaOffset.Unknown));
             else _deleting.Enqueue(waiting);
         }
     }

@@ -9,7 +9,7 @@ internal sealed class FollowerMonitor
 {
     private readonly GroupContext _group;
     private readonly RaftCore _core;
-    private readonly long _ticksPerLook;
+    private readonly long _ticksPerCheck;
     private readonly InSyncReplicas _isr; // Only meaningful while this member leads.
     private long _ticks;
 
@@ -18,8 +18,8 @@ internal sealed class FollowerMonitor
         _group = group;
         _core = group.Core;
         ReplicaServices node = group.Node;
-        _ticksPerLook = Math.Max(1, (long)(node.Limits.ReplicaLagMax / InSyncReplicas.LooksPerLag / node.TickInterval));
-        _isr = new InSyncReplicas(group.Self, node.Time, node.Limits.ReplicaLagMax, node.TickInterval * _ticksPerLook);
+        _ticksPerCheck = Math.Max(1, (long)(node.Limits.ReplicaLagMax / InSyncReplicas.LooksPerLag / node.TickInterval));
+        _isr = new InSyncReplicas(group.Self, node.Time, node.Limits.ReplicaLagMax, node.TickInterval * _ticksPerCheck);
     }
 
     /// <summary>Includes this replica.</summary>
@@ -54,7 +54,7 @@ internal sealed class FollowerMonitor
     }
 
     /// <summary>Counts a tick; true when it is time to call <see cref="Check"/>.</summary>
-    public bool Tick() => ++_ticks % _ticksPerLook == 0;
+    public bool Tick() => ++_ticks % _ticksPerCheck == 0;
 
     public bool Check()
     {
@@ -102,9 +102,9 @@ internal sealed class FollowerMonitor
         if (!_core.TryGetProgress(node, out PeerProgress progress)) return new QuorumReplica(node, KafkaOffset.Unknown, -1, -1);
         bool hasAll = progress.Match >= _core.LastIndex;
         long contact = _core.IsAsleep ? now : now - (progress.SilentTicks * (long)_group.Node.TickInterval.TotalMilliseconds);
-        long caughtUp = hasAll ? now
-            : isServing && _isr.CaughtUpAt(node) is { } at ? now - (long)_group.Node.Time.GetElapsedTime(at).TotalMilliseconds
-            : QuorumReplica.NeverCaughtUp;
+        long caughtUp = QuorumReplica.NeverCaughtUp;
+        if (hasAll) caughtUp = now;
+        else if (isServing && _isr.CaughtUpAt(node) is { } at) caughtUp = now - (long)_group.Node.Time.GetElapsedTime(at).TotalMilliseconds;
         return new QuorumReplica(node, hasAll ? _core.NextOffset : progress.NextOffset, Math.Max(-1, contact), caughtUp);
     }
 }

@@ -9,19 +9,19 @@ namespace Chronik.Replication;
 /// disk must recover first. An object serves one leader, and learns the time only from <see cref="Check"/>.
 /// </summary>
 /// <param name="maxLag">How long a replica may lag (replica.lag.time.max.ms).</param>
-/// <param name="interval">The usual time between two looks.</param>
+/// <param name="interval">The usual time between two checks.</param>
 internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan maxLag, TimeSpan interval)
 {
-    /// <summary>Looks per permitted lag: the set is out of date by at most this part of the lag.</summary>
+    /// <summary>Checks per permitted lag: the set is out of date by at most this part of the lag.</summary>
     public const int LooksPerLag = 20;
 
     private const long Never = long.MinValue;
 
-    private readonly TimeSpan _pause = maxLag / 2 > 3 * interval ? maxLag / 2 : 3 * interval;
+    private readonly TimeSpan _pauseThreshold = maxLag / 2 > 3 * interval ? maxLag / 2 : 3 * interval;
 
     private readonly Dictionary<NodeId, Follower> _followers = [];
-    private long _lookedAt = Never;
-    private LogIndex _lookedEnd; // Where the log ended at the previous look.
+    private long _checkedAt = Never;
+    private LogIndex _checkedEnd; // Where the log ended at the previous check.
 
     /// <summary>Includes the leader; in the order of the voters.</summary>
     public ImmutableArray<NodeId> Current { get; private set; } = [self];
@@ -37,40 +37,42 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     public void Begin(ImmutableArray<NodeId> members)
     {
         _followers.Clear();
-        _lookedAt = Never;
+        _checkedAt = Never;
         Current = members.Contains(self) ? members : [self, .. members];
     }
 
     /// <summary>Updates the set; true if it has changed.</summary>
     public bool Check(long at, LogIndex end, ImmutableArray<NodeId> voters, IReadOnlyList<FollowerMatch> matches)
     {
-        Excuse(at);
+        DiscountPause(at);
         for (int i = 0; i < matches.Count; i++) Update(matches[i], at, end);
         if (_followers.Count > matches.Count) ForgetAllBut(matches);
-        _lookedAt = at;
-        _lookedEnd = end;
+        _checkedAt = at;
+        _checkedEnd = end;
         ImmutableArray<NodeId> before = Current;
-        Current = [.. voters.Where(node => node == self || _followers.TryGetValue(node, out Follower? known) && known.IsInSync)];
+        Current = [.. voters.Where(node => node == self || IsInSync(node))];
         if (!Current.Contains(self)) Current = [self, .. Current];
         return !Current.AsSpan().SequenceEqual(before.AsSpan());
     }
+
+    private bool IsInSync(NodeId node) => _followers.TryGetValue(node, out Follower? follower) && follower.IsInSync;
 
     private void ForgetAllBut(IReadOnlyList<FollowerMatch> matches)
     {
         foreach (NodeId gone in _followers.Keys.Except(matches.Select(match => match.Node)).ToList()) _followers.Remove(gone);
     }
 
-    /// <summary>A long gap between two looks is no lag: the group slept, or this process stood still and heard no follower.</summary>
-    private void Excuse(long at)
+    /// <summary>A long gap between two checks is no lag: the group slept, or this process stood still and heard no follower.</summary>
+    private void DiscountPause(long at)
     {
-        if (_lookedAt == Never || time.GetElapsedTime(_lookedAt, at) <= _pause) return;
+        if (_checkedAt == Never || time.GetElapsedTime(_checkedAt, at) <= _pauseThreshold) return;
         foreach (Follower follower in _followers.Values)
         {
-            if (follower.CaughtUpAt != Never) follower.CaughtUpAt += at - _lookedAt;
-            follower.MarkedAt += at - _lookedAt;
+            if (follower.CaughtUpAt != Never) follower.CaughtUpAt += at - _checkedAt;
+            follower.MarkedAt += at - _checkedAt;
         }
 
-        _lookedAt = at;
+        _checkedAt = at;
     }
 
     private void Update(in FollowerMatch match, long at, LogIndex end)
@@ -79,7 +81,8 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
         {
             bool isMember = Current.Contains(match.Node);
             long caughtUpAt = isMember ? match.LostSince ?? at : Never;
-            _followers.Add(match.Node, follower = new Follower { IsInSync = isMember, CaughtUpAt = caughtUpAt });
+            follower = new Follower { IsInSync = isMember, CaughtUpAt = caughtUpAt };
+            _followers.Add(match.Node, follower);
             follower.Mark(at, end);
         }
 
@@ -91,7 +94,8 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
             return;
         }
 
-        if (match.LostSince is { } lostAt && follower.CaughtUpAt > lostAt) follower.CaughtUpAt = lostAt; // Excuse() moved it too far.
+        // DiscountPause may have advanced the time beyond the loss.
+        if (match.LostSince is { } lostAt && follower.CaughtUpAt > lostAt) follower.CaughtUpAt = lostAt;
         bool follows = match.LostSince is null; // A lost replica does not follow, even if it holds everything.
         if (follows && HadAllAt(match.Match, follower, at, end) is { } hadAllAt)
         {
@@ -99,15 +103,16 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
             follower.Mark(at, end);
         }
 
-        follower.IsInSync = follower.CaughtUpAt != Never
-            && (follower.IsInSync ? time.GetElapsedTime(follower.CaughtUpAt, at) <= maxLag : follower.CaughtUpAt >= _lookedAt);
+        if (follower.CaughtUpAt == Never) follower.IsInSync = false;
+        else if (follower.IsInSync) follower.IsInSync = time.GetElapsedTime(follower.CaughtUpAt, at) <= maxLag;
+        else follower.IsInSync = follower.CaughtUpAt >= _checkedAt;
     }
 
-    /// <summary>When the follower last held the whole log of that moment. Holding the end of an earlier look is enough.</summary>
+    /// <summary>When the follower last held the whole log of that moment. Holding the end of an earlier check is enough.</summary>
     private long? HadAllAt(LogIndex match, Follower follower, long at, LogIndex end)
     {
         if (match >= end) return at;
-        if (_lookedAt != Never && match >= _lookedEnd) return _lookedAt;
+        if (_checkedAt != Never && match >= _checkedEnd) return _checkedAt;
         return match >= follower.MarkedEnd ? follower.MarkedAt : null;
     }
 
@@ -121,6 +126,7 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
 
         public LogIndex MarkedEnd { get; private set; }
 
+        /// <summary>Sets the follower's next goal: once it holds this end of the log, it counts as caught up at this time.</summary>
         public void Mark(long at, LogIndex end)
         {
             MarkedAt = at;

@@ -31,7 +31,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
         get
         {
             long now = nodes.Now; // Read first: a change during this call must not make an old answer valid.
-            return now < Volatile.Read(ref _until) || now < SleepersUntil();
+            return now < Volatile.Read(ref _until) || now < SleepingLeaseEnd();
         }
     }
 
@@ -39,23 +39,23 @@ internal sealed class LeaderLease(INodes nodes, long length)
     /// True, once for each sleep, if no ping can give the sleeping leader a lease. The caller must wake it: requests that find no lease do
     /// not reach the replica. Pings that are only late are no reason, or an overloaded node would wake all its groups.
     /// </summary>
-    public bool TakeWakeUp() => Volatile.Read(ref _mayBeWoken) && SleepersUntil() == 0 && Interlocked.Exchange(ref _mayBeWoken, false);
+    public bool TakeWakeUp() => Volatile.Read(ref _mayBeWoken) && SleepingLeaseEnd() == 0 && Interlocked.Exchange(ref _mayBeWoken, false);
 
     public void Tick() => _tickTimes[++_ticks % TicksRemembered] = nodes.Now;
 
     /// <summary>Steps the core. The lease is correct again before any message of this step leaves.</summary>
     public void Step(RaftCore core, in RaftInput input, RaftEffects effects)
     {
-        long slept = core.IsAsleep ? nodes.Now : 0;
+        long wokeAt = core.IsAsleep ? nodes.Now : 0;
         core.Step(input, effects);
         if (!core.HasCommittedInTerm || core.MayBeReplaced || effects.MembershipChanged) End();
-        if (core.HasCommittedInTerm) Renew(core, effects, slept);
+        if (core.HasCommittedInTerm) Renew(core, effects, wokeAt);
         if (effects.AwakeChanged) Volatile.Write(ref _mayBeWoken, core.IsAsleep);
     }
 
-    private void Renew(RaftCore core, RaftEffects effects, long slept)
+    private void Renew(RaftCore core, RaftEffects effects, long wokeAt)
     {
-        if (effects.AwakeChanged && !core.IsAsleep) Wake(slept);
+        if (effects.AwakeChanged && !core.IsAsleep) Wake(wokeAt);
         ImmutableArray<NodeId> voters = core.Membership.Voters;
         bool isAlone = voters.Length == 1 && voters[0] == nodes.Self && !core.Membership.IsJoint;
         if (isAlone) Extend(long.MaxValue);
@@ -89,11 +89,11 @@ internal sealed class LeaderLease(INodes nodes, long length)
     private void Wake(long at)
     {
         _tickTimes[_ticks % TicksRemembered] = at;
-        Extend(SleepersUntil());
+        Extend(SleepingLeaseEnd());
         Volatile.Write(ref _sleepers, null);
     }
 
-    private long SleepersUntil()
+    private long SleepingLeaseEnd()
     {
         if (Volatile.Read(ref _sleepers) is not { } sleepers) return 0;
         (ImmutableArray<NodeId> agreed, int voters, long since) = sleepers;
@@ -102,7 +102,8 @@ internal sealed class LeaderLease(INodes nodes, long length)
         for (int i = 0; i < agreed.Length; i++)
             confirmed[i] = agreed[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(agreed[i], since);
         confirmed.Sort();
-        long majority = confirmed[PlantedFault == ReplicaFault.TrustOneFollower ? Math.Max(0, voters - 2) : (voters - 1) / 2];
+        int majorityIndex = PlantedFault == ReplicaFault.TrustOneFollower ? Math.Max(0, voters - 2) : (voters - 1) / 2;
+        long majority = confirmed[majorityIndex];
         return majority == 0 ? 0 : majority + length; // No overflow: this node alone is no majority.
     }
 

@@ -3,7 +3,7 @@ using Chronik.Raft;
 
 namespace Chronik.Replication;
 
-/// <summary>Who leads the group. While this member leads: since which term, and whether it serves clients yet.</summary>
+/// <summary>Tracks who leads the group. While this member leads: since which term, and whether it serves clients yet.</summary>
 internal sealed class Leadership(RaftCore core, TimeProvider time)
 {
     /// <summary>Ticks that appends wait for a leader, or for this one to commit in its term: an election timeout.</summary>
@@ -24,13 +24,15 @@ internal sealed class Leadership(RaftCore core, TimeProvider time)
     public NodeId LastLeader { get; private set; } = NodeId.None;
 
     /// <summary>True during a transfer, while no leader is known, and until a new leader has committed in its term.</summary>
-    public bool MustWait => core.IsHandingOver || (HasTimeLeft && (Term is not null ? !IsServing : !core.Leader.IsSome));
+    public bool MustWait => core.IsHandingOver || (HasTimeLeft && IsLeaderPending);
 
     /// <summary>True if the core leads and <see cref="Begin"/> has not been called for it.</summary>
     public bool IsNew => core.Role == RaftRole.Leader && Term is null;
 
     /// <summary>True if the core no longer leads in <see cref="Term"/> and <see cref="End"/> has not been called for it.</summary>
     public bool IsLost => Term is { } led && (core.Role != RaftRole.Leader || core.Term != led);
+
+    private bool IsLeaderPending => Term is null ? !core.Leader.IsSome : !IsServing;
 
     /// <summary>A sleeping group has no ticks, so its time would never run out.</summary>
     private bool HasTimeLeft => _ticks < _awaitsUntil && !core.IsAsleep;

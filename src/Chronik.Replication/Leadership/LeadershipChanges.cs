@@ -22,14 +22,15 @@ internal sealed class LeadershipChanges(
         }
 
         leadership.NoteLeader();
-        bool served = leadership.IsServing;
+        bool wasServing = leadership.IsServing;
         // A new leader serves clients once it can show every acknowledged record.
-        bool serves = _core.HasCommittedInTerm && group.IsConfigured && !machine.IsRestoring && (served || !machine.HasShortage);
-        bool begins = serves && !served;
+        bool showsAllRecords = !machine.IsRestoring && (wasServing || !machine.HasShortage);
+        bool isServing = _core.HasCommittedInTerm && group.IsConfigured && showsAllRecords;
+        bool begins = isServing && !wasServing;
         if (begins) followers.Begin();
-        else if (serves && effects.MembershipChanged) CheckFollowers();
-        if (!effects.RoleChanged && !effects.MembershipChanged && serves == served) return;
-        leadership.IsServing = serves;
+        else if (isServing && effects.MembershipChanged) CheckFollowers();
+        if (!effects.RoleChanged && !effects.MembershipChanged && isServing == wasServing) return;
+        leadership.IsServing = isServing;
         view.Publish();
         if (!begins) return;
         // Only after the view is published: clients may come as soon as they hear of this leader.
@@ -48,7 +49,8 @@ internal sealed class LeadershipChanges(
     /// <summary>The next leader may still commit this one's entries. Waiting producers are told to ask that leader.</summary>
     public void End()
     {
-        (Term led, bool served) = (leadership.Term!.Value, leadership.IsServing);
+        Term term = leadership.Term!.Value;
+        bool wasServing = leadership.IsServing;
         leadership.End();
         machine.Producers.RollBack();
         machine.CountProducers();
@@ -57,6 +59,6 @@ internal sealed class LeadershipChanges(
         membershipChange.End();
         view.Publish();
         purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node no longer leads the partition");
-        if (served) group.Effects.LeadershipEnded(led.ToLeaderEpoch());
+        if (wasServing) group.Effects.LeadershipEnded(term.ToLeaderEpoch());
     }
 }

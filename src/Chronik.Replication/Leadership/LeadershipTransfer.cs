@@ -38,14 +38,14 @@ internal sealed class LeadershipTransfer(
     private NodeId Successor(ImmutableArray<NodeId> avoid)
     {
         NodeId best = NodeId.None;
-        (bool IsWelcome, LogIndex Match) most = default;
+        (bool IsPreferred, LogIndex Match) bestRank = default;
         foreach (NodeId voter in _core.Membership.Voters)
         {
             if (!CanLead(voter, out LogIndex match)) continue;
-            (bool IsWelcome, LogIndex Match) worth = (!avoid.Contains(voter), match);
-            if (best.IsSome && worth.CompareTo(most) <= 0) continue;
+            (bool IsPreferred, LogIndex Match) rank = (!avoid.Contains(voter), match);
+            if (best.IsSome && rank.CompareTo(bestRank) <= 0) continue;
             best = voter;
-            most = worth;
+            bestRank = rank;
         }
 
         return best;

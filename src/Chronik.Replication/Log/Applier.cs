@@ -60,7 +60,7 @@ internal sealed class Applier(
 
     public void Retry() => _retries = true;
 
-    /// <summary>With 0 records, only this replica's own copies were deleted; the object store still has them.</summary>
+    /// <summary>With 0 records, only local records were deleted; the object store still has them.</summary>
     public void LogStartAdvanced(LogIndex index, long records, long bytes)
     {
         view.Publish();

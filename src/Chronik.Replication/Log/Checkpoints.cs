@@ -30,7 +30,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     public void Start()
     {
         RaftCore core = group.Core;
-        bool awaitsEntries = machine.IsAhead && group.Node.Level() < FeatureLevel.Operable;
+        bool awaitsEntries = machine.IsAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots;
         bool awaitsWal = core.AppliedIndex > core.DurableIndex;
         _isWanted = IsInProgress || awaitsEntries || awaitsWal || IsInstalling;
         if (_isWanted) return;
@@ -67,6 +67,6 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     public void Received(int bytes)
     {
         _receivedBytes += bytes;
-        if (_receivedBytes >= group.Node.Storage.CheckpointBytes && group.Node.Level() >= FeatureLevel.Operable) Start();
+        if (_receivedBytes >= group.Node.Storage.CheckpointBytes && group.Node.Level() >= FeatureLevel.ResumableSnapshots) Start();
     }
 }

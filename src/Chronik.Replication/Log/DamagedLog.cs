@@ -17,7 +17,7 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
         outbox.NoteDamage();
         RaftCore core = group.Core;
         bool mustStay = leadership.IsServing && !core.IsHandingOver && transfer.Begin(NodeId.None, [], out _) != KafkaError.None;
-        if (IsLed || mustStay)
+        if (HasStableLeader || mustStay)
         {
             group.Effects.Report(new ReplicaSuspect(group.Id, reason, core.Membership.Voters, core.Term.ToLeaderEpoch())
             {
@@ -36,7 +36,7 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
     /// <summary>Ends this replica, unless it was elected meanwhile: in a group of two, the other could no longer be elected.</summary>
     public void GiveUp(string reason)
     {
-        if (IsLed) throw new StorageException(reason) { IsDamage = true };
+        if (HasStableLeader) throw new StorageException(reason) { IsDamage = true };
         Report(reason);
     }
 
@@ -44,5 +44,5 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
     /// True if another replica has led long enough to know who is in sync. A new leader begins with the recorded set. A replica that has
     /// lost its disk since, and is silent, stays in that set for replica.lag.time.max.ms.
     /// </summary>
-    private bool IsLed => leadership.HasFollowedFor(group.Node.Limits.ReplicaLagMax * 2);
+    private bool HasStableLeader => leadership.HasFollowedFor(group.Node.Limits.ReplicaLagMax * 2);
 }

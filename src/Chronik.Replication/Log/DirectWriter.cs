@@ -4,18 +4,20 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>Writes the batches of a large flow to their segment before they are committed, so that the WAL needs no copy.</summary>
+/// <summary>Writes the batches of a large flow to their segment before they are committed, so that the WAL only refers to them.</summary>
 internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPayloads held)
 {
     /// <summary>Call this for the entries of a write, which are the last ones of the core's log. Null if they were not placed.</summary>
     public Placement? Place(LogEntry[] entries)
     {
-        long least = group.Node.Storage.DirectBytes;
-        if (entries.Length == 0 || least == 0 || (held.Bytes < least && !log.HasPlaced)) return null;
+        long minBytes = group.Node.Storage.DirectBytes;
+        if (entries.Length == 0 || minBytes == 0) return null;
+        bool isLargeFlow = held.Bytes >= minBytes || log.HasPlaced;
+        if (!isLargeFlow) return null;
 
         // Without a sync, a reference could survive a power failure that its batch does not.
         if (group.Config.Durability != Durability.Fsync) return null;
-        if (group.Node.Level() < FeatureLevel.Secured && !group.Has(ReplicaFault.ReferAtAnyLevel)) return null;
+        if (group.Node.Level() < FeatureLevel.WalReferences && !group.Has(ReplicaFault.ReferAtAnyLevel)) return null;
         if (log.HasPlaced) return log.Place(entries);
 
         // The batches of earlier writes come first in the segment.

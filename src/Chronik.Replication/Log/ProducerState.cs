@@ -66,8 +66,8 @@ internal sealed class ProducerState
     public void Append(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
         // A marker has no sequence. Later records continue the sequence before the marker, or start at 0 in a new epoch.
-        bool goesOn = batch.IsMarker && _batches.Count > 0 && _batches[^1].Epoch == batch.Epoch;
-        int last = goesOn ? _batches[^1].LastSequence : batch.LastSequence;
+        bool keepsSequence = batch.IsMarker && _batches.Count > 0 && _batches[^1].Epoch == batch.Epoch;
+        int last = keepsSequence ? _batches[^1].LastSequence : batch.LastSequence;
         _batches.Add(new Batch(batch.Kind, batch.Epoch, batch.FirstSequence, last, baseOffset, nextOffset, batch.TimestampMs));
     }
 
@@ -90,8 +90,13 @@ internal sealed class ProducerState
     private void Forget(int count)
     {
         int marker = FindLastMarker();
-        if (marker >= 0 && marker < count && _batches[marker].Epoch == _batches[_applied - 1].Epoch)
-            _batches[--count] = _batches[marker];
+        bool keepsMarker = marker >= 0 && marker < count && _batches[marker].Epoch == _batches[_applied - 1].Epoch;
+        if (keepsMarker)
+        {
+            count--;
+            _batches[count] = _batches[marker];
+        }
+
         _batches.RemoveRange(0, count);
         _applied -= count;
     }
@@ -108,7 +113,8 @@ internal sealed class ProducerState
     {
         int kept = _applied;
         while (kept < _batches.Count && _batches[kept].BaseOffset < from) kept++;
-        if (_batches.FindIndex(kept, batch => batch.Kind is ProducerBatchKind.Abort or ProducerBatchKind.Commit) >= 0) Decision--;
+        bool dropsMarker = _batches.FindIndex(kept, batch => batch.IsMarker) >= 0;
+        if (dropsMarker) Decision--;
         _batches.RemoveRange(kept, _batches.Count - kept);
         return kept > 0;
     }

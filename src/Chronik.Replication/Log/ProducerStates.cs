@@ -209,7 +209,8 @@ internal sealed class ProducerStates(int maxProducers)
     {
         if (_producers.TryGetValue(id, out ProducerState? producer)) return producer;
         if (_producers.Count >= maxProducers) ForgetOldest();
-        _producers.Add(id, producer = new ProducerState());
+        producer = new ProducerState();
+        _producers.Add(id, producer);
         return producer;
     }
 

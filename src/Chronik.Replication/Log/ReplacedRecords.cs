@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 
 /// <summary>
 /// Sets records aside before the leader's log replaces them. Raft replaces only uncommitted entries, unless a voter was started from an
-/// old copy of its folder. A replica cannot tell these cases apart: it learns of commits late, and forgets them in a restart.
+/// old backup of its folder. A replica cannot tell these cases apart: it learns of commits late, and forgets them in a restart.
 /// </summary>
 internal sealed class ReplacedRecords(GroupContext group, StateMachine machine)
 {
@@ -18,11 +18,17 @@ internal sealed class ReplacedRecords(GroupContext group, StateMachine machine)
     public void BeforeSnapshot(SnapshotPoint point, EpochHistory epochs)
     {
         if (group.Core.LastIndex >= point.Index && group.Core.TermAt(point.Index) == point.Term) return;
-        SetAside(() => group.Node.Storage.Wal.ReadBatches(group.Id, group.Core.AppliedIndex.Next)
-            .Where(IsReplaced).Select(entry => (LogIndex?)entry.Index).FirstOrDefault());
+        SetAside(FindFirstReplaced);
         KafkaOffset last = new(machine.AppliedNext.Value - 1);
         if (Differs(last, machine.Epochs.EpochAt(last)))
             throw new InvalidDataException($"the committed record at offset {last} was lost by a majority: the leader has another one");
+
+        LogIndex? FindFirstReplaced()
+        {
+            foreach (LogEntry entry in group.Node.Storage.Wal.ReadBatches(group.Id, group.Core.AppliedIndex.Next))
+                if (IsReplaced(entry)) return entry.Index;
+            return null;
+        }
 
         bool IsReplaced(LogEntry entry)
         {
@@ -34,7 +40,8 @@ internal sealed class ReplacedRecords(GroupContext group, StateMachine machine)
         {
             if (offset >= point.LogEnd) return true;
             LeaderEpoch theirs = epochs.EpochAt(offset);
-            return offset >= point.LogStartOffset && own != theirs && own != LeaderEpoch.Unknown && theirs != LeaderEpoch.Unknown;
+            bool areBothKnown = own != LeaderEpoch.Unknown && theirs != LeaderEpoch.Unknown;
+            return offset >= point.LogStartOffset && areBothKnown && own != theirs;
         }
     }
 

@@ -14,8 +14,8 @@ namespace Chronik.Replication;
 internal readonly record struct StateParts(DeliveryStates Moves, ShareStates Shares, RemoteLog Remote)
 {
     private static readonly StatePart<DeliveryStates> DeliveriesPart = new(
-        Format: 6, EntryKind.Move, parts => parts.Moves, DeliveryStates.Empty, moves => moves.IsEmpty,
-        DeliveryStates.ReadFrom, (moves, writer) => moves.WriteTo(writer));
+        Format: 6, EntryKind.Move, parts => parts.Moves, DeliveryStates.Empty, deliveries => deliveries.IsEmpty,
+        DeliveryStates.ReadFrom, (deliveries, writer) => deliveries.WriteTo(writer));
 
     private static readonly StatePart<ShareStates> SharesPart = new(
         Format: 5, EntryKind.Share, parts => parts.Shares, ShareStates.Empty, shares => shares.Groups.IsEmpty,

@@ -15,7 +15,7 @@ namespace Chronik.Replication;
 internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine, Leadership leadership, OutgoingSnapshots sending)
 {
     private readonly Dictionary<NodeId, KafkaOffset> _answers = [];
-    private Membership? _asked; // Null while no answer is expected.
+    private Membership? _askedMembers; // Null while no answer is expected.
     private long _round;
     private long _snapshots; // Snapshots begun before the request.
 
@@ -26,7 +26,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
         if (!leadership.IsServing || group.Node.Level() < FeatureLevel.Compacting) return;
         if (machine.Log.Compaction.DurablyCleanedTo <= machine.Log.Compaction.TombstonesMayGoTo) return;
         if (machine.LogStartOffset < machine.Log.LogStartOffset) return; // No member compacts the records that only the object store has.
-        _asked = core.Membership;
+        _askedMembers = core.Membership;
         _answers.Clear();
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;
         _snapshots = sending.Begun;
@@ -46,7 +46,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
                 Send(message.From, SnapshotPart.CleanedOffsetReply, message.Transfer, machine.Log.Compaction.DurablyCleanedTo);
                 return true;
             case SnapshotPart.CleanedOffsetReply:
-                if (_asked is null || message.Transfer != _round) return true;
+                if (_askedMembers is null || message.Transfer != _round) return true;
                 _answers[message.From] = message.Offset;
                 TryAdvance();
                 return true;
@@ -58,23 +58,24 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
     private void TryAdvance()
     {
         Membership members = group.Core.Membership;
-        if (!leadership.IsServing || !members.Equals(_asked) || sending.IsSending || sending.Begun != _snapshots)
+        bool hasSentSnapshot = sending.IsSending || sending.Begun != _snapshots;
+        if (!leadership.IsServing || !members.Equals(_askedMembers) || hasSentSnapshot)
         {
-            _asked = null;
+            _askedMembers = null;
             return;
         }
 
-        KafkaOffset settled = new(long.MaxValue);
+        KafkaOffset horizon = new(long.MaxValue);
         foreach (NodeId member in members.All)
         {
             if (!_answers.TryGetValue(member, out KafkaOffset answer)) return;
             if (group.Core.TryGetProgress(member, out PeerProgress progress) && progress.IsRecovering) answer = KafkaOffset.Zero;
-            if (answer < settled) settled = answer;
+            if (answer < horizon) horizon = answer;
         }
 
-        _asked = null;
-        if (settled <= machine.Log.Compaction.TombstonesMayGoTo) return;
-        machine.Log.Compaction.TombstonesMayGoTo = settled;
+        _askedMembers = null;
+        if (horizon <= machine.Log.Compaction.TombstonesMayGoTo) return;
+        machine.Log.Compaction.TombstonesMayGoTo = horizon;
         Broadcast(SnapshotPart.CleanedOffsetRequest, round: 0); // Round 0 needs no answer.
     }
 

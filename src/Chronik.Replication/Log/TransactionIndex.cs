@@ -112,15 +112,15 @@ public sealed class TransactionIndex
     internal TransactionIndex WithAbortedOf(TransactionIndex other)
     {
         SortedDictionary<KafkaOffset, AbortedTransaction> all = [];
-        foreach (AbortedTransaction one in _aborted.Concat(other._aborted))
-            if (!all.TryGetValue(one.LastOffset, out AbortedTransaction known) || one.FirstOffset < known.FirstOffset)
-                all[one.LastOffset] = one;
+        foreach (AbortedTransaction transaction in _aborted.Concat(other._aborted))
+            if (!all.TryGetValue(transaction.LastOffset, out AbortedTransaction known) || transaction.FirstOffset < known.FirstOffset)
+                all[transaction.LastOffset] = transaction;
         AbortedTransaction[] aborted = [.. all.Values];
         KafkaOffset laterBegin = StableBelow(new KafkaOffset(long.MaxValue));
         for (int i = aborted.Length - 1; i >= 0; i--)
         {
-            KafkaOffset behind = aborted[i].LastOffset + 1;
-            aborted[i] = aborted[i] with { StableOffset = behind < laterBegin ? behind : laterBegin };
+            KafkaOffset afterMarker = aborted[i].LastOffset + 1;
+            aborted[i] = aborted[i] with { StableOffset = afterMarker < laterBegin ? afterMarker : laterBegin };
             if (aborted[i].FirstOffset < laterBegin) laterBegin = aborted[i].FirstOffset;
         }
 

@@ -4,7 +4,7 @@ using Chronik.Protocol;
 namespace Chronik.Replication;
 
 /// <summary>
-/// This node cannot look into a stored batch. That stops an index or a mover, but not the replica: consumers still get it.
+/// This node cannot look into a stored batch. That stops an index or a sender, but not the replica: consumers still get it.
 /// </summary>
 internal sealed class UnreadableRecordsException(KafkaOffset batch, Exception cause)
     : Exception($"the batch at offset {batch} cannot be read: {cause.Message}", cause)

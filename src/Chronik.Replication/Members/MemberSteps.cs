@@ -60,11 +60,12 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
 
     /// <summary>
     /// True if the wanted voters may vote: every new one has caught up, and so has a majority of all. Otherwise commits might wait for
-    /// them, and entries would have too few copies. For a move, a new voter must also have read the move in the metadata: its node may have
+    /// them, and entries be on too few replicas. For a move, a new voter must also have read the move in the metadata: its node may have
     /// held this replica before, and deletes it when it reads the old removal.
     /// </summary>
     private bool CanVote(RaftCore core, TargetMembers wanted)
     {
+        bool areAllNewReady = true;
         int ready = 0;
         foreach (NodeId node in wanted.Voters)
         {
@@ -72,10 +73,10 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
             bool isReady = node == self || HasCaughtUp(core, node);
             if (isNew && wanted.IsMove) isReady &= followedBy(node) > wanted.Move;
             if (isReady) ready++;
-            else if (isNew) ready = int.MinValue;
+            else if (isNew) areAllNewReady = false; // No early return: HasCaughtUp also starts the other members' rounds.
         }
 
-        return ready > wanted.Voters.Length / 2;
+        return areAllNewReady && ready > wanted.Voters.Length / 2;
     }
 
     private bool HasCaughtUp(RaftCore core, NodeId node)

@@ -20,8 +20,9 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
 
     public void Want(TargetMembers wanted)
     {
-        if (_wanted is not null && _wanted.Move == wanted.Move
-            && _wanted.Voters.SequenceEqual(wanted.Voters) && _wanted.Learners.SequenceEqual(wanted.Learners)) return;
+        bool isUnchanged = _wanted is not null && _wanted.Move == wanted.Move
+            && _wanted.Voters.SequenceEqual(wanted.Voters) && _wanted.Learners.SequenceEqual(wanted.Learners);
+        if (isUnchanged) return;
         _wanted = wanted;
         Begin();
     }
@@ -60,14 +61,14 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
     private void TakeNextStep(TargetMembers wanted)
     {
         RaftCore core = group.Core;
-        Membership now = core.Membership;
+        Membership current = core.Membership;
         LeaderEpoch epoch = core.Term.ToLeaderEpoch();
         // The metadata group needs no confirmation: its leader knows the metadata.
         bool isConfirmed = group.IsMetadata || wanted.IsConfirmedBy(group.Node.Recorded(group.Id), epoch);
         switch (_steps.Next(core, wanted, isConfirmed, out Membership target))
         {
             case MemberStep.Change when raft.Step(RaftInput.ChangeMembership(target)): // Refused in a transfer or a new term.
-                group.Effects.Log($"{group.Name}: changing the members from {now} to {target}");
+                group.Effects.Log($"{group.Name}: changing the members from {current} to {target}");
                 break;
             case MemberStep.Claim:
                 if (IsDue(ref _claimedAt)) group.Effects.Report(new IsrUpdate(group.Id, epoch, followers.InSync) { IsClaim = true });

@@ -4,6 +4,10 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>An immutable view of a replica, so that readers need not go through its mailbox. Each change makes a new one.</summary>
+/// <remarks>
+/// <see cref="LogStartOffset"/> &lt;= <see cref="LastStableOffset"/> &lt;= <see cref="HighWatermark"/> &lt;= <see cref="LogEndOffset"/>.
+/// While a snapshot is incomplete, its batches may put the high watermark beyond the log end offset.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionView
 {

@@ -6,6 +6,9 @@ namespace Chronik.Replication;
 /// <summary>
 /// Hides the jump of a restore or a take-over from consumers until a record follows it (docs/decisions/shown-batches.md).
 /// </summary>
+/// <remarks>
+/// A jump is the range of offsets without records that a recovery skips: a multiple of <see cref="RecoveryGaps.Offsets"/>.
+/// </remarks>
 internal static class ShownOffsets
 {
     /// <summary>The high watermark for consumers and their lag.</summary>
@@ -47,11 +50,20 @@ internal static class ShownOffsets
 
     private static KafkaOffset? BeforeJump(WholeLog log, KafkaOffset limit)
     {
-        KafkaOffset local = log.Local.LogStartOffset;
-        if (log.Local.Jumps.Find(local, limit) is not { } tail) return null;
+        KafkaOffset localStart = log.Local.LogStartOffset;
+        if (log.Local.Jumps.Find(localStart, limit) is not { } tail) return null;
         KafkaOffset end = tail.JumpStart;
         if (!tail.FollowsRecord)
-            for (KafkaOffset at = local < limit ? local : limit; StoredJumpTo(log, at) is { } start; at = start) end = start;
+        {
+            // The jump may continue before the local log.
+            KafkaOffset searchEnd = localStart < limit ? localStart : limit;
+            while (StoredJumpTo(log, searchEnd) is { } jumpStart)
+            {
+                end = jumpStart;
+                searchEnd = jumpStart;
+            }
+        }
+
         return new KafkaOffset(Math.Min(Math.Max(end.Value, log.Start.Value), limit.Value));
     }
 

@@ -95,11 +95,11 @@ public sealed class RemoteLog
         for (int i = 0; i < Ranges.Count && Ranges[i].First < localStart; i++)
         {
             RemoteRange range = Ranges[i];
-            long only = i < end ? range.Bytes : 0;
+            long remoteOnlyBytes = i < end ? range.Bytes : 0;
             bool isOld = retentionMs is { } ms && nowMs - range.MaxTimestamp > ms;
-            bool isSurplus = retentionBytes is { } most && bytes - only >= most;
+            bool isSurplus = retentionBytes is { } maxBytes && bytes - remoteOnlyBytes >= maxBytes;
             if (!isOld && !isSurplus) return range.First;
-            bytes -= only;
+            bytes -= remoteOnlyBytes;
         }
 
         return localStart;
@@ -122,7 +122,7 @@ public sealed class RemoteLog
         {
             ErasedTo = erasedTo,
             TransactionsTo = change.Forgets ? KafkaOffset.Zero
-                : change.Added.Select(one => one.TransactionsTo).Append(TransactionsTo).Max(),
+                : change.Added.Select(range => range.TransactionsTo).Append(TransactionsTo).Max(),
         };
     }
 
@@ -142,14 +142,20 @@ public sealed class RemoteLog
     internal void WriteTo(BinaryWriter writer)
     {
         bool hasRewrites = HasRewrites;
-        int erasure = ErasedTo > KafkaOffset.Zero ? WithErasure : 0;
-        int transactions = TransactionsTo > KafkaOffset.Zero ? WithTransactions : 0;
+        bool hasErasure = ErasedTo > KafkaOffset.Zero;
+        bool hasTransactions = TransactionsTo > KafkaOffset.Zero;
+        byte flags = WithLogStart;
+        if (IsRestored) flags |= Restored;
+        if (hasRewrites) flags |= WithRewrites;
+        if (hasErasure) flags |= WithErasure;
+        if (hasTransactions) flags |= WithTransactions;
+
         writer.Write(End.Value);
-        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0) | erasure | transactions));
+        writer.Write(flags);
         writer.Write(LogStart.Value);
-        Write(writer, Ranges, hasRewrites, transactions != 0);
-        if (erasure != 0) writer.Write(ErasedTo.Value);
-        if (transactions != 0) writer.Write(TransactionsTo.Value);
+        Write(writer, Ranges, hasRewrites, hasTransactions);
+        if (hasErasure) writer.Write(ErasedTo.Value);
+        if (hasTransactions) writer.Write(TransactionsTo.Value);
     }
 
     internal static RemoteLog ReadFrom(BinaryReader reader)

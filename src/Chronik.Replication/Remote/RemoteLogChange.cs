@@ -23,7 +23,7 @@ public sealed record RemoteLogChange
     public bool CompletesRestore { get; init; }
 
     /// <summary>
-    /// Replicas delete their own copies of stored records before this offset; unknown: they delete nothing. All replicas delete the same
+    /// Replicas delete their local records before this offset; unknown: they delete nothing. All replicas delete the same
     /// records, so the next leader has what this one has. In the first change, this is where the partition begins.
     /// </summary>
     public KafkaOffset LocalStart { get; init; } = KafkaOffset.Unknown;

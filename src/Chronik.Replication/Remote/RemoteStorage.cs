@@ -10,7 +10,7 @@ namespace Chronik.Replication;
 /// </summary>
 internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IStepper raft)
 {
-    private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.HasShortage;
+    private bool CanRestore => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.HasShortage;
 
     /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
     public void AdoptTerm()
@@ -22,9 +22,9 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     /// <returns>True if it was proposed. The change is valid once the view shows it.</returns>
     public bool ChangeLog(RemoteLogChange change)
     {
-        // A second completion would move share groups and the schedule back after they have begun.
-        bool mayChange = change.CompletesRestore ? Restores && !IsPending(EntryKind.Remote) : group.Core.HasCommittedInTerm;
-        if (!mayChange || group.Node.Level() < FeatureLevel.Compacting) return false;
+        // A second completion would set share groups and the schedule back after they have begun.
+        bool mayChange = change.CompletesRestore ? CanRestore && !IsPending(EntryKind.Remote) : group.Core.HasCommittedInTerm;
+        if (!mayChange || group.Node.Level() < FeatureLevel.RemoteStorage) return false;
         if (machine.Remote.IsEmpty && change.MayBeFirst)
         {
             if (IsPending(EntryKind.LogStart)) return false; // The partition's start is not known yet.
@@ -35,7 +35,8 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
         if (change.LogStart > KafkaOffset.Zero) Add(EntryKind.LogStart, LogStartEntry.ToBytes(change.LogStart));
         foreach ((string id, KafkaOffset start) in change.ShareStarts)
             Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start }.ToBytes());
-        if (change.Cursor is { } cursor) Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
+        if (change.Cursor is { } cursor)
+            Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
         Add(EntryKind.Remote, change.ToBytes());
         bool accepted = raft.Step(RaftInput.Propose(entries));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();
@@ -50,7 +51,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     /// <returns>The new end of the log; null if this member does not restore the partition, or the batches do not follow its log.</returns>
     public KafkaOffset? RestoreBatches(BufferSlice batches)
     {
-        if (!Restores) return null;
+        if (!CanRestore) return null;
         List<ProposedEntry> entries = [];
         BatchWalk walk = new(batches.Span, group.Core.NextOffset);
         while (walk.MoveNext())

@@ -14,8 +14,8 @@ internal sealed class ObjectStoreCatchUp(
 
     private ReadOnlyMemory<byte> _batches; // The rest of the object that is being appended.
     private ReadOnlyMemory<byte>? _next; // The next object, once it has arrived.
-    private int _asked;
-    private int _taken;
+    private int _requestedObjects;
+    private int _receivedObjects;
     private int _timeouts;
     private bool _isWaiting = true; // For an object; there is nothing to append.
     private bool _hasFailed;
@@ -27,17 +27,22 @@ internal sealed class ObjectStoreCatchUp(
     public void Start()
     {
         effects.Log($"{source.Name}: reading the records up to offset {ranges[^1].Next} from the object store");
-        Ask();
+        RequestNextObject();
     }
 
     /// <summary>Called now and then. False if the store has taken too long.</summary>
-    public bool Waits() => !_isWaiting || ++_timeouts < MaxTimeouts;
+    public bool Waits()
+    {
+        if (!_isWaiting) return true;
+        _timeouts++;
+        return _timeouts < MaxTimeouts;
+    }
 
     /// <summary>Takes the requested object. True if the next piece waits for it.</summary>
     public bool Take(StoredBatches stored)
     {
         _timeouts = 0;
-        _taken++;
+        _receivedObjects++;
         if (stored.Batches.IsEmpty) _hasFailed = true;
         else _next = stored.Batches;
         return _isWaiting;
@@ -54,7 +59,7 @@ internal sealed class ObjectStoreCatchUp(
         if (piece.IsEmpty)
         {
             if (_hasFailed) effects.Log($"{source.Name}: the object store cannot provide all records; node {source.From} sends the rest");
-            return _hasFailed || _taken == ranges.Count ? -1 : 0;
+            return _hasFailed || _receivedObjects == ranges.Count ? -1 : 0;
         }
 
         try
@@ -82,9 +87,9 @@ internal sealed class ObjectStoreCatchUp(
         return piece.Length;
     }
 
-    private void Ask()
+    private void RequestNextObject()
     {
-        if (!_hasFailed && _asked < ranges.Count) effects.ReadStored(ranges[_asked++]);
+        if (!_hasFailed && _requestedObjects < ranges.Count) effects.ReadStored(ranges[_requestedObjects++]);
     }
 
     /// <summary>The next batches from an offset on; empty while their object is being read.</summary>
@@ -98,7 +103,7 @@ internal sealed class ObjectStoreCatchUp(
                 if (_next is not { } next) return default;
                 _batches = next;
                 _next = null;
-                Ask();
+                RequestNextObject();
             }
 
             int begin = 0;

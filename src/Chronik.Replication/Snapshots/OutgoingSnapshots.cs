@@ -23,7 +23,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
         {
             if (_sending.ContainsKey(peer)) continue;
             int level = group.Node.Nodes.LevelWith(peer);
-            if (machine.IsAhead && level < FeatureLevel.Operable)
+            if (machine.IsAhead && level < FeatureLevel.ResumableSnapshots)
             {
                 // The log's end does not match the applied entries, and a member of level 1 cannot be told so. The core asks again a while
                 // later.
@@ -52,7 +52,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
     {
         if (!IsInProgress(wanted.To, wanted.Transfer)) return;
         ISnapshotTransfer sender = _sending[wanted.To].Sender;
-        if (!machine.IsAhead || group.Node.Nodes.LevelWith(wanted.To) >= FeatureLevel.Operable)
+        if (!machine.IsAhead || group.Node.Nodes.LevelWith(wanted.To) >= FeatureLevel.ResumableSnapshots)
         {
             sender.Tell(new SnapshotEnd(Point(), machine.Describe(group.Core)));
             return;

@@ -3,6 +3,7 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
+/// <summary>Routes a replica's snapshot messages and events to its sending or its receiving side.</summary>
 internal sealed class ReplicaSnapshots(GroupContext group, OutgoingSnapshots sending, SnapshotInstallation installation, DamagedLog damage)
 {
     /// <summary>Handles a message of the other end, and takes over its reference.</summary>
@@ -24,9 +25,9 @@ internal sealed class ReplicaSnapshots(GroupContext group, OutgoingSnapshots sen
     }
 
     /// <summary>Handles an event of a transfer, and takes over its references.</summary>
-    public void Receive(ISnapshotEvent what)
+    public void Receive(ISnapshotEvent snapshotEvent)
     {
-        switch (what)
+        switch (snapshotEvent)
         {
             case SnapshotEndRequested wanted:
                 sending.ProvideEnd(wanted);

@@ -5,6 +5,7 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
+/// <summary>Checks and decompresses the batches in one message of a snapshot.</summary>
 internal static class SnapshotChunk
 {
     /// <summary>The largest size of a decompressed chunk: the largest batch, and the batches before it.</summary>
@@ -59,21 +60,21 @@ internal sealed class SnapshotCompressor(BufferPool pool)
     private const double MaxRatio = 0.9; // The compressed size must be below this part of the original.
 
     private readonly ArrayBufferWriter<byte> _compressed = new();
-    private int _skip;
+    private int _chunksToSkip;
 
     /// <summary>The caller gets a reference. RawBytes is the original length if the payload is compressed, otherwise 0.</summary>
     public (BufferSlice Payload, int RawBytes) Pack(in BufferSlice raw)
     {
-        if (_skip == 0 && Shrinks(raw.Span[..Math.Min(SampleBytes, raw.Length)])
-            && (raw.Length <= SampleBytes || Shrinks(raw.Span)))
-            return (pool.Copy(_compressed.WrittenSpan), raw.Length);
+        bool sampleShrinks = _chunksToSkip == 0 && TryCompress(raw.Span[..Math.Min(SampleBytes, raw.Length)]);
+        bool chunkShrinks = sampleShrinks && (raw.Length <= SampleBytes || TryCompress(raw.Span));
+        if (chunkShrinks) return (pool.Copy(_compressed.WrittenSpan), raw.Length);
 
-        _skip = _skip == 0 ? SkippedChunks : _skip - 1;
+        _chunksToSkip = _chunksToSkip == 0 ? SkippedChunks : _chunksToSkip - 1;
         raw.Retain();
         return (raw, 0);
     }
 
-    private bool Shrinks(ReadOnlySpan<byte> bytes)
+    private bool TryCompress(ReadOnlySpan<byte> bytes)
     {
         _compressed.ResetWrittenCount();
         Codecs.Compress(CompressionType.Zstd, bytes, _compressed);

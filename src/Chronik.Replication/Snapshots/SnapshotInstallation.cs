@@ -183,7 +183,7 @@ internal sealed class SnapshotInstallation(
         if (level > group.Node.Level()) return $"its state needs feature level {level}, of which this node has not heard yet";
         PartitionLog log = machine.Log;
         bool isAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
-        if (isAhead && group.Node.Level() < FeatureLevel.Operable)
+        if (isAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots)
             return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";
         new ReplacedRecords(group, machine).BeforeSnapshot(point, epochs);
         if (log.NextOffset < point.LogEnd)

@@ -15,6 +15,7 @@ namespace Chronik.Replication;
 /// The sender sends a stream: a manifest, then batches, and at last the state, each checked against a running checksum. If a part of the
 /// stream is missing, the receiver asks for a new one, which begins at the replica's own end. Only the replica writes to its log, and
 /// reports how far it has come. Nothing in this class needs to survive a restart.
+/// The order of the offsets: _acknowledged &lt;= _appended &lt;= _end.
 /// </remarks>
 internal sealed class SnapshotReceiver : SnapshotEndpoint
 {
@@ -37,19 +38,21 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private int _timeouts;
     private bool _isThrottled; // The sender waits for an acknowledgement.
     private bool _isHandedOver;
-    private ObjectStoreCatchUp? _filling; // Set while the object store is read. Messages of the sender are skipped then.
-    private bool _hasFilled;
+    private ObjectStoreCatchUp? _storeCatchUp; // Set while the object store is read. Messages of the sender are skipped then.
+    private bool _hasTriedStore;
 
     public SnapshotReceiver(SnapshotSource source, ReplicaServices node, ISnapshotEffects effects)
     {
         _source = source;
         _node = node;
         _effects = effects;
-        _end = _appended = _acknowledged = source.End;
+        _end = source.End;
+        _appended = source.End;
+        _acknowledged = source.End;
         _tombstonesTo = source.TombstonesTo;
     }
 
-    private bool UsesOldProtocol => _source.Level < FeatureLevel.Operable;
+    private bool UsesOldProtocol => _source.Level < FeatureLevel.ResumableSnapshots;
 
     public override void Start()
     {
@@ -81,16 +84,16 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 if (appended.End > _end) _end = appended.End;
                 _appended = appended.End;
                 _node.Storage.AwaitDisk(); // Writes for other partitions must not wait behind all of this.
-                HeardFromSender(); // Its messages may still wait to be read.
-                if (_filling is not null) ContinueFromStore();
+                ResetTimeout(); // Its messages may still wait to be read.
+                if (_storeCatchUp is not null) ContinueFromStore();
                 else if (UsesOldProtocol) Ask();
                 else Acknowledge();
                 break;
-            case StoredBatches stored when _filling?.Take(stored) == true:
+            case StoredBatches stored when _storeCatchUp?.Take(stored) == true:
                 ContinueFromStore();
                 break;
-            case SnapshotRejected unfit:
-                Refuse(unfit.Reason);
+            case SnapshotRejected rejected:
+                Refuse(rejected.Reason);
                 break;
             case SnapshotIsDurable:
                 _progress!.IsDone = true;
@@ -106,17 +109,17 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         {
             case var _ when _isHandedOver:
                 break;
-            case SnapshotTask.Continue when _filling is not null:
+            case SnapshotTask.Continue when _storeCatchUp is not null:
                 ContinueFromStore();
                 break;
             case SnapshotTask.Continue:
                 Acknowledge();
                 break;
             case SnapshotTask.CheckTimeout when _isThrottled:
-                HeardFromSender(); // This side holds the sender back.
+                ResetTimeout(); // This side holds the sender back.
                 break;
-            case SnapshotTask.CheckTimeout when _filling?.Waits() == true:
-                HeardFromSender(); // The sender was told to wait.
+            case SnapshotTask.CheckTimeout when _storeCatchUp?.Waits() == true:
+                ResetTimeout(); // The sender was told to wait.
                 break;
             case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts:
                 _effects.Log($"{_source.Name}: node {_source.From} has stopped sending");
@@ -137,7 +140,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case SnapshotPart.Offer when _isHandedOver:
                 if (!UsesOldProtocol) Reply(SnapshotPart.Received, _end); // The disk needs its time.
                 break;
-            case SnapshotPart.Offer when _isThrottled || _filling is not null:
+            case SnapshotPart.Offer when _isThrottled || _storeCatchUp is not null:
                 Reply(SnapshotPart.Received, _acknowledged);
                 break;
             case SnapshotPart.Offer:
@@ -145,7 +148,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 break;
             case var _ when _isHandedOver:
                 break;
-            case SnapshotPart.Manifest when _filling is null: // Otherwise it is requested again, after the stored objects.
+            case SnapshotPart.Manifest when _storeCatchUp is null: // Otherwise it is requested again, after the stored objects.
                 TakeManifest(message);
                 break;
             case SnapshotPart.Batches when Follows(message):
@@ -165,16 +168,17 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         if (manifest.ClusterId != cluster)
             throw new InvalidDataException($"it is one of cluster {manifest.ClusterId}, this node belongs to {cluster}");
         if (manifest.From > _end) return; // This replica never asked for that offset.
-        KafkaOffset gone = manifest.TombstonesTo;
-        if (gone > _tombstonesTo && gone > _end && message.Point.LogStartOffset < _end)
+        KafkaOffset removedTo = manifest.TombstonesTo;
+        bool hasMissedTombstones = removedTo > _tombstonesTo && removedTo > _end && message.Point.LogStartOffset < _end;
+        if (hasMissedTombstones)
         {
             // Deletions were dropped without waiting for this member: it was no member then, or has lost its disk since.
-            string reason = $"this replica's log ends at offset {_end}, but the others have removed tombstones up to offset {gone}";
+            string reason = $"this replica's log ends at offset {_end}, but the others have removed tombstones up to offset {removedTo}";
             _effects.Tell(new SnapshotOutdated(reason, manifest.HasVote));
             throw new InvalidDataException(reason);
         }
 
-        if (_tombstonesTo is null || gone > _end) _tombstonesTo = gone;
+        if (_tombstonesTo is null || removedTo > _end) _tombstonesTo = removedTo;
         long free = _node.Storage.RoomToFollow;
         if (!_node.Snapshots.TryReserve(_progress!, manifest.Bytes, free, out long reserved))
         {
@@ -182,12 +186,12 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             throw new InvalidDataException($"it has {manifest.Bytes} bytes, and the disk has room for {free}{others}");
         }
 
-        HeardFromSender();
-        if (!_hasFilled && _effects.HasStore && ObjectStoreCatchUp.IsWorthIt(manifest.Stored))
+        ResetTimeout();
+        if (!_hasTriedStore && _effects.HasStore && ObjectStoreCatchUp.IsWorthIt(manifest.Stored))
         {
-            _hasFilled = true;
-            _filling = new ObjectStoreCatchUp(_source, message.Point, manifest.Stored, _node, _effects);
-            _filling.Start();
+            _hasTriedStore = true;
+            _storeCatchUp = new ObjectStoreCatchUp(_source, message.Point, manifest.Stored, _node, _effects);
+            _storeCatchUp.Start();
             return;
         }
 
@@ -199,7 +203,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private void ContinueFromStore()
     {
         if (MustThrottle()) return;
-        int bytes = _filling!.Append(ref _end, _tombstonesTo ?? KafkaOffset.Zero);
+        int bytes = _storeCatchUp!.Append(ref _end, _tombstonesTo ?? KafkaOffset.Zero);
         if (bytes < 0)
         {
             Ask();
@@ -234,7 +238,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             if (end > _end) _end = end;
             _progress!.Advance(raw.Length);
             _effects.Throttle?.Charge(message.Payload.Length);
-            HeardFromSender();
+            ResetTimeout();
             raw.Retain();
             _effects.Tell(new SnapshotBatches(message with { Payload = raw, RawBytes = 0 }, _tombstonesTo ?? KafkaOffset.Zero));
         }
@@ -278,13 +282,13 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// <summary>Asks for a stream that begins at this replica's end.</summary>
     private void Ask()
     {
-        _filling = null;
+        _storeCatchUp = null;
         _streamAt = KafkaOffset.Unknown;
         Reply(SnapshotPart.Ask, _end);
         _effects.Schedule(SnapshotTask.CheckTimeout, SenderTimeout);
     }
 
-    private void HeardFromSender()
+    private void ResetTimeout()
     {
         _timeouts = 0;
         _effects.Schedule(SnapshotTask.CheckTimeout, SenderTimeout);

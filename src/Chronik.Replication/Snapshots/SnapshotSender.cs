@@ -32,9 +32,9 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private readonly SnapshotRequest _request;
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
-    private readonly SnapshotCompressor _packer;
-    private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long InFlight)> _inFlight = new();
-    private readonly InFlightEstimator _inTransit;
+    private readonly SnapshotCompressor _compressor;
+    private readonly Queue<SentChunk> _inFlight = new();
+    private readonly InFlightEstimator _estimator;
     private SnapshotProgress? _progress;
     private bool _waits; // True while the sender waits for time or room.
     private Chunk? _ready; // Read, but not sent: time or room is missing.
@@ -53,11 +53,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _request = request;
         _node = node;
         _effects = effects;
-        _packer = new SnapshotCompressor(node.Buffers);
-        _inTransit = new InFlightEstimator(node.Time);
+        _compressor = new SnapshotCompressor(node.Buffers);
+        _estimator = new InFlightEstimator(node.Time);
     }
 
-    private bool UsesOldProtocol => _request.Level < FeatureLevel.Operable;
+    private bool UsesOldProtocol => _request.Level < FeatureLevel.ResumableSnapshots;
 
     private bool HasWindow
     {
@@ -65,7 +65,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             if (_inFlight.Count == 0) return true;
             if (UsesOldProtocol) return false;
-            long window = _node.Snapshots.ShareOf(_request.To) + _inTransit.Bytes;
+            long window = _node.Snapshots.ShareOf(_request.To) + _estimator.Bytes;
             return _bytesInFlight + _node.SnapshotChunkBytes <= window;
         }
     }
@@ -159,11 +159,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private void Acknowledge(KafkaOffset offset)
     {
         long bytes = 0;
-        while (_inFlight.TryPeek(out (KafkaOffset End, int Bytes, long SentAt, long InFlight) chunk) && chunk.End <= offset)
+        while (_inFlight.TryPeek(out SentChunk chunk) && chunk.End <= offset)
         {
             _inFlight.Dequeue();
             bytes += chunk.Bytes;
-            _inTransit.Acknowledged(chunk.SentAt, chunk.InFlight);
+            _estimator.Acknowledged(chunk.SentAt, chunk.InFlight);
         }
 
         _bytesInFlight -= bytes;
@@ -217,7 +217,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             _ready.HasQuota = true;
             if (!TrySend(_ready.Message)) return;
             _bytesInFlight += _ready.Bytes;
-            _inFlight.Enqueue((_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
+            _inFlight.Enqueue(new SentChunk(_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
             _next = _ready.End;
             _checksum = _ready.Message.Checksum;
             _ready.Message.Release(); // The transport has its own reference.
@@ -232,7 +232,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             TombstonesTo = _tombstonesTo,
             HasVote = _request.HasVote,
-            Stored = _request.Level < FeatureLevel.Compacting ? [] : _request.Remote.CoveringFrom(First),
+            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : _request.Remote.CoveringFrom(First),
         };
         _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
@@ -258,7 +258,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             {
                 KafkaOffset end = SnapshotChunk.EndOf(raw.Span, first);
                 uint checksum = Crc32C.Append(_checksum, raw.Span);
-                (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _packer.Pack(raw);
+                (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _compressor.Pack(raw);
                 if (UsesOldProtocol) raw.Retain();
                 SnapshotMessage message = Make(SnapshotPart.Batches, first) with
                 {
@@ -363,6 +363,9 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _effects.Tell(new SnapshotSent(_request.To, _request.Number, isDone));
         _effects.End();
     }
+
+    /// <param name="InFlight">The unacknowledged bytes when the chunk was sent, including its own.</param>
+    private readonly record struct SentChunk(KafkaOffset End, int Bytes, long SentAt, long InFlight);
 
     private sealed record Chunk(SnapshotMessage Message, KafkaOffset End, int Bytes)
     {

@@ -111,9 +111,10 @@ internal sealed class SnapshotTransfers : IDisposable
         }
     }
 
-    internal void Moved(SnapshotProgress progress, long bytes)
+    internal void CountBytes(SnapshotProgress progress, long bytes)
     {
-        (progress.IsSending ? _bytesSent : _bytesReceived).Add(bytes);
+        CounterSeries counter = progress.IsSending ? _bytesSent : _bytesReceived;
+        counter.Add(bytes);
     }
 
     internal void Ended(SnapshotProgress progress)
@@ -212,7 +213,7 @@ internal sealed class SnapshotProgress : IDisposable
     public void Advance(long bytes)
     {
         Volatile.Write(ref _done, _done + bytes);
-        _transfers.Moved(this, bytes);
+        _transfers.CountBytes(this, bytes);
     }
 
     public void Dispose() => _transfers.Ended(this);

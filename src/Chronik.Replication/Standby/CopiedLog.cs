@@ -4,13 +4,13 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>Reads a node's copies of partitions before their replicas start.</summary>
+/// <summary>Reads a node's logs before its replicas start.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class CopiedLog
 {
     private const int ReadBytes = 1 << 20;
 
-    /// <summary>Passes every batch of a copy to a reader, in order. Call it once per group, because it opens the log.</summary>
+    /// <summary>Passes every batch of a replica to a reader, in order. Call it once per group, because it opens the log.</summary>
     public static void ForEachBatch(NodeStorage storage, PartitionId group, BatchReader reader) =>
         ForEachBatch(storage, group, skipsDamage: true, reader);
 
@@ -24,7 +24,7 @@ public static class CopiedLog
         }
         catch (StorageException damage) when (damage.IsDamage && skipsDamage)
         {
-            // There is no other copy: the batches before the damage must do.
+            // There is no other replica: the batches before the damage must do.
         }
 
         ForEachNewBatch(storage, group, found, reader);

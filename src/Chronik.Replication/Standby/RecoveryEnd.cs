@@ -3,10 +3,10 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication;
 
-/// <summary>How a log ends after a restore or a take-over.</summary>
+/// <summary>Builds the batches that skip offsets at the end of a log after a restore or a take-over.</summary>
 internal static class RecoveryEnd
 {
-    /// <summary>Placed batches without records, up to before <paramref name="to"/>. A batch counts its offsets in 32 bits.</summary>
+    /// <summary>Empty batches that cover the offsets up to before <paramref name="to"/>. A batch counts its offsets in 32 bits.</summary>
     internal static IEnumerable<byte[]> Holes(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch)
     {
         while (from < to)

@@ -6,7 +6,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// Turns a node's copies into partitions that this node leads alone. This happens at the first start after the takeover, before the node
+/// Turns a node's replicas into partitions that this node leads alone. This happens at the first start after the takeover, before the node
 /// talks to others. An interrupted start is repeated, as long as <see cref="NodeIdentity.IsTakingOver"/> is true.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -41,7 +41,7 @@ public static class TakeOver
         return filled;
     }
 
-    /// <summary>The copies differ in age, so a marker may be missing in one. The coordinator may know that marker.</summary>
+    /// <summary>The replicas differ in age, so a marker may be missing in one. The coordinator may know that marker.</summary>
     public static IReadOnlyList<CopiedTransaction> FindOpenTransactions(NodeStorage storage, Func<PartitionId, bool> isPartition)
     {
         List<CopiedTransaction> open = [];
@@ -55,8 +55,8 @@ public static class TakeOver
                 ProducerBatch producer = ProducerBatch.Of(batch, nowMs: 0);
                 if (producer.IsIdempotent) producers.Apply(producer, batch.BaseOffset, batch.NextOffset);
             });
-            open.AddRange(producers.Transactions.Open.Select(one =>
-                new CopiedTransaction(partitionId, one.ProducerId, one.Epoch, producers.LastMarkerMs(one.ProducerId))));
+            open.AddRange(producers.Transactions.Open.Select(txn =>
+                new CopiedTransaction(partitionId, txn.ProducerId, txn.Epoch, producers.LastMarkerMs(txn.ProducerId))));
         }
 
         return open;
@@ -71,9 +71,12 @@ public static class TakeOver
         Writes(storage, isPartition, transactions, nowMs, gapsOf: _ => 1);
 
     /// <summary>False if the node has received nothing of a partition, so that it cannot tell which offsets were in use.</summary>
-    internal static bool HasCopy(NodeStorage storage, PartitionId partitionId) =>
-        storage.Recovered.GetValueOrDefault(partitionId)
-            is { Entries.Count: > 0 } or { Checkpoint: { Index.Value: > 0 } or { LogEndOffset.Value: > 0 } };
+    internal static bool HasCopy(NodeStorage storage, PartitionId partitionId)
+    {
+        if (!storage.Recovered.TryGetValue(partitionId, out RecoveredGroup? found)) return false;
+        if (found.Entries.Count > 0) return true;
+        return found.Checkpoint is { } checkpoint && (checkpoint.Index.Value > 0 || checkpoint.LogEndOffset.Value > 0);
+    }
 
     /// <summary>The checkpoint of a log without records.</summary>
     /// <param name="wasRestored">True keeps the log from waiting for the records of a restore that has ended long ago.</param>
@@ -91,7 +94,7 @@ public static class TakeOver
         Func<PartitionId, int> gapsOf)
     {
         Membership alone = new([storage.Identity.NodeId]);
-        ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(one => one.Partition);
+        ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(txn => txn.Partition);
         List<WalWrite> writes = [];
         foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
         {
@@ -103,12 +106,12 @@ public static class TakeOver
             if (partitionId != PartitionId.Metadata) // Metadata records are counted, and no consumer continues in them.
             {
                 entries.AddHole((long)gaps * OffsetsLeftOut);
-                foreach (CopiedTransaction one in open[partitionId])
-                    entries.AddBatch(TransactionMarkers.Build(one.ProducerId, one.Epoch, one.IsCommitted, coordinatorEpoch: 0, nowMs));
+                foreach (CopiedTransaction txn in open[partitionId])
+                    entries.AddBatch(TransactionMarkers.Build(txn.ProducerId, txn.Epoch, txn.IsCommitted, coordinatorEpoch: 0, nowMs));
             }
 
             // All transactions have ended, so the transaction log can start empty. A producer with an unknown transactional id gets a new
-            // producer id, which no partition has seen. An old copy could give it an epoch below the one that the partitions know.
+            // producer id, which no partition has seen. An old replica could give it an epoch below the one that the partitions know.
             if (transactions.Logs.Contains(partitionId)) entries.AddLogStart();
             writes.Add(new WalWrite
             {
@@ -144,7 +147,7 @@ public static class TakeOver
 
     /// <summary>
     /// True if an interrupted start has written the entries. Only a take-over begins a term with a change of members; a leader begins with
-    /// a no-op. The members alone do not tell, because an old copy of a single broker needs the gaps, too.
+    /// a no-op. The members alone do not tell, because an old backup of a single broker needs the gaps, too.
     /// </summary>
     private static bool IsWritten(NodeStorage storage, PartitionId partitionId, RecoveredGroup found, Membership alone)
     {
@@ -164,7 +167,8 @@ public static class TakeOver
     private static Term NextTerm(RecoveredGroup found, int gaps = 1)
     {
         Term last = found.Entries.Count > 0 ? found.Entries[^1].Term : found.Checkpoint?.Term ?? Term.Zero;
-        return new Term((last > found.HardState.Term ? last : found.HardState.Term).Value + (gaps * EpochsLeftOut) + 1);
+        long highest = Math.Max(last.Value, found.HardState.Term.Value);
+        return new Term(highest + (gaps * EpochsLeftOut) + 1);
     }
 
     private sealed class EntryWriter(RecoveredGroup found, Term term)
@@ -194,7 +198,7 @@ public static class TakeOver
             foreach (byte[] hole in RecoveryEnd.Holes(_next, _next + offsets, term.ToLeaderEpoch())) AddBatch(hole);
         }
 
-        /// <summary>Moves the start of the log to its present end.</summary>
+        /// <summary>Advances the start of the log to its present end.</summary>
         public void AddLogStart() => Add(EntryKind.LogStart, LogStartEntry.ToBytes(_next));
     }
 }
