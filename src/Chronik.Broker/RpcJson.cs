@@ -62,7 +62,9 @@ internal static class RpcJson
     {
         public override KeyValuePair<string, string?> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            if (reader.TokenType != JsonTokenType.StartArray || !reader.Read() || reader.GetString() is not { } key || !reader.Read())
+            bool isArray = reader.TokenType == JsonTokenType.StartArray && reader.Read();
+            string? key = isArray ? reader.GetString() : null;
+            if (key is null || !reader.Read())
                 throw new JsonException("a config is [key, value]");
             string? value = reader.GetString();
             if (!reader.Read() || reader.TokenType != JsonTokenType.EndArray) throw new JsonException("a config is [key, value]");

@@ -67,18 +67,20 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
 
         public Entry(SystemTimerScheduler scheduler, Action action, TimeSpan interval)
         {
-            (_scheduler, _action, _interval) = (scheduler, action, interval);
+            _scheduler = scheduler;
+            _action = action;
+            _interval = interval;
             _timer = new Timer(static entry => ((Entry)entry!).Run(), this, Timeout.Infinite, Timeout.Infinite);
         }
 
         public void Start(TimeSpan delay, CancellationToken cancellation)
         {
             _cancellation = cancellation.UnsafeRegister(static entry => ((Entry)entry!)._timer.Dispose(), this);
-            _timer.Change(Whole(delay), _interval == Timeout.InfiniteTimeSpan ? _interval : Whole(_interval));
+            _timer.Change(RoundUp(delay), _interval == Timeout.InfiniteTimeSpan ? _interval : RoundUp(_interval));
         }
 
         /// <summary>Rounds up, because timers count whole milliseconds.</summary>
-        private static TimeSpan Whole(TimeSpan time) =>
+        private static TimeSpan RoundUp(TimeSpan time) =>
             time < Longest ? TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds)) : Longest;
 
         private void Run()
@@ -90,10 +92,11 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
                 if (_scheduler._isDisposed) return;
             }
 
-            if (_interval > TimeSpan.Zero && _interval < Longest && _interval.Ticks % TimeSpan.TicksPerSecond == 0)
+            bool repeatsInWholeSeconds = _interval > TimeSpan.Zero && _interval < Longest && _interval.Ticks % TimeSpan.TicksPerSecond == 0;
+            if (repeatsInWholeSeconds)
             {
-                long offMs = ((Environment.TickCount64 + 500) % 1000) - 500;
-                _timer.Change(_interval - TimeSpan.FromMilliseconds(offMs), _interval);
+                long pastNearestSecondMs = ((Environment.TickCount64 + 500) % 1000) - 500;
+                _timer.Change(_interval - TimeSpan.FromMilliseconds(pastNearestSecondMs), _interval);
             }
 
             try

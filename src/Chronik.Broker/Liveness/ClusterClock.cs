@@ -20,7 +20,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, long> _peers = []; // The origins of the nodes in contact; None for older versions.
-    private long _agreed = None;
+    private long _agreedOrigin = None;
 
     public TimeProvider Machine => machine;
 
@@ -33,7 +33,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     public long MachineMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True once most nodes have agreed on the time.</summary>
-    public bool IsAgreed => Volatile.Read(ref _agreed) != None;
+    public bool IsAgreed => Volatile.Read(ref _agreedOrigin) != None;
 
     /// <summary>
     /// The time by which things expire or become due. Until most nodes agree, it is the earliest of their clocks, and 0 while this node has
@@ -47,7 +47,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
             lock (_lock)
             {
                 if (_peers.Count == 0 && !IsAlone()) return 0;
-                return Others.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
+                return PeerOrigins.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
             }
         }
     }
@@ -60,7 +60,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
             lock (_lock)
             {
                 long own = MachineMs - ElapsedMs;
-                long other = FindMajority(own) ?? Others.Append(IsAgreed ? _agreed : own).MaxBy(origin => Math.Abs(own - origin));
+                long other = FindMajority(own) ?? MostDistantOrigin(own);
                 return TimeSpan.FromMilliseconds(own - other);
             }
         }
@@ -71,7 +71,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
 
     private long ElapsedMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
-    private IEnumerable<long> Others => _peers.Values.Where(origin => origin != None);
+    private IEnumerable<long> PeerOrigins => _peers.Values.Where(origin => origin != None);
 
     public static bool AreClose(long oneMs, long otherMs) => Math.Abs(oneMs - otherMs) <= ToleranceMs;
 
@@ -86,7 +86,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     public override DateTimeOffset GetUtcNow()
     {
         DateTimeOffset own = machine.GetUtcNow();
-        long agreed = Volatile.Read(ref _agreed);
+        long agreed = Volatile.Read(ref _agreedOrigin);
         if (agreed == None) return own;
         long agreedMs = agreed + ElapsedMs;
         return AreClose(own.ToUnixTimeMilliseconds(), agreedMs) ? own : DateTimeOffset.FromUnixTimeMilliseconds(agreedMs);
@@ -100,9 +100,9 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
         lock (_lock)
         {
             if (!contact.IsAlive) return;
-            _peers[contact.Peer] = clockMs - ElapsedMs ?? None;
+            _peers[contact.Peer] = clockMs is { } peerMs ? peerMs - ElapsedMs : None;
             if (FindMajority(MachineMs - ElapsedMs) is not { } origin) return;
-            if (!IsAgreed || Math.Abs(origin - _agreed) > JitterMs) Volatile.Write(ref _agreed, origin);
+            if (!IsAgreed || Math.Abs(origin - _agreedOrigin) > JitterMs) Volatile.Write(ref _agreedOrigin, origin);
         }
     }
 
@@ -110,6 +110,9 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     {
         lock (_lock) _peers.Remove(peer);
     }
+
+    private long MostDistantOrigin(long own) =>
+        PeerOrigins.Append(IsAgreed ? _agreedOrigin : own).MaxBy(origin => Math.Abs(own - origin));
 
     /// <summary>The median of the known clocks, if most of them are close to it, and at least two.</summary>
     private long? FindMajority(long own)

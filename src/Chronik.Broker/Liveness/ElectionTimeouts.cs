@@ -24,15 +24,22 @@ internal sealed class ElectionTimeouts
     /// <param name="usual">A cluster with this timeout needs no file.</param>
     public ElectionTimeouts(TimeSpan own, TimeSpan usual, ElectionTimeoutFile file, TimeProvider time, Action<string> log)
     {
-        (_file, _time, _log, _startedAt) = (file, time, log, time.GetTimestamp());
-        _longestMs = OwnMs = (long)Math.Ceiling(own.TotalMilliseconds);
-        _formerMs = _storedMs = file.ReadMs() ?? (long)usual.TotalMilliseconds;
+        _file = file;
+        _time = time;
+        _log = log;
+        _startedAt = time.GetTimestamp();
+        OwnMs = (long)Math.Ceiling(own.TotalMilliseconds);
+        _longestMs = OwnMs;
+        _storedMs = file.ReadMs() ?? (long)usual.TotalMilliseconds;
+        _formerMs = _storedMs;
     }
 
     public long OwnMs { get; }
 
-    private long LongestMs =>
-        Math.Max(Volatile.Read(ref _longestMs), _time.GetElapsedTime(_startedAt).TotalMilliseconds < _formerMs ? _formerMs : 0);
+    /// <summary>The longest known timeout. That of the former process counts until its promises have run out.</summary>
+    private long LongestMs => Math.Max(Volatile.Read(ref _longestMs), HasFormerPromises ? _formerMs : 0);
+
+    private bool HasFormerPromises => _time.GetElapsedTime(_startedAt).TotalMilliseconds < _formerMs;
 
     /// <inheritdoc cref="Replication.INodes.TimeoutRatio"/>
     public int RatioOf(NodeId node)

@@ -48,6 +48,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 
     public bool IsAlive => Volatile.Read(ref _isAlive);
 
+    /// <inheritdoc cref="FailureDetector.ConfirmedAt"/>
     public long ConfirmedAt(long since)
     {
         lock (_lock) return _isAlive && _theirNumber != 0 && _theirNumberSince <= since ? _confirmedAt : 0;
@@ -58,7 +59,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         lock (_lock) return new PingTimes(now, _latestPing, _hears ? _number : 0);
     }
 
-    /// <summary>True after a silence.</summary>
+    /// <summary>Records that something has arrived from the peer. Returns true if that ends a silence.</summary>
     public bool Hear(long now)
     {
         NoteSignOfLife(now);
@@ -71,6 +72,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         }
     }
 
+    /// <summary>Records a Raft message of the peer, which proves that the peer hears this node.</summary>
     public ContactChange Use()
     {
         if (IsAlive) return ContactChange.None;
@@ -92,25 +94,26 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
             if (echo > _confirmedAt && echo <= now) _confirmedAt = echo;
 
             // The ping that ends the leases of sleeping leaders must also be the one that wakes them.
-            bool isOther = number != _theirNumber && _theirNumber != 0;
+            bool hasNewNumber = number != _theirNumber && _theirNumber != 0;
             if (number != _theirNumber) _theirNumberSince = now;
             _theirNumber = number;
             _isHeard = number != 0;
             ContactChange change = UpdateIsAlive();
-            return change == ContactChange.None && isOther && _isAlive ? ContactChange.Renewed : change;
+            return change == ContactChange.None && hasNewNumber && _isAlive ? ContactChange.Renewed : change;
         }
     }
 
+    /// <inheritdoc cref="FailureDetector.Answers"/>
     public bool Answers(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
 
     /// <summary>Ends the contact if the peer has been silent for too long.</summary>
     public ContactChange EndIfSilent(long now)
     {
-        long then = now - limit.At(now);
+        long cutoff = now - limit.At(now);
         lock (_lock)
         {
-            if (_latestPingAt <= then) _latestPing = 0; // After a restart of its machine, the peer's clock may start lower.
-            return _heardAt > then ? ContactChange.None : Forget();
+            if (_latestPingAt <= cutoff) _latestPing = 0; // After a restart of its machine, the peer's clock may start lower.
+            return _heardAt > cutoff ? ContactChange.None : Forget();
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class SilenceLimit(long least, long most)
 {
     private long _raisedUntil;
 
+    /// <summary>The limit at a time. A raised limit falls steadily, and is the least one again at <see cref="_raisedUntil"/>.</summary>
     public long At(long now) => least + Math.Max(0, (Volatile.Read(ref _raisedUntil) - now) / LivenessOptions.FadeFactor);
 
     /// <summary>Call when the peer is heard again. A silence above the highest limit was an outage, and says nothing about load.</summary>

@@ -17,16 +17,16 @@ internal sealed class Ticker : IDisposable
     private readonly Dictionary<IActorRef, Tick> _awake = [];
     private readonly ITimer _timer;
     private readonly TimeProvider _time;
-    private KeyValuePair<IActorRef, Tick>[]? _told; // The awake groups, kept until the set changes.
+    private KeyValuePair<IActorRef, Tick>[]? _receivers; // The awake groups, kept until the set changes.
     private volatile int _awakeCount;
-    private bool _isTelling;
+    private bool _isSending;
     private long _notBefore; // The earliest time of the next tick.
 
     public Ticker(TimeProvider time, LivenessOptions options)
     {
         _time = time;
         Options = options;
-        _timer = time.CreateTimer(static state => ((Ticker)state!).TellTick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(static state => ((Ticker)state!).SendTick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public LivenessOptions Options { get; }
@@ -40,7 +40,7 @@ internal sealed class Ticker : IDisposable
         lock (_gate)
         {
             if (!_awake.TryAdd(group, tick)) return;
-            _told = null;
+            _receivers = null;
             _awakeCount = _awake.Count;
             if (_awake.Count == 1) _timer.Change(Options.Tick, Options.Tick);
         }
@@ -51,7 +51,7 @@ internal sealed class Ticker : IDisposable
         lock (_gate)
         {
             if (!_awake.Remove(group)) return;
-            _told = null;
+            _receivers = null;
             _awakeCount = _awake.Count;
             if (_awake.Count == 0) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
@@ -59,15 +59,16 @@ internal sealed class Ticker : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private void TellTick()
+    private void SendTick()
     {
         KeyValuePair<IActorRef, Tick>[] awake;
         long interval = (long)(Options.Tick.TotalSeconds * _time.TimestampFrequency);
         lock (_gate)
         {
-            if (_isTelling || _time.GetTimestamp() < _notBefore) return;
-            _isTelling = true;
-            awake = _told ??= [.. _awake];
+            if (_isSending || _time.GetTimestamp() < _notBefore) return;
+            _isSending = true;
+            _receivers ??= [.. _awake];
+            awake = _receivers;
         }
 
         foreach ((IActorRef group, Tick tick) in awake)
@@ -77,7 +78,7 @@ internal sealed class Ticker : IDisposable
         lock (_gate)
         {
             _notBefore = Math.Max(_notBefore + interval, _time.GetTimestamp() + (interval / 2));
-            _isTelling = false;
+            _isSending = false;
         }
     }
 }

@@ -11,7 +11,11 @@ internal sealed class DirectAsk<TAnswer> : MinimalActorRef, IThreadPoolWorkItem
     private readonly TaskCompletionSource<TAnswer> _answered = new();
     private object? _answer;
 
-    private DirectAsk(IActorRefProvider provider) => (Provider, Path) = (provider, provider.TempPath());
+    private DirectAsk(IActorRefProvider provider)
+    {
+        Provider = provider;
+        Path = provider.TempPath();
+    }
 
     public override IActorRefProvider Provider { get; }
 

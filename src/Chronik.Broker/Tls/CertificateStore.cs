@@ -28,10 +28,10 @@ public sealed class CertificateStore : IDisposable
     private readonly ITimer _timer;
     private volatile LoadedCertificates _current;
     private LoadedCertificates? _former; // Handshakes that began before the last exchange may still need it.
-    private byte[] _used; // The hash of the files that were used or refused last.
-    private byte[] _seen; // The hash of the latest reading.
+    private byte[] _usedHash; // The hash of the files that were used or refused last.
+    private byte[] _lastReadHash; // The hash of the latest reading.
     private string? _problem; // The latest reading failed for this reason.
-    private int _warnedOf = int.MaxValue;
+    private int _warnedAtDays = int.MaxValue;
 
     /// <summary>Reads the files.</summary>
     /// <param name="files">Names them.</param>
@@ -47,7 +47,8 @@ public sealed class CertificateStore : IDisposable
         _warning = warning;
         (byte[] keyStore, byte[]? trustStore) = ReadFiles(files);
         _current = LoadedCertificates.Load(files, keyStore, trustStore);
-        _used = _seen = HashOf(keyStore, trustStore);
+        _lastReadHash = HashOf(keyStore, trustStore);
+        _usedHash = _lastReadHash;
         WarnOfSkipped();
         WarnOfExpiry();
         _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
@@ -87,18 +88,18 @@ public sealed class CertificateStore : IDisposable
     public SslServerAuthenticationOptions ForServer(TlsSettings settings, Action<string> refused)
     {
         LoadedCertificates current = _current;
-        bool asks = settings.Clients != ClientCertificates.None;
+        bool asksForCertificate = settings.Clients != ClientCertificates.None;
         bool isOptional = settings.Clients == ClientCertificates.Requested;
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = current.Context,
             EnabledSslProtocols = settings.Protocols,
-            ClientCertificateRequired = asks,
+            ClientCertificateRequired = asksForCertificate,
             AllowRenegotiation = false,
             // .NET does not pass on the client's intermediate certificates when a session is resumed, so these clients would be refused.
-            AllowTlsResume = !asks,
-            CertificateChainPolicy = asks ? PolicyOf(current) : null,
-            RemoteCertificateValidationCallback = asks
+            AllowTlsResume = !asksForCertificate,
+            CertificateChainPolicy = asksForCertificate ? PolicyOf(current) : null,
+            RemoteCertificateValidationCallback = asksForCertificate
                 ? (_, certificate, chain, errors) =>
                     (certificate is null && isOptional) || Accepts(current, certificate, chain, errors, refused)
                 : null,
@@ -136,11 +137,11 @@ public sealed class CertificateStore : IDisposable
         {
             (byte[] keyStore, byte[]? trustStore) = ReadFiles(_files);
             byte[] hash = HashOf(keyStore, trustStore);
-            bool isSettled = hash.AsSpan().SequenceEqual(_seen);
-            _seen = hash;
-            if (isSettled && !hash.AsSpan().SequenceEqual(_used))
+            bool isSettled = hash.AsSpan().SequenceEqual(_lastReadHash);
+            _lastReadHash = hash;
+            if (isSettled && !hash.AsSpan().SequenceEqual(_usedHash))
             {
-                _used = hash;
+                _usedHash = hash;
                 Replace(LoadedCertificates.Load(_files, keyStore, trustStore));
             }
         }
@@ -212,7 +213,7 @@ public sealed class CertificateStore : IDisposable
         _former?.Dispose();
         _former = _current;
         _current = next;
-        _warnedOf = int.MaxValue;
+        _warnedAtDays = int.MaxValue;
         WarnOfSkipped();
         _info($"new connections use the new certificate in {File}, valid until {next.FirstExpiry.Time:yyyy-MM-dd}");
     }
@@ -226,8 +227,8 @@ public sealed class CertificateStore : IDisposable
     private void WarnOfExpiry()
     {
         int limit = DaysLeft switch { <= 0 => 0, <= AlarmDays => AlarmDays, <= NoticeDays => NoticeDays, _ => int.MaxValue };
-        if (limit >= _warnedOf) return;
-        _warnedOf = limit;
+        if (limit >= _warnedAtDays) return;
+        _warnedAtDays = limit;
         _warning($"{Remark}; replace the file, and the node uses it without a restart");
     }
 }

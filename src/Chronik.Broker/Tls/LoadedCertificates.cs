@@ -17,7 +17,7 @@ internal sealed class LoadedCertificates : IDisposable
     private readonly CertificateFiles _files;
     private readonly X509Certificate2 _own;
     private readonly X509Certificate2Collection _chain;
-    private readonly X509Certificate2[] _shown; // The certificate and the issuers that handshakes send with it.
+    private readonly X509Certificate2[] _sentChain; // The certificate and the issuers that handshakes send with it.
     private readonly Lock _lock = new();
     private volatile CertificateExpiry _firstExpiry;
 
@@ -28,7 +28,7 @@ internal sealed class LoadedCertificates : IDisposable
         _chain = chain;
         Trusted = trusted;
         Context = SslStreamCertificateContext.Create(own, chain, offline: true, AuthoritiesToName());
-        _shown = [own, .. Context.IntermediateCertificates.Where(one => !TrustStore.IsRoot(one))];
+        _sentChain = [own, .. Context.IntermediateCertificates.Where(cert => !TrustStore.IsRoot(cert))];
         _firstExpiry = FindExpiries().MinBy(expiry => expiry.Time)!;
         Names = NamesOf(own);
     }
@@ -50,7 +50,7 @@ internal sealed class LoadedCertificates : IDisposable
 
     private IEnumerable<string> Damages => Skipped.Where(block => block.IsDamaged).Select(block => block.Problem);
 
-    private X509Certificate2? LastAuthority => Trusted?.Certificates.MaxBy(one => one.NotAfter);
+    private X509Certificate2? LastAuthority => Trusted?.Certificates.MaxBy(cert => cert.NotAfter);
 
     /// <summary>Reads the files, and tries the certificate in a handshake.</summary>
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
@@ -66,7 +66,7 @@ internal sealed class LoadedCertificates : IDisposable
             (X509Certificate2 own, X509Certificate2Collection chain) =
                 CertificateFile.ReadOwn(keyStore, files.KeyStorePassword, files.KeyPassword, Skip);
             loaded = new LoadedCertificates(files, own, chain, trusted) { Skipped = skipped };
-            Task.Run(() => loaded.TryAsync()).GetAwaiter().GetResult();
+            Task.Run(() => loaded.TryHandshakeAsync()).GetAwaiter().GetResult();
             return loaded;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or AuthenticationException or IOException
@@ -97,9 +97,9 @@ internal sealed class LoadedCertificates : IDisposable
     public string? ReplacementProblem(LoadedCertificates former, DateTime now)
     {
         if (Damages.Count() > former.Damages.Count()) return string.Join("; ", Damages);
-        DateTime until = _shown.Min(one => one.NotAfter).ToUniversalTime();
+        DateTime until = _sentChain.Min(cert => cert.NotAfter).ToUniversalTime();
         if (until <= now) return $"it expired on {until:yyyy-MM-dd}";
-        DateTime from = _shown.Max(one => one.NotBefore).ToUniversalTime();
+        DateTime from = _sentChain.Max(cert => cert.NotBefore).ToUniversalTime();
         if (from > now) return $"it is valid only from {from:yyyy-MM-dd HH:mm} UTC";
         if (former.HasValidAuthority(now) && !HasValidAuthority(now)) return $"all certificates in {_files.TrustStore} have expired";
         List<string> missing = [.. former.Names.Except(Names, StringComparer.OrdinalIgnoreCase)];
@@ -126,17 +126,18 @@ internal sealed class LoadedCertificates : IDisposable
     private IEnumerable<CertificateExpiry> FindExpiries()
     {
         yield return CertificateExpiry.OfOwn(_own, _files.KeyStore);
-        foreach (X509Certificate2 issuer in _shown.Skip(1)) yield return ExpiryOf(issuer);
+        foreach (X509Certificate2 issuer in _sentChain.Skip(1)) yield return ExpiryOf(issuer);
 
         // Clients have the root themselves. A copy in our files is all that tells when it expires.
         IEnumerable<X509Certificate2> known = _chain.Concat(Trusted?.Certificates ?? []);
-        if (known.Where(one => one.Subject == _shown[^1].Issuer).MaxBy(one => one.NotAfter) is { } root) yield return ExpiryOf(root);
+        if (known.Where(cert => cert.Subject == _sentChain[^1].Issuer).MaxBy(cert => cert.NotAfter) is { } root)
+            yield return ExpiryOf(root);
         if (LastAuthority is { } last) yield return ExpiryOf(last);
     }
 
     private CertificateExpiry ExpiryOf(X509Certificate2 authority)
     {
-        bool isTrusted = Trusted?.Certificates.Any(one => one.Thumbprint == authority.Thumbprint) == true;
+        bool isTrusted = Trusted?.Certificates.Any(cert => cert.Thumbprint == authority.Thumbprint) == true;
         return CertificateExpiry.OfAuthority(authority, isTrusted ? _files.TrustStore! : _files.KeyStore);
     }
 
@@ -151,15 +152,15 @@ internal sealed class LoadedCertificates : IDisposable
         // .NET also builds our own chain from this list. The keystore's copy of an issuer may be newer than that of the truststore.
         X509Certificate2Collection named =
         [
-            .. Trusted.Certificates.DistinctBy(one => one.Subject)
-                .Select(listed => _chain.Where(one => one.Subject == listed.Subject).MaxBy(one => one.NotAfter) ?? listed),
+            .. Trusted.Certificates.DistinctBy(cert => cert.Subject)
+                .Select(listed => _chain.Where(cert => cert.Subject == listed.Subject).MaxBy(cert => cert.NotAfter) ?? listed),
         ];
-        if (named.Sum(one => one.SubjectName.RawData.Length) > NamedBytesMax) return null;
+        if (named.Sum(cert => cert.SubjectName.RawData.Length) > NamedBytesMax) return null;
         return SslCertificateTrust.CreateForX509Collection(named, sendTrustInHandshake: true);
     }
 
     /// <summary>A key that is too weak, for example, shows only in a handshake.</summary>
-    private async Task TryAsync()
+    private async Task TryHandshakeAsync()
     {
         using CancellationTokenSource limit = new(HandshakeTimeout);
         Pipe up = new();

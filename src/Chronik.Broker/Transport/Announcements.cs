@@ -11,12 +11,12 @@ internal sealed class Announcements
     private readonly Lock _lock = new();
     private readonly Dictionary<PartitionId, Announcement> _current = [];
     private readonly SortedSet<Announcement> _byChange = new(Comparer<Announcement>.Create((a, b) => a.Change.CompareTo(b.Change)));
-    private long _change;
+    private long _lastChange;
     private int _renounced;
 
     public long LastChange
     {
-        get { lock (_lock) return _change; }
+        get { lock (_lock) return _lastChange; }
     }
 
     /// <summary>The number of partitions that this node leads, without the metadata.</summary>
@@ -25,7 +25,10 @@ internal sealed class Announcements
         get
         {
             lock (_lock)
-                return _current.Count - _renounced - (_current.GetValueOrDefault(PartitionId.Metadata)?.Location is null ? 0 : 1);
+            {
+                bool leadsMetadata = _current.GetValueOrDefault(PartitionId.Metadata)?.Location is not null;
+                return _current.Count - _renounced - (leadsMetadata ? 1 : 0);
+            }
         }
     }
 
@@ -34,10 +37,12 @@ internal sealed class Announcements
     {
         lock (_lock)
         {
-            bool isKnown = _current.TryGetValue(partitionId, out Announcement? known);
-            if (isKnown ? known!.Location is null && location is null : location is null) return false;
-            if (isKnown) Forget(known!);
-            Announcement announcement = new(++_change, partitionId, location);
+            Announcement? known = _current.GetValueOrDefault(partitionId);
+            bool wasLeader = known?.Location is not null;
+            if (!wasLeader && location is null) return false;
+            if (known is not null) Forget(known);
+            _lastChange++;
+            Announcement announcement = new(_lastChange, partitionId, location);
             _current.Add(partitionId, announcement);
             _byChange.Add(announcement);
             if (location is null) _renounced++;
@@ -50,9 +55,9 @@ internal sealed class Announcements
     {
         lock (_lock)
         {
-            if (heard >= _change) return [];
+            if (heard >= _lastChange) return [];
             Announcement from = new(heard + 1, default, null);
-            Announcement to = new(_change, default, null);
+            Announcement to = new(_lastChange, default, null);
             return [.. _byChange.GetViewBetween(from, to).Take(limit)];
         }
     }

@@ -16,7 +16,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
         {
             int position = FrameFormat.HeaderBytes + reader.Position + FrameFormat.RecordHeaderBytes;
             FrameReader record = reader.Record(out FrameRecord kind);
-            if (!reader.Failed && Take(kind, ref record, link, received, position)) continue;
+            if (!reader.Failed && TryDispatch(kind, ref record, link, received, position)) continue;
             hub.Meters.Refused();
             return;
         }
@@ -25,9 +25,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
     /// <summary>Checks a frame's header, and returns the link to its sender; null if the frame is refused.</summary>
     private PeerLink? Open(ReadOnlySpan<byte> frame)
     {
-        if (!FrameFormat.TryOpen(frame, out FrameHeader header)
-            || header.Cluster != hub.Cluster || header.ReceiverDirectory != hub.Directory
-            || hub.LinkTo(new NodeId(header.Sender)) is not { } link || link.Directory != header.SenderDirectory)
+        if (!FrameFormat.TryOpen(frame, out FrameHeader header) || FindSender(header) is not { } link)
         {
             hub.Meters.Refused();
             return null;
@@ -37,7 +35,15 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
         return link;
     }
 
-    private bool Take(FrameRecord kind, ref FrameReader record, PeerLink link, ReceivedFrame frame, int position)
+    /// <summary>Null if the sender is unknown, or if the frame names another cluster or a former data directory.</summary>
+    private PeerLink? FindSender(in FrameHeader header)
+    {
+        if (header.Cluster != hub.Cluster || header.ReceiverDirectory != hub.Directory) return null;
+        PeerLink? link = hub.LinkTo(new NodeId(header.Sender));
+        return link is not null && link.Directory == header.SenderDirectory ? link : null;
+    }
+
+    private bool TryDispatch(FrameRecord kind, ref FrameReader record, PeerLink link, ReceivedFrame frame, int position)
     {
         switch (kind)
         {

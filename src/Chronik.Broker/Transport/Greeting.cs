@@ -28,7 +28,8 @@ internal sealed record Greeting(string From, string Text)
     public Task SendAsync(PeerSocket socket)
     {
         byte[] bytes = new byte[PrefaceBytes + MaximumBytes];
-        int end = Write(bytes, Write(bytes, PrefaceBytes, From), Text);
+        int textAt = Write(bytes, PrefaceBytes, From);
+        int end = Write(bytes, textAt, Text);
         if (ReadsBareFrames) bytes[end++] = BareFlag;
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(8), Version);
@@ -41,10 +42,10 @@ internal sealed record Greeting(string From, string Text)
     public static async Task<Greeting?> ReceiveAsync(PeerSocket socket, CancellationToken cancellation)
     {
         byte[] preface = new byte[PrefaceBytes];
-        int there = await FillAsync(socket, preface, cancellation).ConfigureAwait(false);
-        if (there == 0) return null;
-        if (there < PrefaceBytes || !preface.AsSpan(0, Magic.Length).SequenceEqual(Magic))
-            throw new PeerRejectedException($"is not a Chronik node: it sent \"{Printable(preface.AsSpan(0, there))}\"");
+        int received = await FillAsync(socket, preface, cancellation).ConfigureAwait(false);
+        if (received == 0) return null;
+        if (received < PrefaceBytes || !preface.AsSpan(0, Magic.Length).SequenceEqual(Magic))
+            throw new PeerRejectedException($"is not a Chronik node: it sent \"{Printable(preface.AsSpan(0, received))}\"");
         ushort version = BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(8));
         byte[] rest = new byte[Math.Min((int)BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(10)), MaximumBytes)];
         int length = await FillAsync(socket, rest, cancellation).ConfigureAwait(false);
@@ -59,16 +60,22 @@ internal sealed record Greeting(string From, string Text)
             };
         }
 
-        return length == rest.Length && Read(rest, 0, out int next) is { } address && Read(rest, next, out int end) is { } text
-            ? new Greeting(address, text) { ReadsBareFrames = end < rest.Length && (rest[end] & BareFlag) != 0 }
-            : throw new PeerRejectedException("sent a damaged greeting");
+        if (length != rest.Length || Read(rest, 0, out int textAt) is not { } address || Read(rest, textAt, out int end) is not { } text)
+            throw new PeerRejectedException("sent a damaged greeting");
+        bool readsBareFrames = end < rest.Length && (rest[end] & BareFlag) != 0;
+        return new Greeting(address, text) { ReadsBareFrames = readsBareFrames };
     }
 
     private static async Task<int> FillAsync(PeerSocket socket, Memory<byte> bytes, CancellationToken cancellation)
     {
         int filled = 0;
-        while (filled < bytes.Length && await socket.ReceiveAsync(bytes[filled..], cancellation).ConfigureAwait(false) is var read and > 0)
+        while (filled < bytes.Length)
+        {
+            int read = await socket.ReceiveAsync(bytes[filled..], cancellation).ConfigureAwait(false);
+            if (read <= 0) break;
             filled += read;
+        }
+
         return filled;
     }
 

@@ -4,6 +4,11 @@ using Google.Protobuf;
 
 namespace Chronik.Broker.Transport;
 
+/// <param name="Limit">The largest envelope or frame, and the bytes of each kind that may wait.</param>
+/// <param name="Bare">Receives the bare frames.</param>
+/// <param name="Buffers">For the frames that arrive.</param>
+internal sealed record ConnectionSetup(long Limit, BareFrames Bare, FrameBuffers Buffers);
+
 /// <summary>A connection to another node, after both greetings. Akka.Remote sends and receives through it.</summary>
 internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
 {
@@ -26,21 +31,18 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     /// <param name="local">This node.</param>
     /// <param name="remote">The other node.</param>
     /// <param name="socket">The connection; this object disposes it.</param>
-    /// <param name="limit">The largest envelope or frame, and the bytes of each kind that may wait.</param>
-    /// <param name="bare">Receives the bare frames.</param>
-    /// <param name="buffers">For the frames that arrive.</param>
+    /// <param name="setup">The same for all connections of this node.</param>
     /// <param name="tooLarge">Called for each received envelope or frame above the limit; it is dropped.</param>
     /// <param name="ended">Called once when the connection has ended, with the error if there was one.</param>
     public PeerConnection(
-        Address local, Address remote, PeerSocket socket, long limit, BareFrames bare, FrameBuffers buffers, Action tooLarge,
-        Action<PeerConnection, Exception?> ended)
+        Address local, Address remote, PeerSocket socket, ConnectionSetup setup, Action tooLarge, Action<PeerConnection, Exception?> ended)
         : base(local, remote)
     {
         _socket = socket;
-        _limit = limit;
-        _queue = new SendQueue(limit);
-        _bare = bare;
-        _buffers = buffers;
+        _limit = setup.Limit;
+        _queue = new SendQueue(setup.Limit);
+        _bare = setup.Bare;
+        _buffers = setup.Buffers;
         _tooLarge = tooLarge;
         _ended = ended;
         ReadHandlerSource.Task.ContinueWith(
@@ -110,13 +112,15 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         {
             using PieceReader pieces =
                 new(_limit, _buffers.Rent, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _bare.Receive, _tooLarge);
-            for (int inRow = 0; ;)
+            int readsWithoutWait = 0;
+            while (true)
             {
                 ValueTask<int> receiving = _socket.ReceiveAsync(pieces.Free);
-                inRow = receiving.IsCompleted ? inRow + 1 : 0;
-                if (await receiving.ConfigureAwait(false) is not (> 0 and int received)) break;
-                SameThreadExecutor.Run((pieces, received), static there => there.pieces.Received(there.received));
-                if (inRow >= ReadsInRow) await Task.Yield();
+                readsWithoutWait = receiving.IsCompleted ? readsWithoutWait + 1 : 0;
+                int received = await receiving.ConfigureAwait(false);
+                if (received <= 0) break;
+                SameThreadExecutor.Run((pieces, received), static state => state.pieces.Received(state.received));
+                if (readsWithoutWait >= ReadsInRow) await Task.Yield();
             }
         }
         catch (Exception e)

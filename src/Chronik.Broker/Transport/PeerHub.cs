@@ -267,7 +267,8 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     private static Urgency UrgencyOf(in RaftMessage message, bool isCrowded)
     {
-        if (message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }]) return Urgency.Now;
+        bool carriesData = message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }];
+        if (carriesData) return Urgency.Now;
         if (!isCrowded) return message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply ? Urgency.Soon : Urgency.Now;
         bool isAwaitedByClients = message.Kind is MessageKind.AppendReply or MessageKind.ReadIndex or MessageKind.ReadIndexReply;
         return isAwaitedByClients ? Urgency.Soon : Urgency.Later;

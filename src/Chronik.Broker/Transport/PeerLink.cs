@@ -6,6 +6,10 @@ using Chronik.Model;
 namespace Chronik.Broker.Transport;
 
 /// <summary>The link to one peer: both send lanes, the contact, and which leader announcements each side has heard. Thread-safe.</summary>
+/// <remarks>
+/// The send window counts bytes of the bulk lane: <see cref="_bulkAcknowledged"/> ≤ <see cref="SendLane.SentBytes"/>. Announcements count
+/// by the number of their change: normally <see cref="HeardByPeer"/> ≤ <see cref="_announced"/> ≤ <see cref="Announcements.LastChange"/>.
+/// </remarks>
 internal sealed class PeerLink
 {
     private const int ChangesAtOnce = 1_000;
@@ -17,8 +21,8 @@ internal sealed class PeerLink
     private readonly SendLane _bulk;
     private readonly Lock _announcing = new();
     private long _bulkReceived;
-    private long _bulkCredited;
-    private long _creditedAt;
+    private long _bulkAcknowledged;
+    private long _acknowledgedAt;
     private long _announced;
     private long _heardByPeer;
     private long _heardFromPeer;
@@ -66,7 +70,7 @@ internal sealed class PeerLink
     {
         _control.Peer = control;
         _bulk.Peer = bulk;
-        Volatile.Write(ref _bulkCredited, _bulk.SentBytes);
+        Volatile.Write(ref _bulkAcknowledged, _bulk.SentBytes);
     }
 
     /// <summary>Frees the frames that Akka.Remote has not passed to a connection in time: it may have dropped them.</summary>
@@ -120,12 +124,12 @@ internal sealed class PeerLink
     /// </summary>
     public void Ping()
     {
-        bool isRecent = _hub.LevelWith(Node) >= FeatureLevel.Recoverable;
+        bool readsTimes = _hub.LevelWith(Node) >= FeatureLevel.Recoverable;
         Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
         {
             Disk = _hub.Options.Disks[_hub.Self],
-            ClockMs = isRecent ? _hub.Clock?.MachineMs : null,
-            ElectionTimeoutMs = isRecent ? _hub.Options.Timeouts?.OwnMs : null,
+            ClockMs = readsTimes ? _hub.Clock?.MachineMs : null,
+            ElectionTimeoutMs = readsTimes ? _hub.Options.Timeouts?.OwnMs : null,
         };
         Outgoing message = new(default, default, ping);
         if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
@@ -146,10 +150,10 @@ internal sealed class PeerLink
     public void Heard(in FrameHeader header, int bytes)
     {
         if (header.Lane == PeerLane.Bulk) Volatile.Write(ref _bulkReceived, header.SentBefore + bytes);
-        if (header.BulkReceived > Volatile.Read(ref _bulkCredited) && header.BulkReceived <= _bulk.SentBytes)
+        if (header.BulkReceived > Volatile.Read(ref _bulkAcknowledged) && header.BulkReceived <= _bulk.SentBytes)
         {
-            Volatile.Write(ref _bulkCredited, header.BulkReceived);
-            Volatile.Write(ref _creditedAt, _hub.Now);
+            Volatile.Write(ref _bulkAcknowledged, header.BulkReceived);
+            Volatile.Write(ref _acknowledgedAt, _hub.Now);
         }
 
         _hub.Detector.Heard(Contact, _hub.Now);
@@ -169,7 +173,8 @@ internal sealed class PeerLink
         lock (_announcing)
         {
             bool wentBack = ping.Heard < _heardByPeer;
-            _pingsUnheard = ping.Heard < _announced && ping.Heard == _heardByPeer ? _pingsUnheard + 1 : 0;
+            bool isStalled = ping.Heard < _announced && ping.Heard == _heardByPeer;
+            _pingsUnheard = isStalled ? _pingsUnheard + 1 : 0;
             Volatile.Write(ref _heardByPeer, ping.Heard);
             if (wentBack || _pingsUnheard >= PingsToHear || ping.Heard > _announced)
             {
@@ -200,18 +205,19 @@ internal sealed class PeerLink
     private bool HasRoomFor(int bytes, bool yields)
     {
         long sent = _bulk.SentBytes;
-        long underWay = sent - Volatile.Read(ref _bulkCredited) + _bulk.QueuedBytes;
-        if (underWay == 0)
+        long inFlight = sent - Volatile.Read(ref _bulkAcknowledged) + _bulk.QueuedBytes;
+        if (inFlight == 0)
         {
-            Volatile.Write(ref _creditedAt, _hub.Now);
+            Volatile.Write(ref _acknowledgedAt, _hub.Now);
             return true;
         }
 
         long window = _hub.Options.WindowBytes;
-        if (yields ? underWay + bytes <= window / PartForYielding : underWay < window) return true;
-        if (_hub.Since(Volatile.Read(ref _creditedAt)) <= _hub.Options.Liveness.SilenceTimeout) return false;
-        Volatile.Write(ref _bulkCredited, sent);
-        Volatile.Write(ref _creditedAt, _hub.Now);
+        bool fits = yields ? inFlight + bytes <= window / PartForYielding : inFlight < window;
+        if (fits) return true;
+        if (_hub.Since(Volatile.Read(ref _acknowledgedAt)) <= _hub.Options.Liveness.SilenceTimeout) return false;
+        Volatile.Write(ref _bulkAcknowledged, sent);
+        Volatile.Write(ref _acknowledgedAt, _hub.Now);
         return true;
     }
 }

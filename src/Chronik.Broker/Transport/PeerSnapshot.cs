@@ -67,11 +67,7 @@ internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDea
         int length = reader.Int();
         int at = position + reader.Position;
         reader.Take(length);
-        SnapshotPoint point = message.Point;
-        if (reader.Failed || reader.Left > 0 || !Enum.IsDefined(message.Part) || message.Offset < KafkaOffset.Zero
-            || point.Index < LogIndex.Zero || point.Term < Term.Zero || point.NextOffset < KafkaOffset.Zero
-            || point.NextOffset > point.LogEnd || point.LogStartOffset < KafkaOffset.Zero || point.LogStartOffset > point.LogEnd
-            || message.RawBytes < 0) return null;
+        if (reader.Failed || reader.Left > 0 || !IsValid(message)) return null;
         if (length == 0) return new PeerSnapshot(message);
         BufferSlice payload = frame.Slice(at, length);
         payload.Retain();
@@ -79,4 +75,14 @@ internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDea
     }
 
     public void Release() => Message.Release();
+
+    private static bool IsValid(SnapshotMessage message)
+    {
+        if (!Enum.IsDefined(message.Part) || message.Offset < KafkaOffset.Zero || message.RawBytes < 0) return false;
+        SnapshotPoint point = message.Point;
+        if (point.Index < LogIndex.Zero || point.Term < Term.Zero) return false;
+        return IsInLog(point.NextOffset) && IsInLog(point.LogStartOffset);
+
+        bool IsInLog(KafkaOffset offset) => offset >= KafkaOffset.Zero && offset <= point.LogEnd;
+    }
 }

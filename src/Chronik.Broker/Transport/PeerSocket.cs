@@ -27,7 +27,8 @@ internal sealed class PeerSocket : IDisposable
     {
         _socket = socket;
         socket.NoDelay = tcp.GetBoolean("tcp-nodelay", true);
-        if (SizeOf(tcp, "receive-buffer-size") is var receiving and > 0) socket.ReceiveBufferSize = receiving;
+        int receiveBytes = SizeOf(tcp, "receive-buffer-size");
+        if (receiveBytes > 0) socket.ReceiveBufferSize = receiveBytes;
     }
 
     /// <summary>The address of the other end, for log messages.</summary>
@@ -172,7 +173,8 @@ internal sealed class PeerSocket : IDisposable
     /// </summary>
     private void LimitSending(bool isNear, Config tcp)
     {
-        if (isNear && SizeOf(tcp, "send-buffer-size") is var sending and > 0) _socket.SendBufferSize = sending;
+        int sendBytes = isNear ? SizeOf(tcp, "send-buffer-size") : 0;
+        if (sendBytes > 0) _socket.SendBufferSize = sendBytes;
         else if (OperatingSystem.IsLinux()) _socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(UnsentBytes));
     }
 

@@ -75,7 +75,8 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         }
 
         string publicHost = Config.GetString("public-hostname") is { Length: > 0 } known ? known : host;
-        int publicPort = Config.GetInt("public-port") is var said and > 0 ? said : ((IPEndPoint)_listener.LocalEndPoint!).Port;
+        int publicPort = Config.GetInt("public-port");
+        if (publicPort <= 0) publicPort = ((IPEndPoint)_listener.LocalEndPoint!).Port;
         if (publicHost.Contains(':')) publicHost = $"[{publicHost.Trim('[', ']')}]";
         _self = new Address(SchemeIdentifier, System.Name, publicHost, publicPort);
         _ = AcceptAsync(_listener);
@@ -91,29 +92,29 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     /// <exception cref="InvalidAssociationException">The node cannot be reached, or refuses this one.</exception>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        string end = HostPort(remoteAddress);
-        using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_connectionTimeout);
+        string endpoint = HostPort(remoteAddress);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
+        timeout.CancelAfter(_connectionTimeout);
         PeerSocket? socket = null;
         try
         {
-            socket = await ConnectWithRetriesAsync(remoteAddress, time.Token).ConfigureAwait(false);
-            if (_tls is not null) await _tls.SecureAsync(socket, remoteAddress.Host.Trim('[', ']'), time.Token).ConfigureAwait(false);
-            await new Greeting(HostPort(_self), end).SendAsync(socket).ConfigureAwait(false);
-            Greeting answer = await Greeting.ReceiveAsync(socket, time.Token).ConfigureAwait(false)
+            socket = await ConnectWithRetriesAsync(remoteAddress, timeout.Token).ConfigureAwait(false);
+            if (_tls is not null) await _tls.SecureAsync(socket, remoteAddress.Host.Trim('[', ']'), timeout.Token).ConfigureAwait(false);
+            await new Greeting(HostPort(_self), endpoint).SendAsync(socket).ConfigureAwait(false);
+            Greeting answer = await Greeting.ReceiveAsync(socket, timeout.Token).ConfigureAwait(false)
                 ?? throw new PeerRejectedException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
             if (answer.Text.Length > 0) throw new PeerRejectedException($"refuses the connection: {answer.Text}");
-            PeerConnection connection = Opened(remoteAddress, end, socket);
-            if (answer.ReadsBareFrames) _bare.Add(end, connection.WriteBare);
+            PeerConnection connection = Opened(remoteAddress, endpoint, socket);
+            if (answer.ReadsBareFrames) _bare.Add(endpoint, connection.WriteBare);
             return connection;
         }
         catch (Exception e)
         {
             socket?.Dispose();
-            if (e is PeerRejectedException stranger) _rejectedPeers.Report(end, stranger.Message);
+            if (e is PeerRejectedException rejected) _rejectedPeers.Report(endpoint, rejected.Message);
             throw new InvalidAssociationException(e is OperationCanceledException
-                ? $"{end} does not answer within {_connectionTimeout.TotalSeconds} s"
-                : $"{end}: {e.Message}");
+                ? $"{endpoint} does not answer within {_connectionTimeout.TotalSeconds} s"
+                : $"{endpoint}: {e.Message}");
         }
     }
 
@@ -132,7 +133,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private static string HostPort(Address address) => $"{address.Host}:{address.Port}";
 
     /// <summary>Tries seldom, because a node may be down for days. A node that starts connects here, which ends the wait.</summary>
-    private async Task<PeerSocket> ConnectWithRetriesAsync(Address remote, CancellationToken cancellation)
+    private async Task<PeerSocket> ConnectWithRetriesAsync(Address peer, CancellationToken cancellation)
     {
         for (TimeSpan wait = FirstRetry; ; wait = LongestRetry)
         {
@@ -140,7 +141,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             SocketException failure;
             try
             {
-                return await ConnectAsync(remote, cancellation).ConfigureAwait(false);
+                return await ConnectAsync(peer, cancellation).ConfigureAwait(false);
             }
             catch (SocketException e)
             {
@@ -163,12 +164,12 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         foreach (PeerConnection connection in open) connection.Disassociate("the link is broken", _log);
     }
 
-    private PeerConnection Opened(Address remote, string node, PeerSocket socket)
+    private PeerConnection Opened(Address peer, string node, PeerSocket socket)
     {
         string tooLarge = $"sent a message that is larger than the {MaximumPayloadBytes} bytes that this node accepts, so it was dropped: "
             + "set chronik.gateway.max-request-bytes to the same value on all nodes";
-        PeerConnection connection = new(
-            _self, remote, socket, MaximumPayloadBytes, _bare, _buffers, () => _rejectedPeers.Report(node, tooLarge), Ended);
+        ConnectionSetup setup = new(MaximumPayloadBytes, _bare, _buffers);
+        PeerConnection connection = new(_self, peer, socket, setup, () => _rejectedPeers.Report(node, tooLarge), Ended);
         lock (_connections)
         {
             _connections.Add((connection, node));
@@ -211,12 +212,12 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     /// </summary>
     private async Task AskWhetherItEndedAsync(Address node)
     {
-        using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_connectionTimeout);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
+        timeout.CancelAfter(_connectionTimeout);
         try
         {
-            if (!await IsResetAsync(node, time.Token).ConfigureAwait(false)) return;
-            using PeerSocket second = await ConnectAsync(node, time.Token).ConfigureAwait(false);
+            if (!await IsResetAsync(node, timeout.Token).ConfigureAwait(false)) return;
+            using PeerSocket second = await ConnectAsync(node, timeout.Token).ConfigureAwait(false);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
         {
@@ -283,32 +284,34 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
 
     private async Task GreetAsync(PeerSocket socket, IAssociationEventListener upstream)
     {
-        using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_connectionTimeout);
-        string end = socket.RemoteEnd;
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
+        timeout.CancelAfter(_connectionTimeout);
+        string endpoint = socket.RemoteEnd;
         try
         {
-            await PeerTls.AcceptAsync(_tls, socket, time.Token).ConfigureAwait(false);
-            Greeting? greeting = await Greeting.ReceiveAsync(socket, time.Token).ConfigureAwait(false);
-            if (greeting is not null) PeerTls.Identify(socket, greeting.From);
-            string self = HostPort(_self);
-            string refusal = greeting is null || greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
-            if (greeting is not null) await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
-            if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting!.From };
-            if (greeting is null) socket.Dispose(); // A port check: it connects and sends nothing.
-            else
+            await PeerTls.AcceptAsync(_tls, socket, timeout.Token).ConfigureAwait(false);
+            Greeting? greeting = await Greeting.ReceiveAsync(socket, timeout.Token).ConfigureAwait(false);
+            if (greeting is null)
             {
-                IPEndPoint from = IPEndPoint.Parse(end);
-                Address remote = new(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
-                upstream.Notify(new InboundAssociation(Opened(remote, greeting.From, socket)));
-                Interlocked.Exchange(ref _greeted, new TaskCompletionSource()).SetResult();
+                socket.Dispose(); // A port check: it connects and sends nothing.
+                return;
             }
+
+            PeerTls.Identify(socket, greeting.From);
+            string self = HostPort(_self);
+            string refusal = greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
+            await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
+            if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting.From };
+            IPEndPoint from = IPEndPoint.Parse(endpoint);
+            Address peer = new(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
+            upstream.Notify(new InboundAssociation(Opened(peer, greeting.From, socket)));
+            Interlocked.Exchange(ref _greeted, new TaskCompletionSource()).SetResult();
         }
         catch (Exception e)
         {
-            if (e is PeerRejectedException stranger)
+            if (e is PeerRejectedException rejected)
             {
-                _rejectedPeers.Report(stranger.Node ?? end, stranger.Message);
+                _rejectedPeers.Report(rejected.Node ?? endpoint, rejected.Message);
                 // A node of an old release recognises this answer as another version, and logs that.
                 await new Greeting(HostPort(_self), "").SendAsync(socket)
                     .ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);

@@ -30,7 +30,8 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
 
     public PeersActor(PeerHub hub)
     {
-        (_hub, _self) = (hub, Self);
+        _hub = hub;
+        _self = Self;
         Receive<PeerStatus>(Take);
         Receive<NodeId>(LogLost);
         Context.ActorOf(Props.Create(() => new Inbox(hub)).WithDispatcher("chronik.control-dispatcher"), ControlName);
@@ -41,18 +42,18 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _hub.LivenessChanged += Noticed;
+        _hub.LivenessChanged += OnLivenessChanged;
         _bare.Receiver = _hub.Receive;
         FrameBuffers.Of(Context.System).Pool = _hub.Buffers;
     }
 
     protected override void PostStop()
     {
-        _hub.LivenessChanged -= Noticed;
+        _hub.LivenessChanged -= OnLivenessChanged;
         _bare.Receiver = null;
     }
 
-    private void Noticed(NodeId node, bool isAlive) => _self.Tell(new PeerStatus(node, !isAlive), ActorRefs.NoSender);
+    private void OnLivenessChanged(NodeId node, bool isAlive) => _self.Tell(new PeerStatus(node, !isAlive), ActorRefs.NoSender);
 
     /// <summary>Logs a lost node only after 1 s, because a connection may be replaced.</summary>
     private void Take(PeerStatus peer)
@@ -69,7 +70,7 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
     private sealed class Inbox : ReceiveActor
     {
         private readonly ILoggingAdapter _logger = Context.GetLogger();
-        private byte _said; // The newest version that was logged, so that each is logged once.
+        private byte _loggedVersion; // The newest version that was logged, so that each is logged once.
 
         public Inbox(PeerHub hub)
         {
@@ -89,8 +90,8 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
 
         private void LogNewerVersion(ReadOnlySpan<byte> frame)
         {
-            if (FrameFormat.NewerVersion(frame) is not { } version || version <= _said) return;
-            _said = version;
+            if (FrameFormat.NewerVersion(frame) is not { } version || version <= _loggedVersion) return;
+            _loggedVersion = version;
             _logger.Warning(
                 "another node sent a frame of version {0}; this node supports versions up to {1}, and drops it",
                 version, FrameFormat.Version);

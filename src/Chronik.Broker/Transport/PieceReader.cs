@@ -21,9 +21,9 @@ internal sealed class PieceReader(
     private const int Direct = 8 << 10; // If at least so many bytes are missing, they are received in their final place, without a copy.
 
     private readonly byte[] _buffer = new byte[16 << 10];
-    private int _from;
+    private int _from; // The unread bytes of the buffer lie between these two: 0 ≤ _from ≤ _to.
     private int _to;
-    private PieceHeader _head;
+    private PieceHeader _header;
     private bool _isInPiece;
     private byte[]? _envelope; // Of the current piece; null when the piece has none, or the envelope is skipped.
     private int _envelopeFilled;
@@ -44,12 +44,10 @@ internal sealed class PieceReader(
         else _to += bytes;
         while (Read()) { }
 
-        if (_from == _to) _from = _to = 0;
-        else if (_from > 0)
-        {
-            _buffer.AsSpan(_from, _to - _from).CopyTo(_buffer);
-            (_from, _to) = (0, _to - _from);
-        }
+        if (_from == 0) return;
+        _buffer.AsSpan(_from, _to - _from).CopyTo(_buffer);
+        _to -= _from;
+        _from = 0;
     }
 
     /// <summary>Releases a frame that is not complete.</summary>
@@ -59,20 +57,24 @@ internal sealed class PieceReader(
         _frame = null;
     }
 
-    /// <summary>
-    /// The envelope or frame that the next bytes belong to (null when it is skipped), how much of it is filled, and how much of this piece
-    /// is missing.
-    /// </summary>
-    private (byte[]? Whole, int Filled, int Left) Part => _envelopeFilled < _head.Envelope
-        ? (_envelope, _envelopeFilled, _head.Envelope - _envelopeFilled)
-        : (_frame?.Array, _frameFilled, _head.Piece - _pieceFilled);
+    /// <summary>The envelope or frame that the next bytes belong to.</summary>
+    private Destination Current => _envelopeFilled < _header.Envelope
+        ? new Destination(_envelope, _envelopeFilled, _header.Envelope - _envelopeFilled)
+        : new Destination(_frame?.Array, _frameFilled, _header.Piece - _pieceFilled);
 
-    private Memory<byte> Missing =>
-        _isInPiece && Part is { Whole: { } whole, Filled: var filled, Left: var left } ? whole.AsMemory(filled, left) : default;
+    private Memory<byte> Missing
+    {
+        get
+        {
+            if (!_isInPiece) return default;
+            (byte[]? whole, int filled, int left) = Current;
+            return whole is null ? default : whole.AsMemory(filled, left);
+        }
+    }
 
     private void Filled(int bytes)
     {
-        if (_envelopeFilled < _head.Envelope)
+        if (_envelopeFilled < _header.Envelope)
         {
             _envelopeFilled += bytes;
             return;
@@ -85,46 +87,61 @@ internal sealed class PieceReader(
     /// <summary>False when more bytes are needed.</summary>
     private bool Read()
     {
-        if (!_isInPiece) return Begin();
-        (byte[]? whole, int filled, int left) = Part;
+        if (!_isInPiece) return TryBeginPiece();
+        (byte[]? whole, int filled, int left) = Current;
         if (left == 0)
         {
-            End();
+            EndPiece();
             return true;
         }
 
-        int there = Math.Min(left, _to - _from);
-        if (there == 0) return false;
-        if (whole is not null) _buffer.AsSpan(_from, there).CopyTo(whole.AsSpan(filled));
-        _from += there;
-        Filled(there);
+        int available = Math.Min(left, _to - _from);
+        if (available == 0) return false;
+        if (whole is not null) _buffer.AsSpan(_from, available).CopyTo(whole.AsSpan(filled));
+        _from += available;
+        Filled(available);
         return true;
     }
 
-    private bool Begin()
+    private bool TryBeginPiece()
     {
         if (_to - _from < PieceHeader.Bytes) return false;
-        _head = PieceHeader.Read(_buffer.AsSpan(_from));
+        _header = PieceHeader.Read(_buffer.AsSpan(_from));
         _from += PieceHeader.Bytes;
-        bool isPossible = _head is { Envelope: >= 0, Frame: >= 0, Piece: >= 0, TicketAt: >= 0 } && (_head.Envelope > 0 || _head.Piece > 0)
-            && (_head.Frame == 0 || (_frameBytes == 0 && (long)_head.TicketAt + FrameTicket.Bytes <= _head.Envelope));
-        int open = _head.Frame > 0 ? _head.Frame : _head.Envelope > 0 ? 0 : _frameBytes - _frameFilled;
-        if (!isPossible || _head.Piece > open)
+        if (!IsValid(_header))
         {
             throw new InvalidDataException(
-                $"a piece cannot have {_head.Envelope}, {_head.Frame}, {_head.TicketAt} and {_head.Piece} bytes");
+                $"a piece cannot have {_header.Envelope}, {_header.Frame}, {_header.TicketAt} and {_header.Piece} bytes");
         }
 
         _isInPiece = true;
-        _envelopeFilled = _pieceFilled = 0;
-        _envelope = IsWanted(_head.Envelope) ? GC.AllocateUninitializedArray<byte>(_head.Envelope) : null;
-        if (_head.Frame > 0)
+        _envelopeFilled = 0;
+        _pieceFilled = 0;
+        _envelope = IsWanted(_header.Envelope) ? GC.AllocateUninitializedArray<byte>(_header.Envelope) : null;
+        if (_header.Frame > 0)
         {
-            _frame = IsWanted(_head.Frame) ? rent(_head.Frame) : null;
-            (_frameBytes, _frameEnvelope, _frameTicketAt, _frameFilled) = (_head.Frame, _envelope, _head.TicketAt, 0);
+            _frame = IsWanted(_header.Frame) ? rent(_header.Frame) : null;
+            _frameBytes = _header.Frame;
+            _frameEnvelope = _envelope;
+            _frameTicketAt = _header.TicketAt;
+            _frameFilled = 0;
         }
 
         return true;
+    }
+
+    private bool IsValid(PieceHeader header)
+    {
+        if (header.Envelope < 0 || header.Frame < 0 || header.Piece < 0 || header.TicketAt < 0) return false;
+        if (header.Frame > 0)
+        {
+            // The piece begins a frame, so the last frame must be complete.
+            bool hasTicket = (long)header.TicketAt + FrameTicket.Bytes <= header.Envelope;
+            return _frameBytes == 0 && hasTicket && header.Piece <= header.Frame;
+        }
+
+        if (header.Envelope > 0) return header.Piece == 0; // An envelope without a frame.
+        return header.Piece > 0 && header.Piece <= _frameBytes - _frameFilled; // The piece continues a frame.
     }
 
     private bool IsWanted(int bytes)
@@ -133,17 +150,18 @@ internal sealed class PieceReader(
         return bytes > 0 && bytes <= limit;
     }
 
-    private void End()
+    private void EndPiece()
     {
         _isInPiece = false;
-        if (_head.IsBare && _envelope is not null) receivedBare(_envelope);
-        else if (_head.Frame == 0 && _envelope is not null) received(UnsafeByteOperations.UnsafeWrap(_envelope));
+        if (_header.IsBare && _envelope is not null) receivedBare(_envelope);
+        else if (_header.Frame == 0 && _envelope is not null) received(UnsafeByteOperations.UnsafeWrap(_envelope));
         if (_frameBytes == 0 || _frameFilled < _frameBytes) return;
         PooledBuffer? frame = _frame;
         byte[]? envelope = _frameEnvelope;
         _frame = null;
         _frameEnvelope = null;
-        _frameBytes = _frameFilled = 0;
+        _frameBytes = 0;
+        _frameFilled = 0;
         if (frame is null || envelope is null)
         {
             frame?.Release();
@@ -153,4 +171,9 @@ internal sealed class PieceReader(
         arrived.Add(frame, envelope.AsSpan(_frameTicketAt));
         received(UnsafeByteOperations.UnsafeWrap(envelope));
     }
+
+    /// <param name="Whole">The whole envelope or frame; null when it is skipped.</param>
+    /// <param name="Filled">Its bytes that have arrived.</param>
+    /// <param name="Left">Its bytes that the current piece will still bring.</param>
+    private readonly record struct Destination(byte[]? Whole, int Filled, int Left);
 }

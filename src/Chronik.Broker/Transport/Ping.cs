@@ -27,10 +27,10 @@ internal interface IPeerRecord
 internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) : IPeerRecord
 {
     /// <see cref="Followed"/> of old nodes, whose pings do not say it.
-    private static readonly KafkaOffset Unsaid = new(long.MaxValue);
+    private static readonly KafkaOffset FollowedOfOldNode = new(long.MaxValue);
 
     /// <see cref="PingTimes.Number"/> of old nodes, whose pings do not say it.
-    private const long Unnumbered = -1;
+    private const long NumberOfOldNode = -1;
 
     /// Bytes that are always 0. By them, nodes of level 4 know that the sender takes no <see cref="FrameRecord.RelayedPings"/>.
     private const int ReservedBytes = 2 * sizeof(long);
@@ -69,13 +69,14 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         long sentAt = reader.Long();
         long echo = reader.Long();
         long heard = reader.Long();
-        KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : Unsaid;
-        long number = reader.Left > 0 ? reader.Long() : Unnumbered;
+        KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : FollowedOfOldNode;
+        long number = reader.Left > 0 ? reader.Long() : NumberOfOldNode;
         if (reader.Left > 0) reader.Take(ReservedBytes);
         DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
         long? clockMs = reader.Left > 0 ? reader.Long() : null;
         if (clockMs < 0 || clockMs > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) clockMs = null;
-        long? timeoutMs = reader.Left > 0 && reader.Long() is > 0 and <= int.MaxValue and var ms ? ms : null;
+        long? timeoutMs = reader.Left > 0 ? reader.Long() : null;
+        if (timeoutMs is <= 0 or > int.MaxValue) timeoutMs = null;
         PingTimes times = new(sentAt, echo, number);
         return reader.Failed ? null : new Ping(times, heard, followed) { Disk = disk, ClockMs = clockMs, ElectionTimeoutMs = timeoutMs };
     }

@@ -77,7 +77,7 @@ internal static class RaftMessageCodec
         };
         int count = reader.Count(EntryBytes);
         if (count > 0) message = message with { Entries = ReadEntries(ref reader, count, message.Index, frame, position) };
-        if (!reader.Failed && reader.Left == 0 && Enum.IsDefined(kind) && IsPossible(message)) return true;
+        if (!reader.Failed && reader.Left == 0 && Enum.IsDefined(kind) && IsValid(message)) return true;
         new Outgoing(partitionId, message, null).Release();
         return false;
     }
@@ -102,10 +102,11 @@ internal static class RaftMessageCodec
     }
 
     /// <summary>Checks the rules that every Raft message keeps. The core relies on them.</summary>
-    private static bool IsPossible(in RaftMessage message)
+    private static bool IsValid(in RaftMessage message)
     {
-        if (message.Term < Term.Zero || message.Index < LogIndex.Zero || message.LogTerm < Term.Zero || message.Commit < LogIndex.Zero
-            || message.Hint < LogIndex.Zero || message.LogTerm > message.Term) return false;
+        bool hasNegativeTerm = message.Term < Term.Zero || message.LogTerm < Term.Zero;
+        bool hasNegativeIndex = message.Index < LogIndex.Zero || message.Commit < LogIndex.Zero || message.Hint < LogIndex.Zero;
+        if (hasNegativeTerm || hasNegativeIndex || message.LogTerm > message.Term) return false;
         if (message.Entries is not { } entries) return true;
         Term term = message.LogTerm;
         foreach (LogEntry entry in entries)

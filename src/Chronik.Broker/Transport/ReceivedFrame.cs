@@ -29,7 +29,11 @@ internal sealed class ReceivedFrame : IDisposable
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
 
     /// <summary>A part of the frame. Retain it to keep it.</summary>
-    public BufferSlice Slice(int start, int length) => (_buffer ??= _pool!.Wrap(_bytes)).Slice(start, length);
+    public BufferSlice Slice(int start, int length)
+    {
+        _buffer ??= _pool!.Wrap(_bytes);
+        return _buffer.Slice(start, length);
+    }
 
     public void Dispose() => _buffer?.Release();
 }

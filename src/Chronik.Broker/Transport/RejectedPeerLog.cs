@@ -8,21 +8,21 @@ namespace Chronik.Broker.Transport;
 /// </summary>
 internal sealed class RejectedPeerLog(ILoggingAdapter log)
 {
-    private const int Most = 1_000;
+    private const int MaxEntries = 1_000;
 
-    private static readonly TimeSpan Again = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromHours(1);
 
-    private readonly ConcurrentDictionary<(string Host, string Reason), long> _said = new();
+    private readonly ConcurrentDictionary<(string Host, string Reason), long> _loggedAt = new();
 
     /// <param name="node">The peer's address, as HOST:PORT.</param>
     /// <param name="reason">Continues a sentence that begins with the peer's address.</param>
     public void Report(string node, string reason)
     {
-        (string, string) known = (node[..Math.Max(0, node.LastIndexOf(':'))], reason);
+        (string, string) key = (node[..Math.Max(0, node.LastIndexOf(':'))], reason);
         long now = Environment.TickCount64;
-        if (_said.TryGetValue(known, out long saidAt) && now - saidAt < Again.TotalMilliseconds) return;
-        if (_said.Count >= Most) _said.Clear();
-        _said[known] = now;
+        if (_loggedAt.TryGetValue(key, out long loggedAt) && now - loggedAt < RepeatInterval.TotalMilliseconds) return;
+        if (_loggedAt.Count >= MaxEntries) _loggedAt.Clear();
+        _loggedAt[key] = now;
         log.Warning("The node at {0} {1}", node, reason);
     }
 }

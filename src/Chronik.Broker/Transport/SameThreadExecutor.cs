@@ -35,7 +35,8 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
             return;
         }
 
-        Queue<IThreadPoolWorkItem> next = _next ??= [];
+        _next ??= [];
+        Queue<IThreadPoolWorkItem> next = _next;
         _isRunning = true;
         try
         {

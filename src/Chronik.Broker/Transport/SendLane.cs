@@ -184,9 +184,9 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
                 }
                 else
                 {
-                    Outgoing one = _yielding.Dequeue();
-                    _yieldingBytes -= one.Bytes;
-                    _taken.Add(one);
+                    Outgoing next = _yielding.Dequeue();
+                    _yieldingBytes -= next.Bytes;
+                    _taken.Add(next);
                 }
             }
 
@@ -213,7 +213,12 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
         {
             int bytes = FrameFormat.HeaderBytes + _taken[first].Bytes;
             int end = first + 1;
-            while (end < _taken.Count && bytes + _taken[end].Bytes <= frameBytes) bytes += _taken[end++].Bytes;
+            while (end < _taken.Count && bytes + _taken[end].Bytes <= frameBytes)
+            {
+                bytes += _taken[end].Bytes;
+                end++;
+            }
+
             ReadOnlySpan<Outgoing> messages = CollectionsMarshal.AsSpan(_taken)[first..end];
             object frame = lane == PeerLane.Bulk ? Lend(messages, bytes) : new PeerFrame(FrameOf(messages, bytes));
             first = end;

@@ -105,7 +105,8 @@ internal sealed class ArrivedFrames(long connection)
     {
         lock (_lock)
         {
-            _frames.Enqueue((++_last, frame));
+            _last++;
+            _frames.Enqueue((_last, frame));
             BinaryPrimitives.WriteInt64LittleEndian(ticket, connection);
             BinaryPrimitives.WriteInt64LittleEndian(ticket[sizeof(long)..], _last);
         }
