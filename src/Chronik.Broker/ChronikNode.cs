@@ -188,7 +188,7 @@ public sealed class ChronikNode : IBrokerNode
     public bool IsReachable(NodeId node) => _parts.Node.Peers.IsAlive(node);
 
     public bool CanServeReads(NodeId node) =>
-        _parts.Node.Peers is var peers && peers.IsAlive(node) && !peers.IsStopping(node) && peers.LevelWith(node) >= FeatureLevel.Operable;
+        IsReachable(node) && !_parts.Node.Peers.IsStopping(node) && _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Operable;
 
     public Task<QuorumState> DescribeMetadataQuorumAsync() => _parts.Router.DescribeQuorumAsync();
 
@@ -211,7 +211,7 @@ public sealed class ChronikNode : IBrokerNode
     }
 
     public Task<IReadOnlyList<ItemResult>> MoveLeadersAsync(IReadOnlyList<LeaderMove> moves, TimeSpan timeout) =>
-        _parts.Mover.MoveAsync(moves, timeout);
+        _parts.TransferClient.TransferAsync(moves, timeout);
 
     /// <summary>
     /// Transfers all leaderships to other nodes, the metadata's last, because this node is about to stop. Completes when this node knows

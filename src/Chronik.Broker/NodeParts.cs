@@ -109,7 +109,8 @@ internal sealed class NodeParts : IDisposable
             Predecessor = identity.Predecessor,
             Workers = Node.Workers,
         };
-        Mover = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, rpc, ActorAsync(actors => actors.Leaderships));
+        Task<IActorRef> leadershipsActor = ActorAsync(actors => actors.Leaderships);
+        TransferClient = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, rpc, leadershipsActor);
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         Backup = new NodeBackup(Node, Partitions, rpc, Restore);
         Backup.Backups.Points.TellCoordinator = (id, hold) => TransactionCoordinators.Find(id.Partition)?.Tell(hold, ActorRefs.NoSender);
@@ -168,7 +169,7 @@ internal sealed class NodeParts : IDisposable
 
     public NodeBackup Backup { get; }
 
-    public LeaderTransferClient Mover { get; }
+    public LeaderTransferClient TransferClient { get; }
 
     public MarkerWriter Markers { get; }
 

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Leadership;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderMove(TopicId Topic, int Partition, NodeId To);
 
-/// <summary>The result of moving leaderships away from a node that stops.</summary>
+/// <summary>The result of transferring leaderships away from a node that stops.</summary>
 /// <param name="Moved">Number of partitions that have a new leader.</param>
 /// <param name="Kept">
 /// Partitions that this node led until the end although they have other replicas, each with the reason. Partitions without another replica

@@ -13,26 +13,32 @@ internal sealed class LeaderTransferClient(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1); // Extra time for an answer that is sent just at the timeout.
 
-    public async Task<IReadOnlyList<ItemResult>> MoveAsync(IReadOnlyList<LeaderMove> moves, TimeSpan timeout)
+    public async Task<IReadOnlyList<ItemResult>> TransferAsync(IReadOnlyList<LeaderMove> transfers, TimeSpan timeout)
     {
         long began = TimeProvider.System.GetTimestamp();
-        ItemResult?[] results = new ItemResult?[moves.Count];
+        ItemResult?[] results = new ItemResult?[transfers.Count];
         while (true)
         {
             Dictionary<NodeId, List<int>> byLeader = [];
-            for (int i = 0; i < moves.Count; i++)
+            for (int i = 0; i < transfers.Count; i++)
             {
-                results[i] ??= Refusal(moves[i]);
+                results[i] ??= Refusal(transfers[i]);
                 if (results[i] is not null) continue;
-                NodeId leader = LeaderOf(moves[i]);
-                if (!byLeader.TryGetValue(leader, out List<int>? items)) byLeader.Add(leader, items = []);
+                NodeId leader = LeaderOf(transfers[i]);
+                if (!byLeader.TryGetValue(leader, out List<int>? items))
+                {
+                    items = [];
+                    byLeader.Add(leader, items);
+                }
+
                 items.Add(i);
             }
 
             if (byLeader.Count == 0) break;
-            await Task.WhenAll(byLeader.Select(asked => AskAsync(asked.Key, asked.Value, moves, results, Left()))).ConfigureAwait(false);
+            IEnumerable<Task> answers = byLeader.Select(led => AskAsync(led.Key, led.Value, transfers, results, TimeLeft()));
+            await Task.WhenAll(answers).ConfigureAwait(false);
             if (Array.TrueForAll(results, result => result is not null)) break;
-            if (Left() <= Pause)
+            if (TimeLeft() <= Pause)
             {
                 ItemResult late = new(KafkaError.RequestTimedOut, "its leader changed meanwhile");
                 for (int i = 0; i < results.Length; i++) results[i] ??= late;
@@ -42,49 +48,51 @@ internal sealed class LeaderTransferClient(
             await Task.Delay(Pause).ConfigureAwait(false);
         }
 
-        for (int i = 0; i < moves.Count; i++)
+        for (int i = 0; i < transfers.Count; i++)
         {
-            while (results[i]!.Error == KafkaError.None && !HasMoved(moves[i]) && Left() > Pause)
+            while (results[i]!.Error == KafkaError.None && !KnowsNewLeader(transfers[i]) && TimeLeft() > Pause)
                 await Task.Delay(Pause).ConfigureAwait(false);
         }
 
         return results!;
 
-        TimeSpan Left()
+        TimeSpan TimeLeft()
         {
             TimeSpan left = timeout - TimeProvider.System.GetElapsedTime(began);
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
 
-    private NodeId LeaderOf(LeaderMove move) => locator.LeaderOf(new PartitionId(move.Topic, move.Partition));
+    private NodeId LeaderOf(LeaderMove transfer) => locator.LeaderOf(new PartitionId(transfer.Topic, transfer.Partition));
 
     /// <summary>True when this node knows the new leader, so that it sends clients to the right node.</summary>
-    private bool HasMoved(LeaderMove move) => !move.To.IsSome || LeaderOf(move) == move.To;
+    private bool KnowsNewLeader(LeaderMove transfer) => !transfer.To.IsSome || LeaderOf(transfer) == transfer.To;
 
-    /// <summary>The reason why a move cannot start, or null.</summary>
-    private ItemResult? Refusal(LeaderMove move)
+    /// <summary>The reason why a transfer cannot start, or null.</summary>
+    private ItemResult? Refusal(LeaderMove transfer)
     {
-        if (locator.Locate(published.Image, move.Topic, move.Partition) is not { } location)
+        if (locator.Locate(published.Image, transfer.Topic, transfer.Partition) is not { } location)
             return new ItemResult(KafkaError.UnknownTopicOrPartition, null);
-        if (move.To.IsSome && location.Leader == move.To) return new ItemResult(KafkaError.ElectionNotNeeded, $"node {move.To} leads it");
-        if (move.To.IsSome && !location.Replicas.Contains(move.To))
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} has no replica of it");
-        if (move.To.IsSome && !peers.IsAlive(move.To))
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} cannot be reached");
-        if (move.To.IsSome && peers.IsStopping(move.To))
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} is stopping");
-        if (move.To.IsSome && peers.Options.Disks.IsSlow(move.To))
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} has a slow disk");
-        if (move.To.IsSome && published.Image.Brokers.TryGetValue(move.To, out BrokerImage? broker) && broker.IsDraining)
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} is being drained");
+        if (transfer.To.IsSome && location.Leader == transfer.To)
+            return new ItemResult(KafkaError.ElectionNotNeeded, $"node {transfer.To} leads it");
+        if (transfer.To.IsSome && !location.Replicas.Contains(transfer.To))
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} has no replica of it");
+        if (transfer.To.IsSome && !peers.IsAlive(transfer.To))
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} cannot be reached");
+        if (transfer.To.IsSome && peers.IsStopping(transfer.To))
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} is stopping");
+        if (transfer.To.IsSome && peers.Options.Disks.IsSlow(transfer.To))
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} has a slow disk");
+        if (transfer.To.IsSome && published.Image.Brokers.TryGetValue(transfer.To, out BrokerImage? broker) && broker.IsDraining)
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} is being drained");
         return location.Leader.IsSome ? null : new ItemResult(KafkaError.LeaderNotAvailable, "it has no leader at the moment");
     }
 
     /// <summary>Asks one node. Partitions that it does not lead are left for the next round.</summary>
-    private async Task AskAsync(NodeId leader, List<int> items, IReadOnlyList<LeaderMove> moves, ItemResult?[] results, TimeSpan timeout)
+    private async Task AskAsync(
+        NodeId leader, List<int> items, IReadOnlyList<LeaderMove> transfers, ItemResult?[] results, TimeSpan timeout)
     {
-        TransferLeaders request = new([.. items.Select(item => moves[item])], timeout);
+        TransferLeaders request = new([.. items.Select(item => transfers[item])], timeout);
         LeadersTransferred answer;
         try
         {

@@ -21,44 +21,44 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
     public bool Contains(PartitionId partitionId) => _inFlight.ContainsKey(partitionId);
 
     /// <summary>Starts a transfer, or ends it at once with the reason why it cannot start.</summary>
-    public void Begin(PendingTransfer move)
+    public void Begin(PendingTransfer transfer)
     {
-        if (setup.Partitions.Find(move.Group) is not { Published: { IsLeader: true, Failure: null } view } partition)
+        if (setup.Partitions.Find(transfer.Group) is not { Published: { IsLeader: true, Failure: null } view } partition)
         {
-            move.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} does not lead it");
+            transfer.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} does not lead it");
             return;
         }
 
-        if (move.To == setup.Node.Self)
+        if (transfer.To == setup.Node.Self)
         {
-            move.Ended(KafkaError.ElectionNotNeeded, null);
+            transfer.Ended(KafkaError.ElectionNotNeeded, null);
             return;
         }
 
-        move.Epoch = view.Epoch;
-        move.Partition = partition;
-        move.BeganAt = setup.Node.Time.GetTimestamp();
-        _inFlight.Add(move.Group, move);
-        partition.Replica.Tell(new TransferLeadership(move.To) { Avoid = NodesToAvoid() }, self);
+        transfer.Epoch = view.Epoch;
+        transfer.Partition = partition;
+        transfer.BeganAt = setup.Node.Time.GetTimestamp();
+        _inFlight.Add(transfer.Group, transfer);
+        partition.Replica.Tell(new TransferLeadership(transfer.To) { Avoid = NodesToAvoid() }, self);
     }
 
     /// <summary>Takes a replica's answer to the request for a transfer.</summary>
     public void Answered(TransferAnswer answer)
     {
-        if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingTransfer? move)) return;
+        if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingTransfer? transfer)) return;
         string reason = answer.Error switch
         {
-            KafkaError.PreferredLeaderNotAvailable when move.To.IsSome => $"node {move.To} is not in sync, or about to stop",
+            KafkaError.PreferredLeaderNotAvailable when transfer.To.IsSome => $"node {transfer.To} is not in sync, or about to stop",
             KafkaError.PreferredLeaderNotAvailable => "no other replica is in sync",
             _ => $"node {setup.Node.Self} is not ready to transfer the leadership",
         };
-        move.Ended(answer.Error, reason);
+        transfer.Ended(answer.Error, reason);
     }
 
     /// <summary>Ends the transfers that have succeeded or timed out.</summary>
     public void Examine()
     {
-        foreach (PendingTransfer move in _inFlight.Values.ToArray()) Examine(move);
+        foreach (PendingTransfer transfer in _inFlight.Values.ToArray()) Examine(transfer);
     }
 
     /// <summary>The nodes that would soon pass a leadership on.</summary>
@@ -69,27 +69,27 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
            select broker.Id,
     ];
 
-    private void Examine(PendingTransfer move)
+    private void Examine(PendingTransfer transfer)
     {
-        PartitionView view = move.Partition!.Published;
-        if (!view.IsLeader || view.Epoch != move.Epoch)
+        PartitionView view = transfer.Partition!.Published;
+        if (!view.IsLeader || view.Epoch != transfer.Epoch)
         {
-            NodeId leader = setup.Locator.LeaderOf(move.Group);
-            bool isGone = !ReferenceEquals(setup.Partitions.Find(move.Group), move.Partition);
+            NodeId leader = setup.Locator.LeaderOf(transfer.Group);
+            bool isGone = !ReferenceEquals(setup.Partitions.Find(transfer.Group), transfer.Partition);
             bool hasOtherLeader = leader.IsSome && leader != setup.Node.Self;
             if (!isGone && !hasOtherLeader && !HasWaited(setup.ElectionTimeout * 4)) return;
-            _inFlight.Remove(move.Group);
-            if (hasOtherLeader && (leader == move.To || !move.To.IsSome)) move.Ended(KafkaError.None, null);
-            else move.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
+            _inFlight.Remove(transfer.Group);
+            if (hasOtherLeader && (leader == transfer.To || !transfer.To.IsSome)) transfer.Ended(KafkaError.None, null);
+            else transfer.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
             return;
         }
 
         if (!HasWaited(setup.ElectionTimeout * 3)) return; // Raft's own time limit between distant nodes, plus a margin.
-        _inFlight.Remove(move.Group);
-        string who = move.To.IsSome ? $"node {move.To}" : "its successor";
-        move.Ended(KafkaError.PreferredLeaderNotAvailable, $"{who} did not take over in time");
+        _inFlight.Remove(transfer.Group);
+        string who = transfer.To.IsSome ? $"node {transfer.To}" : "its successor";
+        transfer.Ended(KafkaError.PreferredLeaderNotAvailable, $"{who} did not take over in time");
 
-        bool HasWaited(TimeSpan time) => setup.Node.Time.GetElapsedTime(move.BeganAt) >= time;
+        bool HasWaited(TimeSpan time) => setup.Node.Time.GetElapsedTime(transfer.BeganAt) >= time;
     }
 }
 

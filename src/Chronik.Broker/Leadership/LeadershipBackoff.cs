@@ -14,15 +14,15 @@ namespace Chronik.Broker.Leadership;
 /// </param>
 internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeSpan longest)
 {
-    private readonly Dictionary<NodeId, Record> _nodes = [];
+    private readonly Dictionary<NodeId, NodeHistory> _nodes = [];
 
     /// <summary>Records that a node was found or lost.</summary>
     public void Seen(NodeId node, bool isAlive)
     {
-        Record before = _nodes.GetValueOrDefault(node);
-        bool isClean = IsThere(before, WaitAfter(before.Losses) + longest);
-        int losses = isClean ? 0 : before.Losses;
-        _nodes[node] = isAlive ? new Record(time.GetTimestamp(), losses) : new Record(null, losses + 1);
+        NodeHistory before = _nodes.GetValueOrDefault(node);
+        bool forgetsLosses = HasRunFor(before, WaitAfter(before.Losses) + longest);
+        int losses = forgetsLosses ? 0 : before.Losses;
+        _nodes[node] = isAlive ? new NodeHistory(time.GetTimestamp(), losses) : new NodeHistory(null, losses + 1);
     }
 
     /// <summary>Records a node that is present, unless it is already known.</summary>
@@ -31,7 +31,8 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
         if (!_nodes.ContainsKey(node)) Seen(node, isAlive: true);
     }
 
-    public bool IsSteady(NodeId node) => _nodes.TryGetValue(node, out Record record) && IsThere(record, WaitAfter(record.Losses));
+    public bool IsSteady(NodeId node) =>
+        _nodes.TryGetValue(node, out NodeHistory history) && HasRunFor(history, WaitAfter(history.Losses));
 
     private TimeSpan WaitAfter(int losses)
     {
@@ -40,7 +41,8 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
         return wait < longest ? wait : longest;
     }
 
-    private bool IsThere(Record record, TimeSpan duration) => record.Since is { } since && time.GetElapsedTime(since) >= duration;
+    private bool HasRunFor(NodeHistory history, TimeSpan duration) =>
+        history.AliveSince is { } since && time.GetElapsedTime(since) >= duration;
 
-    private readonly record struct Record(long? Since, int Losses);
+    private readonly record struct NodeHistory(long? AliveSince, int Losses);
 }

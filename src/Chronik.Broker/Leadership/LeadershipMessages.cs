@@ -13,7 +13,7 @@ namespace Chronik.Broker.Leadership;
 /// <param name="Timeout">The time limit.</param>
 internal sealed record TransferLeaders(IReadOnlyList<LeaderMove> Moves, TimeSpan Timeout) : IRpcMessage;
 
-/// <summary>Answers <see cref="TransferLeaders"/>, with one result for each move.</summary>
+/// <summary>Answers <see cref="TransferLeaders"/>, with one result for each transfer.</summary>
 internal sealed record LeadersTransferred(IReadOnlyList<ItemResult> Results) : IRpcMessage;
 
 /// <summary>

@@ -14,7 +14,7 @@ namespace Chronik.Broker.Leadership;
 /// <remarks>
 /// <code>
 ///   the host ---------- TransferAll -------->|             |-- TransferLeadership --> replicas
-///   a mover, rpc ------ TransferLeaders -------->| leaderships |-- NodeStopping --------> rpc of every other node
+///   the gateway, rpc -- TransferLeaders ---->| leaderships |-- NodeStopping --------> rpc of every other node
 ///   replicas ---------- TransferAnswer ----->|             |-- TransferReport, LeadersTransferred --> the asker
 ///   hub --------------- PeerSeen ----------->|
 ///   own timers -------- Check, Poll -------->|
@@ -31,8 +31,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private readonly LeadershipsSetup _setup;
     private readonly NodeContext _node;
     private readonly IActorRef _self = Context.Self;
-    private readonly LeaderTransfers _moves;
-    private readonly ShutdownTransfer _stop;
+    private readonly LeaderTransfers _transfers;
+    private readonly ShutdownTransfer _shutdown;
     private readonly PreferredLeaders _preferred;
     private readonly SlowDiskTransfer _slowDisk;
     private readonly List<Batch> _batches = [];
@@ -41,13 +41,13 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _node = setup.Node;
-        _moves = new LeaderTransfers(setup, _self);
-        _stop = new ShutdownTransfer(setup, _moves);
-        _preferred = new PreferredLeaders(setup, _moves, Context.GetLogger());
-        _slowDisk = new SlowDiskTransfer(setup, _moves, Context.GetLogger());
+        _transfers = new LeaderTransfers(setup, _self);
+        _shutdown = new ShutdownTransfer(setup, _transfers);
+        _preferred = new PreferredLeaders(setup, _transfers, Context.GetLogger());
+        _slowDisk = new SlowDiskTransfer(setup, _transfers, Context.GetLogger());
         Receive<TransferAll>(Begin);
         Receive<TransferLeaders>(Begin);
-        Receive<TransferAnswer>(_moves.Answered);
+        Receive<TransferAnswer>(_transfers.Answered);
         Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
         Receive<Check>(_ => RunChecks());
         Receive<Poll>(_ => Continue());
@@ -57,34 +57,34 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _node.Peers.LivenessChanged += Noticed;
+        _node.Peers.LivenessChanged += OnLivenessChanged;
         Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
     }
 
     protected override void PostStop()
     {
-        _node.Peers.LivenessChanged -= Noticed;
+        _node.Peers.LivenessChanged -= OnLivenessChanged;
         foreach (Batch batch in _batches) batch.Expire();
     }
 
-    private void Noticed(NodeId node, bool isAlive) => _self.Tell(new PeerSeen(node, isAlive), ActorRefs.NoSender);
+    private void OnLivenessChanged(NodeId node, bool isAlive) => _self.Tell(new PeerSeen(node, isAlive), ActorRefs.NoSender);
 
     private void RunChecks()
     {
-        if (_stop.HasBegun) return;
-        bool leavesDisk = _slowDisk.Check();
-        bool returns = _preferred.Check();
-        if (!leavesDisk && !returns) return;
+        if (_shutdown.HasBegun) return;
+        bool leavesSlowDisk = _slowDisk.Check();
+        bool returnsToPreferred = _preferred.Check();
+        if (!leavesSlowDisk && !returnsToPreferred) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         Continue();
     }
 
     private void Begin(TransferAll request)
     {
-        if (!_stop.HasBegun) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
+        if (!_shutdown.HasBegun) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         _preferred.Stop();
         _slowDisk.Stop();
-        _stop.Begin(request, Sender);
+        _shutdown.Begin(request, Sender);
         Continue();
     }
 
@@ -95,30 +95,30 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         for (int i = 0; i < request.Moves.Count; i++)
         {
             int item = i;
-            LeaderMove move = request.Moves[i];
-            PartitionId partitionId = new(move.Topic, move.Partition);
+            LeaderMove transfer = request.Moves[i];
+            PartitionId partitionId = new(transfer.Topic, transfer.Partition);
             batch.Waiting.Enqueue(
-                new PendingTransfer(partitionId, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
+                new PendingTransfer(partitionId, transfer.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
         }
 
         Continue();
         if (!IsIdle) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
     }
 
-    private bool IsIdle => _moves.Count == 0 && _batches.Count == 0 && !_stop.IsInProgress;
+    private bool IsIdle => _transfers.Count == 0 && _batches.Count == 0 && !_shutdown.IsInProgress;
 
     /// <summary>Ends finished transfers, and starts waiting ones.</summary>
     private void Continue()
     {
-        _moves.Examine();
+        _transfers.Examine();
         for (int i = _batches.Count - 1; i >= 0; i--)
         {
             Batch batch = _batches[i];
-            for (int left = batch.Waiting.Count; left > 0 && _moves.Count < _setup.AtOnce; left--)
+            for (int left = batch.Waiting.Count; left > 0 && _transfers.Count < _setup.AtOnce; left--)
             {
-                PendingTransfer move = batch.Waiting.Dequeue();
-                if (_moves.Contains(move.Group)) batch.Waiting.Enqueue(move);
-                else _moves.Begin(move);
+                PendingTransfer transfer = batch.Waiting.Dequeue();
+                if (_transfers.Contains(transfer.Group)) batch.Waiting.Enqueue(transfer);
+                else _transfers.Begin(transfer);
             }
 
             if (_node.Time.GetElapsedTime(batch.BeganAt) >= batch.Request.Timeout) batch.Expire();
@@ -127,7 +127,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
             _batches.RemoveAt(i);
         }
 
-        _stop.Continue();
+        _shutdown.Continue();
         _preferred.Continue();
         _slowDisk.Continue();
         if (IsIdle) Timers.Cancel(nameof(Poll));
@@ -147,7 +147,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
         public bool IsDone => Array.TrueForAll(Results, result => result is not null);
 
-        /// <summary>Answers the unfinished moves with a timeout. They may still succeed later.</summary>
+        /// <summary>Answers the unfinished transfers with a timeout. They may still succeed later.</summary>
         public void Expire()
         {
             Waiting.Clear();

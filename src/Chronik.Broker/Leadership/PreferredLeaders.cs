@@ -11,7 +11,7 @@ namespace Chronik.Broker.Leadership;
 /// Returns leadership to the first replica of each partition, when that replica has been in sync and its node has run for a while. Each
 /// partition returns by itself: if one replica cannot catch up, the others still return.
 /// </summary>
-internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers moves, ILoggingAdapter logger)
+internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers transfers, ILoggingAdapter logger)
 {
     private readonly LeadershipBackoff _backoff = new(setup.Node.Time, setup.SteadyTime, setup.LongestSteadyTime);
 
@@ -20,12 +20,12 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers m
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
     private readonly HashSet<NodeId> _slow = []; // The nodes whose disks were slow at the last check.
     private int _returning;
-    private (long Metadata, long Announcements)? _settled; // The versions at which no partition had a reachable, better leader.
+    private (long Metadata, long Announcements)? _balancedVersions; // At these, no partition had a reachable, better leader.
 
     public void Seen(NodeId node, bool isAlive)
     {
         _backoff.Seen(node, isAlive);
-        _settled = null;
+        _balancedVersions = null;
     }
 
     /// <summary>Ends the returns, because the node stops.</summary>
@@ -56,9 +56,9 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers m
     {
         while (_returning < setup.ReturningAtOnce && _toReturn.TryDequeue(out (PartitionId Group, NodeId To) next))
         {
-            if (moves.Contains(next.Group) || !_readySince.ContainsKey(next.Group)) continue;
+            if (transfers.Contains(next.Group) || !_readySince.ContainsKey(next.Group)) continue;
             _returning++;
-            moves.Begin(new PendingTransfer(next.Group, next.To, (error, message) =>
+            transfers.Begin(new PendingTransfer(next.Group, next.To, (error, message) =>
             {
                 _returning--;
                 if (error is KafkaError.None or KafkaError.NotLeaderOrFollower) return;
@@ -86,14 +86,14 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers m
         Dictionary<PartitionId, NodeId> wanted = [];
         MetadataImage image = setup.Published.Image;
         (long, long) versions = (image.Version, setup.Node.Peers.Announcements.LastChange);
-        if (versions == _settled) return wanted;
-        _settled = versions;
+        if (versions == _balancedVersions) return wanted;
+        _balancedVersions = versions;
         foreach (Partition partition in setup.Partitions.All)
         {
             if (setup.Node.Peers.Leaders.Locate(partition.Id)?.Leader != setup.Node.Self) continue;
             if (image.Find(partition.Id)?.Replicas[0] is not { } preferred || preferred == setup.Node.Self) continue;
             if (!setup.Node.Peers.IsAlive(preferred)) continue;
-            _settled = null;
+            _balancedVersions = null;
             PartitionView view = partition.Published;
             if (!view.IsLeader || !view.Replicas.Contains(preferred) || !view.Isr.Contains(preferred)) continue;
             // The replica is damaged, has no disk space, or has not reported yet.

@@ -7,10 +7,10 @@ using Chronik.Replication;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>Transfers all leaderships that other nodes can take over when this node stops. The metadata goes last.</summary>
-internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers moves)
+internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers transfers)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan TellPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan AnnounceInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ProgressPause = TimeSpan.FromSeconds(1);
 
     private Stop? _stop;
@@ -25,7 +25,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
         {
             long now = setup.Node.Time.GetTimestamp();
             _stop = new Stop(request.Progress, now) { ProgressAt = now };
-            TellOthers();
+            AnnounceStop();
         }
 
         if (_stop.Report is { } report) asker.Tell(report);
@@ -38,7 +38,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
         if (_stop is not { IsOver: false } stop) return;
         long now = setup.Node.Time.GetTimestamp();
         TimeSpan elapsed = setup.Node.Time.GetElapsedTime(stop.BeganAt, now);
-        if (setup.Node.Time.GetElapsedTime(stop.ToldAt, now) >= TellPause) TellOthers();
+        if (setup.Node.Time.GetElapsedTime(stop.AnnouncedAt, now) >= AnnounceInterval) AnnounceStop();
         int left = 0;
         bool metadataLed = false;
         foreach (Partition partition in setup.Partitions.All)
@@ -61,8 +61,8 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
             TransferUnlessBusy(stop, setup.Partitions.Find(PartitionId.Metadata)!, elapsed);
         }
 
-        bool isOver = elapsed >= setup.TransferTime && (moves.Count == 0 || elapsed >= setup.TransferTime + setup.TransferGrace);
-        if ((left == 0 && moves.Count == 0) || isOver)
+        bool isOver = elapsed >= setup.TransferTime && (transfers.Count == 0 || elapsed >= setup.TransferTime + setup.TransferGrace);
+        if ((left == 0 && transfers.Count == 0) || isOver)
         {
             End(stop, elapsed);
             return;
@@ -70,12 +70,12 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
 
         if (setup.Node.Time.GetElapsedTime(stop.ProgressAt, now) < ProgressPause) return;
         stop.ProgressAt = now;
-        stop.Progress(left, left + stop.Moved);
+        stop.Progress(left, left + stop.Transferred);
     }
 
-    private void TellOthers()
+    private void AnnounceStop()
     {
-        _stop!.ToldAt = setup.Node.Time.GetTimestamp();
+        _stop!.AnnouncedAt = setup.Node.Time.GetTimestamp();
         foreach (PeerEntry other in setup.Others.All)
         {
             if (!setup.Rpc.Supports(other.Id, LeadershipsActor.Level)) continue;
@@ -85,17 +85,17 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
 
     private void TransferUnlessBusy(Stop stop, Partition partition, TimeSpan elapsed)
     {
-        if (elapsed >= setup.TransferTime || moves.Count >= setup.AtOnce || moves.Contains(partition.Id)) return;
+        if (elapsed >= setup.TransferTime || transfers.Count >= setup.AtOnce || transfers.Contains(partition.Id)) return;
         if (stop.RetryAt.TryGetValue(partition.Id, out TimeSpan at) && elapsed < at) return;
-        moves.Begin(new PendingTransfer(partition.Id, NodeId.None, (error, message) =>
+        transfers.Begin(new PendingTransfer(partition.Id, NodeId.None, (error, message) =>
         {
             if (error == KafkaError.None)
             {
-                stop.Moved++;
+                stop.Transferred++;
                 return;
             }
 
-            stop.Why[partition.Id] = message ?? error.ToString();
+            stop.Failures[partition.Id] = message ?? error.ToString();
             stop.RetryAt[partition.Id] = setup.Node.Time.GetElapsedTime(stop.BeganAt) + RetryPause;
         }));
     }
@@ -118,12 +118,12 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
             PartitionView view = partition.Published;
             if (!view.IsLeader || view.Replicas.Count < 2) continue;
             string why = CanBeLedElsewhere(partition)
-                ? stop.Why.GetValueOrDefault(partition.Id, "there was no time left")
+                ? stop.Failures.GetValueOrDefault(partition.Id, "there was no time left")
                 : "no other running node has a replica";
             kept.Add($"{partition.Name.Topic}-{partition.Name.Partition}: {why}");
         }
 
-        stop.Report = new TransferReport(stop.Moved, kept, took);
+        stop.Report = new TransferReport(stop.Transferred, kept, took);
         foreach (IActorRef asker in stop.Askers) asker.Tell(stop.Report);
     }
 
@@ -133,15 +133,15 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers m
 
         public long BeganAt => beganAt;
 
-        public long ToldAt { get; set; }
+        public long AnnouncedAt { get; set; }
 
         public long ProgressAt { get; set; }
 
         public List<IActorRef> Askers { get; } = [];
 
-        public int Moved { get; set; }
+        public int Transferred { get; set; }
 
-        public Dictionary<PartitionId, string> Why { get; } = [];
+        public Dictionary<PartitionId, string> Failures { get; } = [];
 
         public Dictionary<PartitionId, TimeSpan> RetryAt { get; } = [];
 

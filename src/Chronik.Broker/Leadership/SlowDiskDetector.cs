@@ -2,7 +2,7 @@ using Chronik.Broker.Transport;
 
 namespace Chronik.Broker.Leadership;
 
-/// <summary>When a disk is slow. It is healthy again below half of <see cref="SyncTime"/> or of <see cref="Factor"/>.</summary>
+/// <summary>The limits for a slow disk. It is healthy again below half of <see cref="SyncTime"/> or of <see cref="Factor"/>.</summary>
 internal sealed record SlowDiskLimits
 {
     /// <summary>A slow disk needs at least this long for a sync. Shorter waits are not worth new leaders.</summary>
@@ -14,7 +14,7 @@ internal sealed record SlowDiskLimits
     /// <summary>Both must hold for this long, so that one long sync or a pause of the process does not count.</summary>
     public TimeSpan SlowAfter { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>And in this many measurements in a row, because a quiet node has few.</summary>
+    /// <summary>Both must also hold in this many measurements in a row, because a quiet node has few.</summary>
     public int Measurements { get; init; } = 3;
 
     /// <summary>A write that is this old counts instead of the syncs that have ended. A younger one may be a single long sync.</summary>
@@ -51,7 +51,8 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         long now = time.GetTimestamp();
         // A write that has just begun says nothing yet. One that hangs is the only measurement there is.
         bool isStuck = synced is null ? running >= limits.SyncTime : running >= limits.StuckAfter && running > synced;
-        if ((isStuck ? running : synced) is not { } own)
+        TimeSpan? measured = isStuck ? running : synced;
+        if (measured is not { } own)
         {
             if (Report.IsSlow || time.GetElapsedTime(_measuredAt, now) < limits.ForgetAfter) return;
             Report = default;
@@ -73,7 +74,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         else if (seemsSlow) Report = new DiskReport(own, others);
     }
 
-    /// <summary>Of two in the middle the slower one: when half of the others are slow, commits wait for a slow disk in any case.</summary>
+    /// <summary>The upper median: when half of the peers are slow, commits wait for a slow disk in any case.</summary>
     private static TimeSpan? MedianOf(IReadOnlyList<DiskReport?> peers)
     {
         List<TimeSpan> times = [.. peers.Select(peer => peer?.SyncTime).OfType<TimeSpan>().Order()];

@@ -8,7 +8,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>Measures this node's disk, and transfers the node's leaderships while the disk is slow.</summary>
-internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers moves, ILoggingAdapter logger)
+internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers transfers, ILoggingAdapter logger)
 {
     private const double Median = 0.5;
 
@@ -37,11 +37,11 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers m
     /// <summary>Starts the next transfers. A later <see cref="Check"/> repeats those that fail.</summary>
     public void Continue()
     {
-        while (moves.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
+        while (transfers.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {
-            if (moves.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
+            if (transfers.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
             if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several checks.
-            moves.Begin(new PendingTransfer(id, NodeId.None, (error, message) => Ended(partition, error, message)));
+            transfers.Begin(new PendingTransfer(id, NodeId.None, (error, message) => Ended(partition, error, message)));
         }
     }
 
