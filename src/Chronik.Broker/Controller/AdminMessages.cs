@@ -21,7 +21,7 @@ internal sealed class DescribeNode : IAdminMessage
 internal sealed record NodeDescribed(
     string Version, DiskStatus Disk, IReadOnlyList<MoveProgress> Moves, IReadOnlyList<TransferStatus> Transfers) : IRpcMessage
 {
-    /// <summary>How complete its copy of the cluster is; null unless it is a standby.</summary>
+    /// <summary>How complete its replicas are; null unless it is a standby.</summary>
     public StandbyStatus? Standby { get; init; }
 
     /// <summary>Null without an object store, and from an older version.</summary>

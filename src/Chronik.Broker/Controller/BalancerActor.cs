@@ -44,7 +44,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
     private readonly MoveTracker _tracker;
-    private readonly RemainingMoves _rest;
+    private readonly RemainingMoves _remaining;
     private readonly Dictionary<NodeId, long> _downSince = [];
     private string _brokers = ""; // The brokers that may get replicas, to detect changes.
     private long _brokersChangedAt;
@@ -63,7 +63,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _router = router;
         _describer = new NodeDescriber(setup);
         _tracker = new MoveTracker(setup.Node.Time);
-        _rest = new RemainingMoves(setup.Node.Time);
+        _remaining = new RemainingMoves(setup.Node.Time);
         Receive<Check>(_ => RunChecks());
         Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
@@ -132,14 +132,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         BalancerInput input = Input;
         (BalancerScope scope, string state, string? reason) = Scope(input);
-        BalancerPlan rest = _rest.Count(Image, input);
-        int left = rest.Moves.Count(move => move.MovesReplica);
+        BalancerPlan remaining = _remaining.Count(Image, input);
+        int left = remaining.Moves.Count(move => move.MovesReplica);
         if (_isStopped) return Status("stopped", "an operator stopped it; chronik cluster balance starts it again");
         if (Image.Level < FeatureLevel.Operable)
             return Status("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
         if (_refusal is not null) return Status("paused", _refusal);
         if (_tracker.Count > 0) return Status("moving", reason);
-        bool isBalanced = rest.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
+        bool isBalanced = remaining.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
         return isBalanced ? Status("balanced", why: null) : Status(state, reason);
 
         BalancerStatus Status(string shown, string? why) => new(_setup.Balances, shown, why, left, _tracker.SecondsLeft(left));
@@ -151,7 +151,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         {
             _downSince.Clear();
             _brokers = "";
-            _isStopped = _isStarted = false;
+            _isStopped = false;
+            _isStarted = false;
             _settledVersion = null;
             _tracker.Clear();
             return;
@@ -178,8 +179,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             if (hasChanged) _settledVersion = null;
         }
 
-        string brokers = string.Join(',', Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id))
-            .OrderBy(broker => broker.Id.Value).Select(broker => $"{broker.Id}/{broker.Place}"));
+        IEnumerable<BrokerImage> usable = Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id));
+        string brokers = string.Join(',', usable.OrderBy(broker => broker.Id.Value).Select(broker => $"{broker.Id}/{broker.Place}"));
         if (brokers == _brokers) return;
         _brokers = brokers;
         _brokersChangedAt = now;

@@ -10,10 +10,10 @@ namespace Chronik.Broker.Controller;
 /// <summary>The controller's view of the brokers: which are unreachable, and which follow the metadata or vote on it.</summary>
 internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logger)
 {
-    private readonly Dictionary<NodeId, long> _missedSince = [];
+    private readonly Dictionary<NodeId, long> _unreachableSince = [];
 
     /// <summary>Starts over, because this node has become the controller.</summary>
-    public void Begin() => _missedSince.Clear();
+    public void Begin() => _unreachableSince.Clear();
 
     /// <summary>Live brokers that have been unreachable for too long.</summary>
     public List<NodeId> FindLost(MetadataImage image)
@@ -25,12 +25,12 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
             if (broker.Id == setup.Node.Self) continue;
             if (setup.Node.Peers.IsAlive(broker.Id))
             {
-                _missedSince.Remove(broker.Id);
+                _unreachableSince.Remove(broker.Id);
                 continue;
             }
 
-            if (_missedSince.TryAdd(broker.Id, now) || !broker.IsLive) continue;
-            if (setup.Node.Time.GetElapsedTime(_missedSince[broker.Id], now) < setup.FenceAfter) continue;
+            if (_unreachableSince.TryAdd(broker.Id, now) || !broker.IsLive) continue;
+            if (setup.Node.Time.GetElapsedTime(_unreachableSince[broker.Id], now) < setup.FenceAfter) continue;
             logger.Warning("broker {0} has been out of reach for {1}: it gets no new replicas", broker.Id, setup.FenceAfter);
             lost.Add(broker.Id);
         }
@@ -48,8 +48,8 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
         ImmutableArray<NodeId> voters = [.. log.View.Replicas];
         if (image.Level >= FeatureLevel.Operable)
         {
-            int formedOf = setup.Node.Storage.Identity.MetadataVoters.Count;
-            voters = MetadataVoters.Choose(image, voters, formedOf, id => id == setup.Node.Self || setup.Node.Peers.IsAlive(id));
+            int founderCount = setup.Node.Storage.Identity.MetadataVoters.Count;
+            voters = MetadataVoters.Choose(image, voters, founderCount, id => id == setup.Node.Self || setup.Node.Peers.IsAlive(id));
         }
 
         ImmutableArray<NodeId> learners = [.. image.Brokers.Keys.Except(voters).OrderBy(id => id.Value)];
@@ -73,7 +73,8 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
 
     private bool IsReplaced(RegisterBroker register, MetadataImage image)
     {
-        bool isMet = register.Id == setup.Node.Self || setup.Others.Find(register.Id)?.Directory == register.Directory;
-        return isMet && image.Brokers.TryGetValue(register.Id, out BrokerImage? known) && known.Directory != register.Directory;
+        bool isCurrentDirectory = register.Id == setup.Node.Self || setup.Others.Find(register.Id)?.Directory == register.Directory;
+        if (!isCurrentDirectory) return false;
+        return image.Brokers.TryGetValue(register.Id, out BrokerImage? known) && known.Directory != register.Directory;
     }
 }

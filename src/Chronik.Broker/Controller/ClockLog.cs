@@ -10,16 +10,17 @@ internal sealed class ClockLog(TimeProvider time, ILoggingAdapter logger)
     private const string Disputed = "no majority agrees on the time, so records expire and become due by the earliest clock";
 
     private readonly ClockJumpDetector _jumps = new((time as ClusterClock)?.Machine ?? time);
-    private string? _effect;
+    private string? _loggedEffect;
 
     public void Check()
     {
         if (_jumps.Check() is { } jump) logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
         if (time is not ClusterClock clock) return;
         TimeSpan offset = clock.Offset;
-        string? effect = offset.Duration().TotalMilliseconds <= ClusterClock.ToleranceMs ? null : clock.IsAgreed ? Agreed : Disputed;
-        if (effect == _effect) return;
-        _effect = effect;
+        string? effect = null;
+        if (offset.Duration().TotalMilliseconds > ClusterClock.ToleranceMs) effect = clock.IsAgreed ? Agreed : Disputed;
+        if (effect == _loggedEffect) return;
+        _loggedEffect = effect;
         string side = offset > TimeSpan.Zero ? "ahead of" : "behind";
         if (effect is null) logger.Warning("the clock no longer differs from other nodes");
         else logger.Warning("the clock is {0} s {1} other nodes: {2}", (long)offset.Duration().TotalSeconds, side, effect);

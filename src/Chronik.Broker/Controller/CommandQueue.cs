@@ -14,7 +14,7 @@ namespace Chronik.Broker.Controller;
 /// </summary>
 internal sealed class CommandQueue(
     ControllerSetup setup, MetadataFollower metadata, BrokerRegistration registration, BrokerMonitor brokers, PendingAnswers answers,
-    IScheduler scheduler, ILoggingAdapter logger, IActorRef controller)
+    ControllerContext actor)
 {
     private const int WaitingMax = 10_000; // More waiting commands are refused.
 
@@ -28,9 +28,9 @@ internal sealed class CommandQueue(
     };
 
     private LeaderEpoch _ledEpoch = LeaderEpoch.Unknown; // The last epoch in which this node was the controller.
-    private long _longFrom = setup.LogRecords; // With more records than this, the log may be mostly outdated.
+    private long _restateThreshold = setup.LogRecords; // With more records than this, the log may be mostly outdated.
     private PendingDecision? _appending;
-    private bool _isBeginning; // True until the first records of a new controller are written.
+    private bool _needsFirstRecords; // True until the first records of a new controller are written.
 
     public bool IsAppending => _appending is not null;
 
@@ -44,7 +44,7 @@ internal sealed class CommandQueue(
     /// <summary>Checks the first records of a controller again, in case they were refused.</summary>
     public void BeginAgain()
     {
-        _isBeginning = true;
+        _needsFirstRecords = true;
         Decide();
     }
 
@@ -52,7 +52,7 @@ internal sealed class CommandQueue(
     public void Decide()
     {
         if (metadata.Leads && metadata.Epoch != _ledEpoch) BeginToLead();
-        if (_appending is null && metadata.Leads && _isBeginning && !Begin()) return;
+        if (_appending is null && metadata.Leads && _needsFirstRecords && !TryWriteFirstRecords()) return;
         while (_appending is null && _waiting.TryDequeue(out (Submit Submit, IActorRef Submitter) next))
         {
             (Submit submit, IActorRef submitter) = next;
@@ -74,7 +74,7 @@ internal sealed class CommandQueue(
         catch (Exception failure)
         {
             // Deciding changes nothing, so only the sender must know.
-            logger.Error(failure, "{0} could not be decided: {1}", submit.Command.GetType().Name, failure.Message);
+            actor.Logger.Error(failure, "{0} could not be decided: {1}", submit.Command.GetType().Name, failure.Message);
             submitter.Tell(new CommandRefused(KafkaError.UnknownServerError, failure.Message));
             return;
         }
@@ -96,15 +96,15 @@ internal sealed class CommandQueue(
     {
         _ledEpoch = metadata.Epoch;
         brokers.Begin();
-        logger.Info("this broker is the controller now, in epoch {0}", _ledEpoch);
-        _isBeginning = true;
+        actor.Logger.Info("this broker is the controller now, in epoch {0}", _ledEpoch);
+        _needsFirstRecords = true;
     }
 
     /// <summary>
     /// Writes the records that must come first: the cluster's id, its feature level, its first users, and this broker's registration.
     /// Returns false when this node cannot create the cluster, and stops.
     /// </summary>
-    private bool Begin()
+    private bool TryWriteFirstRecords()
     {
         NodeIdentity identity = setup.Node.Storage.Identity;
         List<MetadataRecord> first = [];
@@ -129,19 +129,19 @@ internal sealed class CommandQueue(
         // The cluster was created at this level.
         if (metadata.Image.Level < setup.Node.Level) first.Add(new LevelChanged(setup.Node.Level));
         first.AddRange(users);
-        RegisterBroker mine = setup.Registration;
+        RegisterBroker ownRegistration = setup.Registration;
         if (!registration.IsIn(metadata.Image))
-            first.AddRange(MetadataMachine.Decide(brokers.ImageFor(mine, metadata.Image), mine, _decisions).Records);
-        _isBeginning = false;
+            first.AddRange(MetadataMachine.Decide(brokers.ImageFor(ownRegistration, metadata.Image), ownRegistration, _decisions).Records);
+        _needsFirstRecords = false;
         if (first.Count > 0) Append(new Decision(first, []), null);
         return true;
     }
 
-    private void Append(Decision decision, CommandSender? asked)
+    private void Append(Decision decision, CommandSender? sender)
     {
-        _appending = new PendingDecision(decision, asked);
+        _appending = new PendingDecision(decision, sender);
         BufferSlice batch = MetadataLog.ToBatch(decision.Records, setup.Node.NowMs, setup.Node.Buffers);
-        metadata.Log!.Append(new AppendRequest(batch, RequiredAcks.All, new AppendedTo(controller, _appending), 0)
+        metadata.Log!.Append(new AppendRequest(batch, RequiredAcks.All, new AppendedTo(actor.Self, _appending), 0)
         {
             Epoch = metadata.Epoch, // A decision on an old image must not be appended in a later term.
         });
@@ -160,8 +160,8 @@ internal sealed class CommandQueue(
         else
         {
             string reason = appended.Result.Message ?? appended.Result.Error.ToString();
-            if (appending.CommandSender is { } asked) asked.Submitter.Tell(Refused(appended.Result.Error, reason));
-            else logger.Warning("a change of the metadata was refused: {0}", reason);
+            if (appending.CommandSender is { } sender) sender.Submitter.Tell(Refused(appended.Result.Error, reason));
+            else actor.Logger.Warning("a change of the metadata was refused: {0}", reason);
         }
 
         Decide();
@@ -169,11 +169,11 @@ internal sealed class CommandQueue(
 
     private void Answer(PendingDecision appending)
     {
-        if (appending.CommandSender is not { } asked) return;
+        if (appending.CommandSender is not { } sender) return;
         CommandDone done = new(metadata.Next, appending.Decision.Results);
-        if (answers.Add(asked.Submitter, done, appending.Decision.Records) is not { } waiting) return;
-        TimeSpan wait = PendingAnswers.LongestWait(appending.Decision.Records, asked.Timeout);
-        scheduler.ScheduleTellOnce(wait, controller, new AnswerTimeout(waiting), controller);
+        if (answers.Add(sender.Submitter, done, appending.Decision.Records) is not { } waiting) return;
+        TimeSpan wait = PendingAnswers.LongestWait(appending.Decision.Records, sender.Timeout);
+        actor.Scheduler.ScheduleTellOnce(wait, actor.Self, new AnswerTimeout(waiting), actor.Self);
     }
 
     /// <summary>
@@ -193,10 +193,10 @@ internal sealed class CommandQueue(
     private IReadOnlyList<MetadataRecord>? Restated(PartitionView log)
     {
         long length = log.HighWatermark.Value - log.LogStartOffset.Value;
-        if (length <= _longFrom) return null;
+        if (length <= _restateThreshold) return null;
         IReadOnlyList<MetadataRecord> records = metadata.Image.ToRecords();
-        _longFrom = Math.Max(setup.LogRecords, 4L * records.Count);
-        return length > _longFrom ? records : null;
+        _restateThreshold = Math.Max(setup.LogRecords, 4L * records.Count);
+        return length > _restateThreshold ? records : null;
     }
 
     private sealed class AppendedTo(IActorRef controller, PendingDecision appending) : IAppendSink

@@ -7,6 +7,9 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Controller;
 
+/// <summary>The services of <see cref="ControllerActor"/> that its parts use.</summary>
+internal sealed record ControllerContext(IActorRef Self, ILoggingAdapter Logger, IScheduler Scheduler, EventStream Events);
+
 /// <summary>
 /// /user/chronik/controller: applies the committed metadata log on every node, and decides commands on the node that leads it.
 /// </summary>
@@ -44,12 +47,11 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         _router = router;
         _clock = new ClockLog(setup.Node.Time, _logger);
         _registration = new BrokerRegistration(setup, router, _logger);
-        _metadata = new MetadataFollower(
-            setup, new LocalReplicas(setup, partitions, groups, _logger), _registration, partitions, Context.System.EventStream, _logger,
-            _self);
+        ControllerContext actor = new(_self, _logger, Context.System.Scheduler, Context.System.EventStream);
+        _metadata = new MetadataFollower(setup, new LocalReplicas(setup, partitions, groups, _logger), _registration, partitions, actor);
         _brokers = new BrokerMonitor(setup, _logger);
         _answers = new PendingAnswers(setup);
-        _commands = new CommandQueue(setup, _metadata, _registration, _brokers, _answers, Context.System.Scheduler, _logger, _self);
+        _commands = new CommandQueue(setup, _metadata, _registration, _brokers, _answers, actor);
         CompletedMoves moves = new(router, _logger);
         Receive<LogFound>(found =>
         {

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Controller;
 /// <summary>Derives this node's replicas and their settings from the metadata, and tells /partitions.</summary>
 internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions, IActorRef groups, ILoggingAdapter logger)
 {
-    private bool _isStandby; // A standby has a copy of every partition.
+    private bool _isStandby; // A standby has a replica of every partition.
 
     /// <summary>Tells /partitions the changes of some records.</summary>
     /// <param name="before">The metadata without the records.</param>
@@ -32,11 +32,11 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
                     if (leads) logger.Info("topic {0} was created with {1} partitions", topic.Name, created.Partitions.Length);
                     configure.Add(topic.Id);
                     assign.AddRange(ReplicasOf(topic, 0, created.Partitions.Length));
-                    Follow(topic, 0);
+                    AddStandbys(topic, 0);
                     break;
                 case PartitionsAdded added when image.TopicsById.TryGetValue(added.Id, out TopicImage? topic):
                     assign.AddRange(ReplicasOf(topic, added.First, added.Partitions.Length));
-                    Follow(topic, added.First);
+                    AddStandbys(topic, added.First);
                     break;
                 case TopicDeleted deleted when before.TopicsById.TryGetValue(deleted.Id, out TopicImage? topic):
                     if (leads) logger.Info("topic {0} was deleted", topic.Name);
@@ -59,16 +59,16 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
 
         foreach (TopicId id in configure) partitions.Tell(new ConfigureTopic(id, ConfigOf(image, image.TopicsById[id])));
         if (gone.Count > 0) partitions.Tell(new UnassignReplicas([.. gone.SelectMany(AllReplicasOf).Select(replica => replica.Group)]));
-        bool haveTopicsChanged = records.Exists(one => one.Record is TopicCreated or TopicDeleted or PartitionsAdded);
+        bool haveTopicsChanged = records.Exists(entry => entry.Record is TopicCreated or TopicDeleted or PartitionsAdded);
         if (haveTopicsChanged) groups.Tell(new TopicsChanged(image, gone));
         if (assign.Count > 0) partitions.Tell(new AssignReplicas(assign));
         if (moved.Count == 0) return;
-        List<PartitionId> left = [.. moved.Where(one => !IsHere(one.Value)).Select(one => one.Key)];
+        List<PartitionId> left = [.. moved.Where(entry => !IsHere(entry.Value)).Select(entry => entry.Key)];
         if (left.Count > 0) partitions.Tell(new UnassignReplicas(left, AreElsewhere: true));
-        partitions.Tell(new PartitionsMoved([.. moved.Where(one => IsHere(one.Value))]));
+        partitions.Tell(new PartitionsMoved([.. moved.Where(entry => IsHere(entry.Value))]));
 
         // A new group starts with its voters; its leader adds the standbys.
-        void Follow(TopicImage topic, int first)
+        void AddStandbys(TopicImage topic, int first)
         {
             if (image.Standbys.IsEmpty) return;
             for (int i = first; i < topic.Partitions.Length; i++) moved[new PartitionId(topic.Id, i)] = topic.Partitions[i];
@@ -100,7 +100,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
             [
                 .. image.Topics.Values.SelectMany(topic => topic.Partitions
                     .Select((partition, i) => KeyValuePair.Create(new PartitionId(topic.Id, i), partition))
-                    .Where(one => IsHere(one.Value))),
+                    .Where(entry => IsHere(entry.Value))),
             ])
         {
             Standbys = image.Standbys,

@@ -10,10 +10,9 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>Applies the committed metadata log on every node: publishes the new image, and updates this node's replicas.</summary>
 internal sealed class MetadataFollower(
-    ControllerSetup setup, LocalReplicas local, BrokerRegistration registration, IActorRef partitions, EventStream events,
-    ILoggingAdapter logger, IActorRef controller)
+    ControllerSetup setup, LocalReplicas local, BrokerRegistration registration, IActorRef partitions, ControllerContext actor)
 {
-    private readonly LogWaiter _waiter = new(controller);
+    private readonly LogWaiter _waiter = new(actor.Self);
     private string? _damage; // The damage in the log's bytes.
     private long _waitsSince;
 
@@ -50,7 +49,12 @@ internal sealed class MetadataFollower(
     {
         if (ReferenceEquals(Log, log)) return;
         Stop();
-        if (!IsLoaded) (Image, Next) = (MetadataImage.Empty, KafkaOffset.Zero);
+        if (!IsLoaded)
+        {
+            Image = MetadataImage.Empty;
+            Next = KafkaOffset.Zero;
+        }
+
         Log = log;
         Refusal = null;
         _damage = null;
@@ -139,7 +143,7 @@ internal sealed class MetadataFollower(
             return reason;
         }
 
-        logger.Error(failure, "{0}", reason);
+        actor.Logger.Error(failure, "{0}", reason);
         setup.Failed(failure);
         return reason;
     }
@@ -164,7 +168,7 @@ internal sealed class MetadataFollower(
             // Complete on the leader, which has every committed record, and once the log contains this process's registration.
             IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.IsOwnIn(Image));
             if (!IsLoaded) return;
-            logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
+            actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             local.FollowAll(before, Image);
             isrChanged = MetadataIsrChanged.Anything;
         }
@@ -185,7 +189,7 @@ internal sealed class MetadataFollower(
 
         partitions.Tell(new MetadataFollowed(Next));
         setup.Published.Set(Image, Next);
-        if (isrChanged is { Groups: { IsDefault: true } or { Length: > 0 } }) events.Publish(isrChanged);
+        if (isrChanged.Groups.IsDefault || isrChanged.Groups.Length > 0) actor.Events.Publish(isrChanged);
         if (restatedAt is { } start) Log!.Replica.Tell(new DeleteRecords(start), ActorRefs.Nobody);
     }
 
@@ -205,7 +209,7 @@ internal sealed class MetadataFollower(
         }
 
         setup.Node.Storage.Owner.Raise(Image.Level);
-        logger.Info("the cluster is at {0} {1} now", FeatureLevel.Name, Image.Level);
+        actor.Logger.Info("the cluster is at {0} {1} now", FeatureLevel.Name, Image.Level);
     }
 
     /// <summary>The partitions whose in-sync replicas a record changes.</summary>

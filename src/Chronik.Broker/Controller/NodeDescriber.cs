@@ -23,27 +23,39 @@ internal sealed class NodeDescriber(ControllerSetup setup)
 
         MoveProgress?[] known = await Task.WhenAll(moves).ConfigureAwait(false);
         StorageStatus storage = setup.StorageStatus();
-        List<RestoreStatus> restores = RestoreStatus.ByTopic(setup.Partitions.All.Where(partition => partition.Published.IsRestoring)
-            .Select(partition => partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null)));
-        return new NodeDescribed(
-            Version,
-            new DiskStatus(storage.DataDirectory, storage.TotalBytes, storage.FreeBytes, storage.Failure),
-            [.. known.OfType<MoveProgress>()],
-            [.. setup.Node.Snapshots.All.Where(transfer => transfer.IsSending).Select(transfer => new TransferStatus(
-                transfer.Partition.Topic, transfer.Partition.Partition, setup.Node.Self, transfer.Peer, transfer.IsWaiting,
-                transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds))])
+        List<RestoreStatus> restores = DescribeRestores();
+        DiskStatus disk = new(storage.DataDirectory, storage.TotalBytes, storage.FreeBytes, storage.Failure);
+        return new NodeDescribed(Version, disk, [.. known.OfType<MoveProgress>()], [.. DescribeSentSnapshots()])
         {
-            Standby = setup.Node.Copy is { } copy ? new StandbyStatus(setup.Node.CopyAge?.TotalSeconds, copy.MissingRecords) : null,
+            Standby = setup.Node.Standby is { } standby
+                ? new StandbyStatus(setup.Node.StandbyLag?.TotalSeconds, standby.MissingRecords)
+                : null,
             Backup = setup.Node.ObjectStore?.Describe(),
             Restores = restores.Count > 0 ? restores : null,
-            Unfilled =
-            [
-                .. setup.Partitions.All.Where(one => one.View is { IsRecovering: true, Leader.IsSome: false })
-                    .OrderBy(one => one.Name.Topic, StringComparer.Ordinal).ThenBy(one => one.Id.Partition).Take(UnfilledMax)
-                    .Select(one => new UnfilledReplica(one.Id.Topic, one.Id.Partition)),
-            ],
+            Unfilled = [.. FindUnfilledReplicas()],
         };
     }
+
+    private List<RestoreStatus> DescribeRestores()
+    {
+        IEnumerable<Partition> restoring = setup.Partitions.All.Where(partition => partition.Published.IsRestoring);
+        return RestoreStatus.ByTopic(
+            restoring.Select(partition => partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null)));
+    }
+
+    private IEnumerable<TransferStatus> DescribeSentSnapshots() => setup.Node.Snapshots.All
+        .Where(transfer => transfer.IsSending)
+        .Select(transfer => new TransferStatus(
+            transfer.Partition.Topic, transfer.Partition.Partition, setup.Node.Self, transfer.Peer, transfer.IsWaiting,
+            transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds));
+
+    /// <summary>The first replicas, by name, that have lost their records and know no leader to fill them.</summary>
+    private IEnumerable<UnfilledReplica> FindUnfilledReplicas() => setup.Partitions.All
+        .Where(partition => partition.View is { IsRecovering: true, Leader.IsSome: false })
+        .OrderBy(partition => partition.Name.Topic, StringComparer.Ordinal)
+        .ThenBy(partition => partition.Id.Partition)
+        .Take(UnfilledMax)
+        .Select(partition => new UnfilledReplica(partition.Id.Topic, partition.Id.Partition));
 
     /// <summary>The progress of the slowest new replica; null when the group does not answer.</summary>
     private static async Task<MoveProgress?> ProgressAsync(Partition partition, PartitionImage image)

@@ -58,7 +58,9 @@ public sealed class ClusterOperator
 
         LostMajorities lost = new(image, _setup, facts);
         Census census = new(image, image.Topics.Values, _locator, _setup, lost);
-        Census shown = topic is null ? census : new(image, image.Topics.Values.Where(one => one.Name == topic), _locator, _setup, lost);
+        Census shown = topic is null
+            ? census
+            : new Census(image, image.Topics.Values.Where(candidate => candidate.Name == topic), _locator, _setup, lost);
         ILookup<NodeId, StuckReplica> stuck = image.Brokers.Values.Any(broker => broker.IsDraining)
             ? Balancer.Plan(image, LocalInput()).Stuck.ToLookup(replica => replica.Broker)
             : Array.Empty<StuckReplica>().ToLookup(replica => replica.Broker);
@@ -98,7 +100,7 @@ public sealed class ClusterOperator
     /// <param name="node">The broker.</param>
     /// <param name="drains">False ends a drain, and cancels the moves away from the broker.</param>
     /// <param name="thenRemove">Removes the broker when it is empty. It is then told to stop.</param>
-    /// <param name="asStandby">Makes the broker a standby with a copy of every partition.</param>
+    /// <param name="asStandby">Makes the broker a standby with a replica of every partition.</param>
     /// <returns>
     /// An error with its reason when nothing has changed. Ending a drain can also succeed while some moves could not be cancelled; then the
     /// error lists them.
@@ -342,7 +344,11 @@ public sealed class ClusterOperator
 
         /// <summary>The worst ones: those without a leader, and the users' topics before the internal ones.</summary>
         public IReadOnlyList<PartitionTrouble> Troubles =>
-            [.. _troubles.OrderBy(one => one.Leader.IsSome).ThenBy(one => TopicNames.IsInternal(one.Topic)).Take(TroublesShown)];
+        [
+            .. _troubles.OrderBy(trouble => trouble.Leader.IsSome)
+                .ThenBy(trouble => TopicNames.IsInternal(trouble.Topic))
+                .Take(TroublesShown),
+        ];
 
         public IReadOnlyList<MoveStatus> Moves => _moves;
 

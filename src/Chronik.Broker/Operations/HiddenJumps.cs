@@ -13,7 +13,7 @@ internal readonly record struct HiddenJump(long ShownEnd, long HighWatermark)
 }
 
 /// <summary>Finds the hidden jumps of partitions on any node (docs/decisions/shown-batches.md). Thread-safe.</summary>
-internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient calls)
+internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient rpc)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1); // One slow leader must not hold up a whole group.
 
@@ -27,7 +27,7 @@ internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, Lo
         foreach (TopicPartition name in names)
         {
             if (!image.Topics.TryGetValue(name.Topic, out TopicImage? topic)) continue;
-            // A recovery skips epochs, too. So other partitions cost no request.
+            // Only a recovery makes offsets jump, and it also skips many epochs. So a partition with a low epoch needs no request.
             if (locator.Locate(image, topic.Id, name.Partition) is not { Epoch.Value: >= RecoveryGaps.Epochs } location) continue;
             PartitionId id = new(topic.Id, name.Partition);
             if (location.Isr.Contains(node.Self) && partitions.Find(id)?.View is { Failure: null, IsRestoring: false } view)
@@ -49,7 +49,7 @@ internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, Lo
     {
         try
         {
-            Task<object?> answer = calls.AskAsync(leader, new DescribeEndOffsets { Partitions = [.. led] });
+            Task<object?> answer = rpc.AskAsync(leader, new DescribeEndOffsets { Partitions = [.. led] });
             return await answer.WaitAsync(LongestWait).ConfigureAwait(false) as LeaderEndOffsets;
         }
         catch (TimeoutException)

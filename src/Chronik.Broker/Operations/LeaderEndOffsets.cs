@@ -20,13 +20,13 @@ internal sealed class DescribeEndOffsets : IAdminMessage
 /// <summary>The ends of the committed records in the partitions that a node leads.</summary>
 internal sealed record LeaderEndOffsets(IReadOnlyList<TopicEndOffsets> Topics) : IRpcMessage
 {
-    /// <summary>It may read the disk for the shown ends.</summary>
+    /// <summary>Answers a request from this node's replicas. Finding the ends that consumers see may read the disk.</summary>
     public static LeaderEndOffsets Of(LocalPartitions partitions, DescribeEndOffsets request)
     {
         IEnumerable<Partition> wanted = request.Partitions?.Select(partitions.Find).OfType<Partition>() ?? partitions.All;
         IEnumerable<(PartitionId Id, PartitionView View)> led =
-            wanted.Select(partition => (partition.Id, partition.View)).Where(one => one.View is { IsLeader: true, Failure: null });
-        return new([.. led.GroupBy(one => one.Id.Topic, Describe)]);
+            wanted.Select(partition => (partition.Id, partition.View)).Where(log => log.View is { IsLeader: true, Failure: null });
+        return new([.. led.GroupBy(log => log.Id.Topic, Describe)]);
 
         TopicEndOffsets Describe(TopicId topic, IEnumerable<(PartitionId Id, PartitionView View)> logs) =>
             new(topic, [.. logs.Select(log => log.Id.Partition)], [.. logs.Select(log => log.View.HighWatermark.Value)])

@@ -4,6 +4,7 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Operations;
 
+/// <summary>Lists and describes the partitions that this node leads.</summary>
 internal sealed class LedPartitions(LocalPartitions partitions)
 {
     public IReadOnlyList<LedPartition> Find(
@@ -13,11 +14,9 @@ internal sealed class LedPartitions(LocalPartitions partitions)
             partition.View.IsLeader
             && partition.Id != PartitionId.Metadata
             && (filter.Length == 0 || $"{partition.Name}".Contains(filter, StringComparison.OrdinalIgnoreCase)));
-        return
-        [
-            .. PartitionRanking.Pick(led.Select(partition => Ranked(partition, order)), most, order, shown)
-                .Select(one => Describe(one.Group)).OfType<LedPartition>(),
-        ];
+        IEnumerable<RankedPartition> candidates = led.Select(partition => Ranked(partition, order));
+        IReadOnlyList<RankedPartition> picked = PartitionRanking.Pick(candidates, most, order, shown);
+        return [.. picked.Select(partition => Describe(partition.Group)).OfType<LedPartition>()];
     }
 
     public LedPartition? Describe(PartitionId partitionId)

@@ -29,13 +29,14 @@ internal sealed class LostMajorities(MetadataImage image, ControllerSetup setup,
     }
 
     /// <summary>Adds the cause to the text that says that there is no controller.</summary>
-    public string? ExplainController(string? problem) =>
-        problem is not null && setup.Partitions.Find(PartitionId.Metadata) is { } log && Explain(log.Id, log.View.Replicas) is { } cause
-            ? $"{problem} For the metadata, {cause}."
-            : problem;
+    public string? ExplainController(string? problem)
+    {
+        if (problem is null || setup.Partitions.Find(PartitionId.Metadata) is not { } log) return problem;
+        return Explain(log.Id, log.View.Replicas) is { } cause ? $"{problem} For the metadata, {cause}." : problem;
+    }
 
-    /// <summary>Without a controller, such a node cannot register, and knows none of its partitions.</summary>
+    /// <summary>True if a node has replaced its disk. Without a controller it cannot register, and so reports no replicas.</summary>
     private bool HasNewDirectory(NodeId node) =>
-        setup.Others.Find(node) is { } met && image.Brokers.TryGetValue(node, out BrokerImage? broker)
-        && broker.Directory != Guid.Empty && broker.Directory != met.Directory;
+        setup.Others.Find(node) is { } peer && image.Brokers.TryGetValue(node, out BrokerImage? broker)
+        && broker.Directory != Guid.Empty && broker.Directory != peer.Directory;
 }

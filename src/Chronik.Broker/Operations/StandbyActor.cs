@@ -10,8 +10,8 @@ using Chronik.Storage;
 namespace Chronik.Broker.Operations;
 
 /// <summary>
-/// /user/chronik/standby: while this node is a standby, records how complete its copy is. So the node still knows that when the leaders are
-/// lost.
+/// /user/chronik/standby: while this node is a standby, records how complete its replicas are. So the node still knows that when the
+/// leaders are lost.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -41,10 +41,10 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         _router = router;
         _meter = node.Storage.Meters.Create(PartitionMeters.MeterName);
         _meter.CreateObservableGauge(
-            "chronik.standby.lag.time", () => Measured(node.CopyAge?.TotalSeconds), "s",
+            "chronik.standby.lag.time", () => Measured(node.StandbyLag?.TotalSeconds), "s",
             "On a standby: seconds since everything that was committed was here. Only while that is known.");
         _meter.CreateObservableGauge(
-            "chronik.standby.lag", () => Measured(node.Copy?.MissingRecords), "{record}",
+            "chronik.standby.lag", () => Measured(node.Standby?.MissingRecords), "{record}",
             "On a standby: records that it lacked when leaders last said how far they are.");
         Receive<Check>(_ => RunChecks());
         Receive<Answers>(Take);
@@ -64,7 +64,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         // After a start without leaders the metadata may not be known, so ask the data directory.
         if (!_node.Storage.Identity.IsStandby)
         {
-            if (_wasStandby) Remember(null);
+            if (_wasStandby) Save(null);
             _wasStandby = false;
             _progress = null;
             return;
@@ -95,11 +95,11 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         }
 
         _progress ??= new StandbyProgress(_node.Storage.Owner.Copy);
-        Remember(_progress.Compare([.. Held()], ends, answers.AskedAt));
+        Save(_progress.Compare([.. LocalEnds()], ends, answers.AskedAt));
     }
 
-    /// <summary>All partitions of the cluster, with or without a copy here.</summary>
-    private IEnumerable<(PartitionId Group, KafkaOffset End)> Held()
+    /// <summary>All partitions of the cluster, with or without a replica here.</summary>
+    private IEnumerable<(PartitionId Group, KafkaOffset End)> LocalEnds()
     {
         yield return (PartitionId.Metadata, EndOf(PartitionId.Metadata));
         foreach (TopicImage topic in _node.Metadata.Image.Topics.Values)
@@ -115,13 +115,13 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
     private KafkaOffset EndOf(PartitionId partitionId) =>
         _partitions.Find(partitionId)?.Published is { IsRecovering: false, Failure: null } view ? view.HighWatermark : KafkaOffset.Unknown;
 
-    private void Remember(StandbyCopy? copy)
+    private void Save(StandbyCopy? progress)
     {
-        if (copy == _node.Copy && copy is not null) return;
-        _node.Copy = copy;
+        if (progress == _node.Standby && progress is not null) return;
+        _node.Standby = progress;
         try
         {
-            _node.Storage.Owner.Copy = copy;
+            _node.Storage.Owner.Copy = progress;
         }
         catch (StorageException e)
         {

@@ -4,14 +4,14 @@ using Chronik.Storage;
 namespace Chronik.Broker.Operations;
 
 /// <summary>
-/// Compares this standby's copy with the leaders. A partition is complete as of the time when its leader was asked, once all records that
+/// Compares this standby's logs with the leaders. A partition is complete as of the time when its leader was asked, once all records that
 /// were committed then have arrived here.
 /// </summary>
 /// <param name="last">The result that an earlier process stored, or null.</param>
 internal sealed class StandbyProgress(StandbyCopy? last)
 {
     private Dictionary<PartitionId, PartitionProgress> _partitions = [];
-    private StandbyCopy _copy = last ?? new StandbyCopy(null, null, 0);
+    private StandbyCopy _result = last ?? new StandbyCopy(null, null, 0);
 
     /// <summary>Takes the leaders' answers.</summary>
     /// <param name="held">
@@ -31,23 +31,23 @@ internal sealed class StandbyProgress(StandbyCopy? last)
         {
             // A new partition had no records before.
             if (!_partitions.TryGetValue(partitionId, out PartitionProgress? progress))
-                progress = new PartitionProgress { CompleteAt = _copy.CompleteAt };
+                progress = new PartitionProgress { CompleteAt = _result.CompleteAt };
             partitions.Add(partitionId, progress);
-            if (ends.TryGetValue(partitionId, out KafkaOffset said)) progress.Latest = (said, askedAt);
+            if (ends.TryGetValue(partitionId, out KafkaOffset leaderEnd)) progress.Latest = (leaderEnd, askedAt);
             missing += progress.Take(end);
             if (completeAt is not null && (progress.CompleteAt is null || progress.CompleteAt < completeAt))
                 completeAt = progress.CompleteAt;
         }
 
         _partitions = partitions;
-        bool hasHeard = partitions.Values.Any(progress => progress.Latest is not null); // True after the first answer to this process.
-        _copy = new StandbyCopy(completeAt, ends.Count > 0 ? askedAt : _copy.HeardAt, hasHeard ? missing : _copy.MissingRecords);
-        return _copy;
+        bool hasAnswers = partitions.Values.Any(progress => progress.Latest is not null); // True after the first answer to this process.
+        _result = new StandbyCopy(completeAt, ends.Count > 0 ? askedAt : _result.HeardAt, hasAnswers ? missing : _result.MissingRecords);
+        return _result;
     }
 
     private sealed class PartitionProgress
     {
-        private (KafkaOffset End, DateTimeOffset At)? _goal; // An earlier answer of the leader that the copy has not reached yet.
+        private (KafkaOffset End, DateTimeOffset At)? _goal; // An earlier answer of the leader that the replica has not reached yet.
 
         public DateTimeOffset? CompleteAt { get; set; }
 

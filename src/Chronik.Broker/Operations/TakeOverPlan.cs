@@ -65,9 +65,15 @@ internal sealed class TakeOverPlan
             + "Take over with another node, or restore the cluster from its object store");
     }
 
-    /// <summary>A copy that was being filled may end before the gaps of earlier recoveries, so it skips these again.</summary>
-    public int GapsOf(PartitionId partitionId) =>
-        Recoveries + (Image.TopicsById.GetValueOrDefault(partitionId.Topic) is { RestoredEpoch: > 0 } ? 1 : 0);
+    /// <summary>
+    /// How many gaps of offsets a partition must skip. A replica that was being filled may end before the gaps of earlier recoveries, so
+    /// these count again.
+    /// </summary>
+    public int GapsOf(PartitionId partitionId)
+    {
+        bool wasRestored = Image.TopicsById.GetValueOrDefault(partitionId.Topic) is { RestoredEpoch: > 0 };
+        return wasRestored ? Recoveries + 1 : Recoveries;
+    }
 
     /// <summary>The checkpoints with which the missing partitions start.</summary>
     public IEnumerable<(PartitionId Group, Checkpoint Checkpoint)> EmptyLogs()

@@ -9,7 +9,7 @@ using Chronik.Transactions;
 namespace Chronik.Broker.Operations;
 
 /// <summary>
-/// Decides the open transactions of a node's copies when the node takes over. The copies of <c>__transaction_state</c> say which ones
+/// Decides the open transactions of a node's replicas when the node takes over. The replicas of <c>__transaction_state</c> say which ones
 /// are committed; the others are aborted.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -27,15 +27,18 @@ public static class TransactionVerdicts
         PartitionId[] logs = coordinators is null
             ? [] : [.. Enumerable.Range(0, coordinators.Partitions.Length).Select(i => new PartitionId(coordinators.Id, i))];
         TransactionOutcomes outcomes = new();
-        foreach (CopiedTransaction one in open) outcomes.Add(one.ProducerId, one.Epoch, NameOf(one.Partition), one.LastMarkerMs);
+        foreach (CopiedTransaction transaction in open)
+            outcomes.Add(transaction.ProducerId, transaction.Epoch, NameOf(transaction.Partition), transaction.LastMarkerMs);
         foreach (PartitionId log in logs)
         {
             Read(storage, log, (in RecordView record) =>
                 outcomes.Read(record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray()));
         }
 
-        return new(
-            [.. open.Select(one => one with { IsCommitted = outcomes.IsCommitted(one.ProducerId, NameOf(one.Partition)) })], logs);
+        return new CopiedTransactions([.. open.Select(WithOutcome)], logs);
+
+        CopiedTransaction WithOutcome(CopiedTransaction transaction) =>
+            transaction with { IsCommitted = outcomes.IsCommitted(transaction.ProducerId, NameOf(transaction.Partition)) };
 
         TopicPartition NameOf(PartitionId partitionId) =>
             new(image.TopicsById.GetValueOrDefault(partitionId.Topic)?.Name ?? "", partitionId.Partition);

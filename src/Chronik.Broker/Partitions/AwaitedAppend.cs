@@ -12,10 +12,11 @@ internal sealed class AwaitedAppend : IAppendSink
 
     /// <summary>Appends a batch with acks=all, and releases it.</summary>
     public static Task<AppendResult> RunAsync(
-        Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null, bool isMove = false)
+        Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null, bool isDelivery = false)
     {
         AwaitedAppend awaited = new();
-        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset, IsDelivery = isMove });
+        AppendRequest request = new(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset, IsDelivery = isDelivery };
+        partition.Append(request);
         batch.Release();
         return awaited.Result;
     }

@@ -15,15 +15,29 @@ internal static class BlockedSenders
     {
         List<BlockedSender> found = [];
         if (!meters.HasBlockedSenders) return found;
-        foreach (Partition[] some in partitions.All.Where(partition => DeliversRecords(partition.View)).Chunk(PartitionsAtOnce))
-            found.AddRange((await Task.WhenAll(some.Select(OfAsync)).ConfigureAwait(false)).SelectMany(moves => moves));
+        foreach (Partition[] chunk in partitions.All.Where(partition => DeliversRecords(partition.View)).Chunk(PartitionsAtOnce))
+        {
+            IEnumerable<BlockedSender>[] answers = await Task.WhenAll(chunk.Select(FindInAsync)).ConfigureAwait(false);
+            foreach (IEnumerable<BlockedSender> blocked in answers) found.AddRange(blocked);
+        }
+
         return found;
     }
 
     private static bool DeliversRecords(PartitionView view) =>
         view.IsLeader && (view.Config.Schedule is not null || !view.Shares.WithDead.IsEmpty || !view.Moves.Open.IsEmpty);
 
-    private static async Task<IEnumerable<BlockedSender>> OfAsync(Partition partition) =>
-        (await partition.DescribeSendersAsync(maxRecords: 0).ConfigureAwait(false) ?? []).Where(one => one.Problem is not null)
-        .Select(one => new BlockedSender(partition.Name.Topic, one.GroupId is "" ? null : one.GroupId, one.Waiting, one.Problem!));
+    private static async Task<IEnumerable<BlockedSender>> FindInAsync(Partition partition)
+    {
+        IReadOnlyList<SenderStatus> senders = await partition.DescribeSendersAsync(maxRecords: 0).ConfigureAwait(false) ?? [];
+        List<BlockedSender> blocked = [];
+        foreach (SenderStatus sender in senders)
+        {
+            if (sender.Problem is null) continue;
+            string? group = sender.GroupId is "" ? null : sender.GroupId;
+            blocked.Add(new BlockedSender(partition.Name.Topic, group, sender.Waiting, sender.Problem));
+        }
+
+        return blocked;
+    }
 }

@@ -47,8 +47,11 @@ internal sealed class CompactionStatus : IDisposable
     public PartitionId[] OverdueAside { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>Counted at each call, because a long pass may keep the compactor's thread busy.</summary>
-    public int OverdueErasures =>
-        Erasing.Where(one => one.Erasure.IsOverdue(_time, one.Published)).Select(one => one.Id).Union(OverdueAside).Count();
+    public int OverdueErasures => Erasing
+        .Where(partition => partition.Erasure.IsOverdue(_time, partition.Published))
+        .Select(partition => partition.Id)
+        .Union(OverdueAside)
+        .Count();
 
     public CompactionReport Report => _report;
 

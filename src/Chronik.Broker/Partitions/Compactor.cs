@@ -20,8 +20,8 @@ namespace Chronik.Broker.Partitions;
 /// </remarks>
 internal sealed class Compactor : IDisposable
 {
-    private const int LooksPerErasure = 50; // Within key.erase.ms. A round takes about six of them.
-    private const int LooksBeforePass = 10;
+    private const int ChecksPerErasure = 50; // Within key.erase.ms. A round takes about six of them.
+    private const int ChecksBeforePass = 10;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(5);
 
@@ -58,7 +58,9 @@ internal sealed class Compactor : IDisposable
     /// <summary>Sets the shortest key.erase.ms of this node's topics; null if none has one. Thread-safe.</summary>
     public void EraseWithin(long? ms)
     {
-        if (Interlocked.Exchange(ref _eraseMs, ms ?? long.MaxValue) > ms) _changed.Release();
+        long newMs = ms ?? long.MaxValue;
+        long formerMs = Interlocked.Exchange(ref _eraseMs, newMs);
+        if (newMs < formerMs) _changed.Release();
     }
 
     private void Run()
@@ -70,7 +72,7 @@ internal sealed class Compactor : IDisposable
             try
             {
                 double leftMs = (interval - Stopwatch.GetElapsedTime(compactedAt)).TotalMilliseconds;
-                _changed.Wait((int)Math.Clamp(leftMs + 1, 1, Volatile.Read(ref _eraseMs) / LooksPerErasure), _stop.Token);
+                _changed.Wait((int)Math.Clamp(leftMs + 1, 1, Volatile.Read(ref _eraseMs) / ChecksPerErasure), _stop.Token);
                 bool isDue = Stopwatch.GetElapsedTime(compactedAt) >= interval;
                 if (isDue) compactedAt = Stopwatch.GetTimestamp();
                 _tried.Clear();
@@ -94,10 +96,10 @@ internal sealed class Compactor : IDisposable
         }
     }
 
-    /// <summary>An ordinary pass may be long, so the steps of a round must not wait for one each.</summary>
+    /// <summary>Lets running erasures finish first. Otherwise each of their steps would wait for a long compaction.</summary>
     private void FinishErasures()
     {
-        for (int look = 0; look < LooksBeforePass && _node.Compaction.Erasing.Any(one => one.Erasure.IsCleaning); look++)
+        for (int check = 0; check < ChecksBeforePass && _node.Compaction.Erasing.Any(replica => replica.Erasure.IsCleaning); check++)
         {
             Pause(CheckpointPause);
             Erase();
@@ -106,11 +108,12 @@ internal sealed class Compactor : IDisposable
 
     private void Erase()
     {
-        Partition[] erasing = _node.Compaction.Erasing =
-            Volatile.Read(ref _eraseMs) == long.MaxValue ? [] : [.. _partitions.All.Where(one => one.Published.Config.EraseMs is not null)];
-        foreach (Partition partition in erasing.Where(one => !HasJustFailed(one))) Try(partition, () => Erase(partition));
+        bool hasErasingTopics = Volatile.Read(ref _eraseMs) != long.MaxValue;
+        Partition[] erasing = hasErasingTopics ? [.. _partitions.All.Where(replica => replica.Published.Config.EraseMs is not null)] : [];
+        _node.Compaction.Erasing = erasing;
+        foreach (Partition partition in erasing.Where(replica => !HasJustFailed(replica))) Try(partition, () => Erase(partition));
         _purges.Step(Volatile.Read(ref _eraseMs));
-        HashSet<Partition> overdue = [.. erasing.Where(one => one.Erasure.IsOverdue(_node.Time, one.Published))];
+        HashSet<Partition> overdue = [.. erasing.Where(replica => replica.Erasure.IsOverdue(_node.Time, replica.Published))];
         foreach (Partition partition in overdue.Except(_overdue)) LogOverdue(partition);
         _overdue = overdue;
         _node.Compaction.OverdueAside = _setAside.FindOverdue();
@@ -170,9 +173,12 @@ internal sealed class Compactor : IDisposable
         return found;
     }
 
-    private bool HasJustFailed(Partition partition) =>
-        _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) is var age
-        && age < PauseAfterFailure && age < PartitionErasure.QuarterOf(partition.Published.Config);
+    private bool HasJustFailed(Partition partition)
+    {
+        if (!_failedAt.TryGetValue(partition.Id, out long failedAt)) return false;
+        TimeSpan age = _node.Time.GetElapsedTime(failedAt);
+        return age < PauseAfterFailure && age < PartitionErasure.QuarterOf(partition.Published.Config);
+    }
 
     private void Try(Partition partition, Action work)
     {
@@ -232,7 +238,7 @@ internal sealed class Compactor : IDisposable
     private void Pace(int bytes)
     {
         _rate.Charge(bytes);
-        for (TimeSpan wait; (wait = _rate.Take(0)) > TimeSpan.Zero;) Pause(wait);
+        for (TimeSpan wait = _rate.Take(0); wait > TimeSpan.Zero; wait = _rate.Take(0)) Pause(wait);
         _stop.Token.ThrowIfCancellationRequested();
     }
 

@@ -20,7 +20,7 @@ internal interface IReplicaRepairs
     void Start(ReplicaAssigned replica);
 
     /// <summary>Asks a replica after a delay to report its damage again.</summary>
-    void LookAgain(PartitionId partitionId, string reason, TimeSpan after);
+    void RetryLater(PartitionId partitionId, string reason, TimeSpan after);
 }
 
 /// <summary>Decides which damaged replicas start again empty and which keep their files.</summary>
@@ -40,11 +40,11 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     public void Replace(ReplicaDamaged damaged)
     {
         if (!replicas.Assigned.TryGetValue(damaged.Group, out ReplicaAssigned? assigned)) return;
-        if (IsYetUnknown(damaged.Group))
+        if (AwaitsMetadata(damaged.Group))
         {
-            // The replica list may be outdated: the other nodes may have lost their replicas since, and this may be the only copy.
-            string what = "the node decides what to do with it when it knows the metadata";
-            logger.Warning("{0} is damaged ({1}): {2}", assigned.Name, damaged.Reason, what);
+            // The replica list may be outdated: the other nodes may have lost their replicas since, and this may be the only one.
+            string outcome = "the node decides what to do with it when it knows the metadata";
+            logger.Warning("{0} is damaged ({1}): {2}", assigned.Name, damaged.Reason, outcome);
             _undecided[damaged.Group] = damaged;
             return;
         }
@@ -72,11 +72,11 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     /// Handles a replica that is damaged in part and can still serve the rest. It is dropped only while all other replicas are in sync:
     /// they may need records from it, and a replica that is being filled has no vote.
     /// </summary>
-    public void Spare(ReplicaSuspect suspect)
+    public void DropIfRedundant(ReplicaSuspect suspect)
     {
         if (replicas.ActorOf(suspect.Group) is not { } replica) return;
         if (!replicas.Assigned.TryGetValue(suspect.Group, out ReplicaAssigned? assigned)) return;
-        bool canGo = !suspect.MustStay && !IsYetUnknown(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
+        bool canGo = !suspect.MustStay && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
         TimeSpan wait = RepairSchedule.Wait(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
         if (canGo && wait == TimeSpan.Zero)
         {
@@ -86,13 +86,13 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
 
         if (!canGo && _suspected.Add(suspect.Group))
         {
-            string what = "its other replicas, if any, are not all in sync, so it stays, and serves what can be read";
-            logger.Error("{0} is damaged ({1}): {2}", assigned.Name, suspect.Reason, what);
+            string outcome = "its other replicas, if any, are not all in sync, so it stays, and serves what can be read";
+            logger.Error("{0} is damaged ({1}): {2}", assigned.Name, suspect.Reason, outcome);
         }
 
         // Asks the replica again when its turn in the repair schedule comes; other replicas may be back by then.
         TimeSpan again = wait > TimeSpan.Zero ? wait : RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;
-        repairs.LookAgain(suspect.Group, suspect.Reason, again);
+        repairs.RetryLater(suspect.Group, suspect.Reason, again);
     }
 
     /// <summary>Notes that a replica's actor has ended. Returns true when its files must be deleted because they are damaged.</summary>
@@ -109,7 +109,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     public bool CanBeFilled(ReplicaAssigned lost)
     {
         if (!IsOnlyReplica(lost)) return true;
-        if (IsYetUnknown(lost.Group)) _undecided[lost.Group] = null;
+        if (AwaitsMetadata(lost.Group)) _undecided[lost.Group] = null;
         else logger.Error("{0} was on a disk that this node no longer has, and it is the only replica: it serves nothing", lost.Name);
         return false;
     }
@@ -121,18 +121,18 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     private bool AreOthersInSync(ReplicaSuspect suspect)
     {
         if (node.Peers.Leaders.Locate(suspect.Group) is not { } known || known.Leader == node.Self) return false;
-        if (known.Epoch != suspect.Epoch || !suspect.Voters.All(id => IsThere(id, known.Isr))) return false;
+        if (known.Epoch != suspect.Epoch || !suspect.Voters.All(id => IsInSync(id, known.Isr))) return false;
         return suspect.Group == PartitionId.Metadata
-            || (ImageOf(suspect.Group) is { IsMoving: false } image && image.Replicas.All(id => IsThere(id, image.Isr)));
+            || (ImageOf(suspect.Group) is { IsMoving: false } image && image.Replicas.All(id => IsInSync(id, image.Isr)));
 
-        bool IsThere(NodeId id, ImmutableArray<NodeId> isr) => id == node.Self || (isr.Contains(id) && node.Peers.IsAlive(id));
+        bool IsInSync(NodeId id, ImmutableArray<NodeId> isr) => id == node.Self || (isr.Contains(id) && node.Peers.IsAlive(id));
     }
 
     /// <summary>
     /// Returns whether the node must wait for the metadata before it decides about a replica. The metadata's own replica cannot wait: it
     /// must run before the metadata are known, so it relies on the voters that it knew last.
     /// </summary>
-    private bool IsYetUnknown(PartitionId partitionId) => !_isReconciled && partitionId != PartitionId.Metadata;
+    private bool AwaitsMetadata(PartitionId partitionId) => !_isReconciled && partitionId != PartitionId.Metadata;
 
     /// <summary>Decides about the replicas that had to wait for the metadata.</summary>
     public void Decide()

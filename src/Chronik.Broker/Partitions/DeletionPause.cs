@@ -11,34 +11,34 @@ namespace Chronik.Broker.Partitions;
 /// <remarks>The wait uses the machine's clock, because the client's timeout does, too.</remarks>
 internal sealed class DeletionPause
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    // The attempt may be given up, and the store may be down.
-    private static readonly TimeSpan LongestWithoutEnd = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
+    // The pause ends by itself, because the restore point may be given up, and the store may be down.
+    private static readonly TimeSpan MaxPauseWithoutEnd = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWaitOfRequest = TimeSpan.FromSeconds(5);
 
     private readonly long _began = Stopwatch.GetTimestamp();
 
-    /// <summary>The point needs the records before it. The highest value until the end is noted.</summary>
+    /// <summary>The restore point needs the records before this offset; <see cref="long.MaxValue"/> until it is known.</summary>
     public long End { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
     /// <summary>Returns the offset to delete to. A request for all records does not include those that arrive meanwhile.</summary>
     public async ValueTask<KafkaOffset> WaitAsync(Partition partition, KafkaOffset before)
     {
         KafkaOffset? wanted = before == KafkaOffset.Unknown ? partition.Published.FindShownEnd() : before;
-        if (wanted is not { } offset || !Delays(offset, partition.Published)) return before;
-        long asked = Stopwatch.GetTimestamp();
-        while (Delays(offset, partition.Published) && Stopwatch.GetElapsedTime(asked) < LongestWait)
-            await Task.Delay(LookInterval).ConfigureAwait(false);
+        if (wanted is not { } offset || !MustWait(offset, partition.Published)) return before;
+        long waitBegan = Stopwatch.GetTimestamp();
+        while (MustWait(offset, partition.Published) && Stopwatch.GetElapsedTime(waitBegan) < MaxWaitOfRequest)
+            await Task.Delay(PollInterval).ConfigureAwait(false);
         return offset;
     }
 
-    private bool Delays(KafkaOffset before, PartitionView view)
+    private bool MustWait(KafkaOffset before, PartitionView view)
     {
-        TimeSpan limit = End == long.MaxValue ? LongestWithoutEnd : Longest;
+        TimeSpan limit = End == long.MaxValue ? MaxPauseWithoutEnd : MaxPause;
         if (!view.IsLeader || !view.Config.IsCopied || Stopwatch.GetElapsedTime(_began) >= limit) return false;
-        KafkaOffset uncopied = view.Remote.End > view.LogStartOffset ? view.Remote.End : view.LogStartOffset;
-        return uncopied.Value < End && uncopied < view.LastStableOffset && uncopied < before;
+        KafkaOffset firstUncopied = view.Remote.End > view.LogStartOffset ? view.Remote.End : view.LogStartOffset;
+        return firstUncopied.Value < End && firstUncopied < view.LastStableOffset && firstUncopied < before;
     }
 }

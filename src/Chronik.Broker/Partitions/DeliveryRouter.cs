@@ -7,7 +7,7 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Partitions;
 
-/// <summary>To /user/chronik/rpc of a partition's leader: append a mover's batch. Answered with <see cref="DeliveryAppended"/>.</summary>
+/// <summary>To /user/chronik/rpc of a partition's leader: append a delivery. Answered with <see cref="DeliveryAppended"/>.</summary>
 internal sealed record AppendDelivery(Guid Topic, int Partition, byte[] Batch) : IRpcMessage;
 
 internal sealed record DeliveryAppended(KafkaError Error, string? Message) : IRpcMessage;
@@ -25,10 +25,10 @@ internal sealed class DeliveryRouter(NodeContext node, LocalPartitions partition
     /// <summary>The size of the call that carries a batch.</summary>
     public static int CallBytes(int batchBytes) => (batchBytes / 3 * 4) + EnvelopeBytes;
 
-    public async Task<DeliverySent> SendAsync(Delivery move)
+    public async Task<DeliverySent> SendAsync(Delivery delivery)
     {
-        DeliveryAppended answer = await AppendAsync(move);
-        return new DeliverySent(move, answer.Error, answer.Message);
+        DeliveryAppended answer = await AppendAsync(delivery);
+        return new DeliverySent(delivery, answer.Error, answer.Message);
     }
 
     public async Task<DeliveryAppended> AppendHereAsync(AppendDelivery append)
@@ -36,26 +36,28 @@ internal sealed class DeliveryRouter(NodeContext node, LocalPartitions partition
         if (partitions.Find(new PartitionId(new TopicId(append.Topic), append.Partition)) is not { } partition) return NoLeader;
         if (append.Batch.Length < RecordBatchView.HeaderSize || !new RecordBatchView(append.Batch).IsIntact)
             return new DeliveryAppended(KafkaError.CorruptMessage, "the batch was damaged on its way");
-        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(append.Batch), isMove: true);
+        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(append.Batch), isDelivery: true);
         return new DeliveryAppended(result.Error, result.Message);
     }
 
     public async Task<DeliveryAppended> AppendAsync(PartitionId target, byte[] batch) =>
         await leaders.AskAsync(target, new AppendDelivery(target.Topic.Value, target.Partition, batch), AppendHereAsync) ?? NoLeader;
 
-    private async Task<DeliveryAppended> AppendAsync(Delivery move)
+    private async Task<DeliveryAppended> AppendAsync(Delivery delivery)
     {
-        if (!node.Metadata.Image.Topics.TryGetValue(move.Target.Topic, out TopicImage? topic)) return NoLeader;
-        if (move.Target.Partition < topic.Partitions.Length) return await AppendAsync(new(topic.Id, move.Target.Partition), move.Batch);
-        return await IsGoneAsync(move.Target) ? new(KafkaError.UnknownTopicOrPartition, "the topic has no such partition") : NoLeader;
+        TopicPartition target = delivery.Target;
+        if (!node.Metadata.Image.Topics.TryGetValue(target.Topic, out TopicImage? topic)) return NoLeader;
+        if (target.Partition < topic.Partitions.Length) return await AppendAsync(new(topic.Id, target.Partition), delivery.Batch);
+        return await IsGoneAsync(target) ? new(KafkaError.UnknownTopicOrPartition, "the topic has no such partition") : NoLeader;
     }
 
-    /// <summary>With late metadata, an added partition only seems to be gone, and may have the batch.</summary>
+    /// <summary>True if the current metadata lack the partition. Old metadata may lack a new one that already has the batch.</summary>
     private async Task<bool> IsGoneAsync(TopicPartition target)
     {
         if (partitions.Find(PartitionId.Metadata) is not { } log || !await log.ConfirmReadAsync()) return false;
         KafkaOffset committed = log.View.HighWatermark;
         (MetadataImage image, KafkaOffset end) = node.Metadata.Latest;
-        return end >= committed && image.Topics.GetValueOrDefault(target.Topic)?.Partitions.Length <= target.Partition;
+        if (end < committed) return false;
+        return image.Topics.TryGetValue(target.Topic, out TopicImage? topic) && target.Partition >= topic.Partitions.Length;
     }
 }

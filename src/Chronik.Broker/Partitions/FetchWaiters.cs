@@ -31,7 +31,8 @@ public sealed class FetchWaiters
         {
             if (_highWatermark <= above)
             {
-                (_waiting ??= []).Add(new Waiting(waiter, above));
+                _waiting ??= [];
+                _waiting.Add(new Waiting(waiter, above));
                 return;
             }
         }
@@ -54,7 +55,8 @@ public sealed class FetchWaiters
             for (int i = _waiting.Count - 1; i >= 0; i--)
             {
                 if (_waiting[i].Above >= highWatermark) continue;
-                (woken ??= []).Add(_waiting[i].Waiter);
+                woken ??= [];
+                woken.Add(_waiting[i].Waiter);
                 _waiting[i] = _waiting[^1];
                 _waiting.RemoveAt(_waiting.Count - 1);
             }

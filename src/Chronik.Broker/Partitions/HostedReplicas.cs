@@ -33,7 +33,11 @@ internal sealed class HostedReplicas
     {
         _running.Add(actor, partitionId);
         if (!_actors.TryGetValue(partitionId.Topic, out Dictionary<int, IActorRef>? replicas))
-            _actors.Add(partitionId.Topic, replicas = []);
+        {
+            replicas = [];
+            _actors.Add(partitionId.Topic, replicas);
+        }
+
         replicas.Add(partitionId.Partition, actor);
     }
 

@@ -29,8 +29,8 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     private const int PartitionsPerCommand = 500;
 
     // A dead node leaves the in-sync replicas of all its partitions within one check.
-    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NodeContext _node;
@@ -38,7 +38,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     private readonly Func<MetadataCommand, TimeSpan, Task<IReadOnlyList<ItemResult>>> _submit;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly Dictionary<PartitionId, IsrUpdate> _wanted = [];
+    private readonly Dictionary<PartitionId, IsrUpdate> _pending = [];
     private bool _isSending;
     private bool _hasFailed; // Since the last success; a failure is logged once.
 
@@ -52,7 +52,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         Receive<IsrUpdate>(Note);
         Receive<IsrEnded>(ended =>
         {
-            if (_wanted.TryGetValue(ended.Group, out IsrUpdate? wanted) && wanted.Epoch == ended.Epoch) _wanted.Remove(ended.Group);
+            if (_pending.TryGetValue(ended.Group, out IsrUpdate? pending) && pending.Epoch == ended.Epoch) _pending.Remove(ended.Group);
         });
         Receive<MetadataIsrChanged>(Compare);
         Receive<Send>(_ => SendSome());
@@ -65,46 +65,46 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void Note(IsrUpdate found)
+    private void Note(IsrUpdate update)
     {
-        IsrUpdate? old = _wanted.GetValueOrDefault(found.Group);
-        if (old is { IsClaim: true } && old.Epoch == found.Epoch) found = found with { IsClaim = true };
-        if (!IsNews(found))
+        IsrUpdate? old = _pending.GetValueOrDefault(update.Group);
+        if (old is { IsClaim: true } && old.Epoch == update.Epoch) update = update with { IsClaim = true };
+        if (!NeedsRecording(update))
         {
-            if (old is null || old.Epoch.Value > found.Epoch.Value) return;
+            if (old is null || old.Epoch.Value > update.Epoch.Value) return;
 
             // A command on its way may still change the metadata; then this state must be reported after all.
-            if (_isSending) _wanted[found.Group] = found;
-            else _wanted.Remove(found.Group);
+            if (_isSending) _pending[update.Group] = update;
+            else _pending.Remove(update.Group);
             return;
         }
 
-        _wanted[found.Group] = found;
-        SendAfter(Gather);
+        _pending[update.Group] = update;
+        SendAfter(BatchDelay);
     }
 
     /// <summary>
     /// Reports partitions whose leader is here and whose in-sync replicas differ in the metadata. That happens when an earlier leader's
     /// report came late, or when the metadata log was read again from the start.
     /// </summary>
-    private void Compare(MetadataIsrChanged says)
+    private void Compare(MetadataIsrChanged changed)
     {
-        IEnumerable<Partition?> partitions = says.Groups.IsDefault ? _partitions.All : says.Groups.Select(_partitions.Find);
+        IEnumerable<Partition?> partitions = changed.Groups.IsDefault ? _partitions.All : changed.Groups.Select(_partitions.Find);
         foreach (Partition? partition in partitions)
         {
             if (partition?.Published is not { IsLeader: true, Failure: null } view) continue;
-            IsrUpdate found = new(partition.Id, view.Epoch, [.. view.Isr]);
-            if (!_wanted.TryGetValue(found.Group, out IsrUpdate? wanted) || wanted.Epoch.Value < found.Epoch.Value) Note(found);
+            IsrUpdate update = new(partition.Id, view.Epoch, [.. view.Isr]);
+            if (!_pending.TryGetValue(update.Group, out IsrUpdate? pending) || pending.Epoch.Value < update.Epoch.Value) Note(update);
         }
     }
 
     /// <summary>Returns whether the metadata can record it and do not have it yet.</summary>
-    private bool IsNews(IsrUpdate found)
+    private bool NeedsRecording(IsrUpdate update)
     {
-        if (_node.Level < FeatureLevel.Operable || _node.Metadata.Image.Find(found.Group) is not { } partition) return false;
-        if (found.Epoch.Value < partition.IsrEpoch.Value) return false;
-        if (found.IsClaim && found.Epoch.Value > partition.IsrEpoch.Value) return true;
-        return !partition.Replicas.Where(replica => found.Isr.Contains(replica)).SequenceEqual(partition.Isr);
+        if (_node.Level < FeatureLevel.Operable || _node.Metadata.Image.Find(update.Group) is not { } partition) return false;
+        if (update.Epoch.Value < partition.IsrEpoch.Value) return false;
+        if (update.IsClaim && update.Epoch.Value > partition.IsrEpoch.Value) return true;
+        return !partition.Replicas.Where(replica => update.Isr.Contains(replica)).SequenceEqual(partition.Isr);
     }
 
     private void SendAfter(TimeSpan delay)
@@ -114,12 +114,13 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
     private void SendSome()
     {
-        foreach (IsrUpdate stale in _wanted.Values.Where(wanted => !IsNews(wanted)).ToList()) _wanted.Remove(stale.Group);
-        if (_isSending || _wanted.Count == 0) return;
+        foreach (IsrUpdate stale in _pending.Values.Where(pending => !NeedsRecording(pending)).ToList())
+            _pending.Remove(stale.Group);
+        if (_isSending || _pending.Count == 0) return;
         _isSending = true;
-        ImmutableArray<IsrUpdate> sent = [.. _wanted.Values.Take(PartitionsPerCommand)];
+        ImmutableArray<IsrUpdate> sent = [.. _pending.Values.Take(PartitionsPerCommand)];
         ChangeIsr command = new(
-            _node.Self, [.. sent.Select(found => new PartitionIsr(found.Group.Topic, found.Group.Partition, found.Epoch, found.Isr))]);
+            _node.Self, [.. sent.Select(update => new PartitionIsr(update.Group.Topic, update.Group.Partition, update.Epoch, update.Isr))]);
         _submit(command, CommandTimeout).ContinueWith(
             answered => _self.Tell(
                 answered.IsCompletedSuccessfully
@@ -133,18 +134,20 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     {
         _isSending = false;
         if (sent.Failure is { } failure && !_hasFailed)
-            _logger.Warning("the in-sync replicas of {0} partitions are not recorded yet, and are sent again: {1}", _wanted.Count, failure);
+            _logger.Warning(
+                "the in-sync replicas of {0} partitions are not recorded yet, and are sent again: {1}", _pending.Count, failure);
         _hasFailed = sent.Failure is not null;
         for (int i = 0; i < sent.Results.Count; i++)
         {
-            IsrUpdate found = sent.Found[i];
-            if (sent.Results[i].Error != KafkaError.None) _logger.Debug("{0}: {1}", found.Group, sent.Results[i].Message);
+            IsrUpdate update = sent.Updates[i];
+            if (sent.Results[i].Error != KafkaError.None) _logger.Debug("{0}: {1}", update.Group, sent.Results[i].Message);
 
             // The controller refuses a partition that was deleted or has a new leader.
-            if (_wanted.TryGetValue(found.Group, out IsrUpdate? wanted) && ReferenceEquals(wanted, found)) _wanted.Remove(found.Group);
+            if (_pending.TryGetValue(update.Group, out IsrUpdate? pending) && ReferenceEquals(pending, update))
+                _pending.Remove(update.Group);
         }
 
-        if (_wanted.Count > 0) SendAfter(_hasFailed ? Pause : TimeSpan.Zero);
+        if (_pending.Count > 0) SendAfter(_hasFailed ? RetryDelay : TimeSpan.Zero);
     }
 
     private sealed class Send
@@ -152,7 +155,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         public static readonly Send Instance = new();
     }
 
-    private sealed record Sent(ImmutableArray<IsrUpdate> Found, IReadOnlyList<ItemResult> Results, string? Failure);
+    private sealed record Sent(ImmutableArray<IsrUpdate> Updates, IReadOnlyList<ItemResult> Results, string? Failure);
 }
 
 /// <summary>Published on the event stream when the in-sync replicas in the metadata have changed.</summary>

@@ -52,8 +52,10 @@ internal static class KeyReader
         if (body.Questions.Find(question => !Enum.IsDefined((KeyQueryKind)question.Kind)) is { } unknown)
             return RefusedAll(KafkaError.InvalidRequest, $"a question has the unknown kind {unknown.Kind}");
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return RefusedAll(KafkaError.LeaderNotAvailable, null);
-        (PartitionView view, ReadKeysResponse response) = (partition.Published, new());
-        (long bytes, long readBytes) = (0, 0);
+        PartitionView view = partition.Published;
+        ReadKeysResponse response = new();
+        long bytes = 0;
+        long readBytes = 0;
         foreach (ReadKeysRequest.Question question in body.Questions.Take(QuestionsMax))
         {
             KeyQueryKind kind = (KeyQueryKind)question.Kind;
@@ -62,7 +64,8 @@ internal static class KeyReader
             (KeyRead? read, KafkaError error, string? message) = await ReadAsync(partition, view, query, time, body.Header);
             if (read is null) return response.Answers.Count > 0 ? response : RefusedAll(error, message);
             response.Answers.Add(AnswerOf(read));
-            (bytes, readBytes) = (bytes + read.Batches.Length, readBytes + read.ReadBytes);
+            bytes += read.Batches.Length;
+            readBytes += read.ReadBytes;
             if (isList || bytes >= KeyRead.PageBytes || readBytes >= KeyRead.ReadBytesMax) break;
         }
 
@@ -83,29 +86,29 @@ internal static class KeyReader
         Batches = read.Batches,
     };
 
-    private static async ValueTask<(KeyRead? Read, KafkaError Error, string? Message)> ReadAsync(
+    private static async ValueTask<QueryResult> ReadAsync(
         Partition partition, PartitionView view, KeyQuery query, TimeProvider time, string? header = null)
     {
         try
         {
-            if (query.Kind == KeyQueryKind.Header) return (ReadByHeader(view, query, header), KafkaError.None, null);
+            if (query.Kind == KeyQueryKind.Header) return new(ReadByHeader(view, query, header), KafkaError.None, null);
             for (int attempt = 0; attempt < Attempts && view.Keys is { } index; attempt++)
             {
-                if (KeyRead.From(view, index, query) is { } read) return (read, KafkaError.None, null);
+                if (KeyRead.From(view, index, query) is { } read) return new(read, KafkaError.None, null);
                 await Task.Delay(Pause, time);
             }
 
             string state = view.Keys?.Problem ?? $"it is at offset {view.Keys?.End.Value ?? 0} of {view.LastStableOffset}";
-            return (null, KafkaError.OffsetNotAvailable, $"the key index is not complete: {state}");
+            return new(null, KafkaError.OffsetNotAvailable, $"the key index is not complete: {state}");
         }
         catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
             if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
-            return (null, KafkaError.KafkaStorageError, null);
+            return new(null, KafkaError.KafkaStorageError, null);
         }
         catch (ProtocolException failure)
         {
-            return (null, KafkaError.MessageTooLarge, failure.Message);
+            return new(null, KafkaError.MessageTooLarge, failure.Message);
         }
     }
 
@@ -114,6 +117,10 @@ internal static class KeyReader
     {
         KafkaOffset from = new(Math.Max(0, query.FromOffset));
         KeyIndex? index = view.HeaderValues?.Header == header && from >= view.LogStartOffset ? view.HeaderValues : null;
-        return (index is null ? null : KeyRead.From(view, index, query)) ?? new KeyRead(0, 0, from, from, default, 0);
+        if (index is not null && KeyRead.From(view, index, query) is { } read) return read;
+        return new KeyRead(0, 0, from, from, default, 0);
     }
+
+    /// <param name="Read">Null after an error.</param>
+    private readonly record struct QueryResult(KeyRead? Read, KafkaError Error, string? Message);
 }

@@ -3,6 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Partitions;
 
+/// <summary>The replicas on this node, by partition. Thread-safe.</summary>
 internal sealed class LocalPartitions
 {
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();

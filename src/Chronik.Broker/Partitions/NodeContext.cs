@@ -67,11 +67,11 @@ internal sealed record NodeContext(
     /// <summary>Brings a batch to the leader of another partition. Set before a replica starts.</summary>
     public Func<Delivery, Task<DeliverySent>>? SendDelivery { get; set; }
 
-    /// <summary>The progress of a standby's copy of the cluster; null on other nodes.</summary>
-    public StandbyCopy? Copy { get; set; }
+    /// <summary>The progress of a standby's replicas; null on other nodes.</summary>
+    public StandbyCopy? Standby { get; set; }
 
-    /// <summary>The age of the standby's copy: later records may be missing. Null while the age is unknown.</summary>
-    public TimeSpan? CopyAge => Copy?.CompleteAt is { } complete ? Time.GetUtcNow() - complete : null;
+    /// <summary>The time since the standby had all committed records. Null while that is unknown.</summary>
+    public TimeSpan? StandbyLag => Standby?.CompleteAt is { } complete ? Time.GetUtcNow() - complete : null;
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -82,5 +82,6 @@ internal sealed record NodeContext(
 
     /// <summary>In a cluster, false until the node knows the metadata.</summary>
     public bool IsOnlyLiveBroker =>
-        StandsAlone || (Metadata.Image.Brokers is { Count: > 0 } brokers && brokers.Values.All(one => one.Id == Self || !one.IsLive));
+        StandsAlone
+        || (Metadata.Image.Brokers is { Count: > 0 } brokers && brokers.Values.All(broker => broker.Id == Self || !broker.IsLive));
 }

@@ -5,6 +5,7 @@ using Chronik.Security;
 
 namespace Chronik.Broker.Partitions;
 
+/// <summary>Looks up the target topics of scheduled records and dead letters in this node's metadata.</summary>
 internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 {
     private DeliveryTargets Current => new(node.Metadata.Image, node.Self, node.Settings);
@@ -13,9 +14,15 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 
     public DeliveryTarget ForLetters(string topic) => Current.ForLetters(topic);
 
-    /// <summary>A starting node publishes its image after its replicas are configured. An empty image would discard dead records.</summary>
+    /// <remarks>
+    /// Uses the image that was read last, because a starting node publishes it only after its replicas are configured. With the empty
+    /// published image, they would discard dead records.
+    /// </remarks>
     public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.Read.Image, groupId);
 
-    public bool MayCopy(DeadLetterConfig letters, string source) => letters.Author is not { } author || node.Authorizer is not { } rules
-        || LetterAuthor.MayRead(rules, node.Metadata.Read.Image.Security.Acls, author, source);
+    public bool MayCopy(DeadLetterConfig letters, string source)
+    {
+        if (letters.Author is not { } author || node.Authorizer is not { } authorizer) return true;
+        return LetterAuthor.MayRead(authorizer, node.Metadata.Read.Image.Security.Acls, author, source);
+    }
 }

@@ -70,7 +70,7 @@ public sealed class Partition
     /// <summary>How far this leader has restored the partition from an object store; null if it does not do that.</summary>
     internal RestoreStatus? Restore { get; set; }
 
-    /// <summary>Of the last attempt at a restore point; null before the first.</summary>
+    /// <summary>Delays deletions for the last attempt at a restore point; null before the first.</summary>
     internal DeletionPause? DeletionPause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>True once a client or a coordinator has asked to delete records here.</summary>
@@ -142,7 +142,7 @@ public sealed class Partition
 
     /// <summary>The scheduled records and dead letters that wait here; null unless this replica leads.</summary>
     internal async Task<IReadOnlyList<SenderStatus>?> DescribeSendersAsync(int maxRecords) =>
-        (await AskAsync<SendersDescribed>(new DescribeSenders(maxRecords)).ConfigureAwait(false)).Moves;
+        (await AskAsync<SendersDescribed>(new DescribeSenders(maxRecords)).ConfigureAwait(false)).Senders;
 
     internal Task<FoundIds> FindIdsAsync(KeyId[] ids)
     {

@@ -21,7 +21,9 @@ internal enum ErasureStep
 ///   new marks --> round: close the segment --> clean the log --> checkpoint --> purge the WAL
 ///                                                     '--> the leader rewrites the copy --> deletes the old objects
 /// </code>
-/// In a compacted log, every record counts as a mark.
+/// A mark is a record that erases earlier records of its key. In a compacted log, every record counts as one. A round covers the marks
+/// before an offset, and at most one begins in each quarter of key.erase.ms. The offsets keep this order:
+/// <see cref="CleanedTo"/> ≤ <see cref="_begunTo"/>, which is the end of the last round.
 /// </remarks>
 internal sealed class PartitionErasure
 {
@@ -31,9 +33,9 @@ internal sealed class PartitionErasure
     private readonly List<Round> _rounds = []; // The unfinished ones, oldest first.
     private MarkSearch? _search;
     private KafkaOffset _begunTo;
-    private long _period = -1; // The one in which the last round began.
+    private long _period = -1; // The quarter of key.erase.ms in which the last round began.
     private long _waitingSince = Never; // For the marks after the last round.
-    private long? _lookedAt; // A new mark may be as old as the last look, and a long pass may lie between two looks.
+    private long? _searchedAt; // A new mark may be as old as the last search, which a long compaction may have delayed.
     private long _oldestSince = Never;
     private long _deletionDueAt = Never;
     private long _cleanedTo;
@@ -50,7 +52,7 @@ internal sealed class PartitionErasure
     /// <summary>The objects that a recovery has left in the store, with their first offsets. Thread-safe.</summary>
     public (KafkaOffset First, string Key)[] Leftovers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
-    /// <summary>A mark waits so long for its round at most, and the store keeps unneeded objects so long.</summary>
+    /// <summary>A quarter of key.erase.ms: the longest that a mark waits for its round, and an unneeded object for deletion.</summary>
     public static TimeSpan QuarterOf(TopicConfig config) => QuarterOf(config.EraseMs);
 
     /// <inheritdoc cref="QuarterOf(TopicConfig)"/>
@@ -96,9 +98,7 @@ internal sealed class PartitionErasure
             Leftovers = [];
         }
 
-        if (_rounds.FindLast(round => round.WalFile <= node.Storage.Wal.PurgedTo) is { } last) view.Log.Removed.PurgedTo = last.To.Value;
-        KafkaOffset purgedTo = new(view.Log.Removed.PurgedTo);
-        _rounds.RemoveAll(round => round.To <= purgedTo && !view.Log.KeepsRemovedBefore(round.To) && !IsInCopy(view, round.To));
+        KafkaOffset purgedTo = RemoveFinishedRounds(node, view);
         try
         {
             if (!view.IsRestoring) FindMarks(node.Time, view);
@@ -125,6 +125,16 @@ internal sealed class PartitionErasure
         return step;
     }
 
+    /// <summary>Forgets the rounds whose records are gone everywhere. Returns the offset up to which the WAL is purged.</summary>
+    private KafkaOffset RemoveFinishedRounds(NodeContext node, PartitionView view)
+    {
+        Round? lastPurged = _rounds.FindLast(round => round.WalFile is { } file && file <= node.Storage.Wal.PurgedTo);
+        if (lastPurged is not null) view.Log.Removed.PurgedTo = lastPurged.To.Value;
+        KafkaOffset purgedTo = new(view.Log.Removed.PurgedTo);
+        _rounds.RemoveAll(round => round.To <= purgedTo && !view.Log.KeepsRemovedBefore(round.To) && !IsInCopy(view, round.To));
+        return purgedTo;
+    }
+
     /// <summary>Null while the object store lacks the marks.</summary>
     private static ErasureStep? StepToClean(PartitionView view, Segment[] segments, KafkaOffset to)
     {
@@ -136,19 +146,26 @@ internal sealed class PartitionErasure
     private void FindMarks(TimeProvider time, PartitionView view)
     {
         long now = time.GetTimestamp();
-        _waitingSince = Math.Min(_waitingSince, _lookedAt ?? now); // First, so that a log that cannot be read becomes overdue.
-        _lookedAt = now;
-        KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : (_search ??= new MarkSearch(view.Log)).Continue();
+        _waitingSince = Math.Min(_waitingSince, _searchedAt ?? now); // First, so that a log that cannot be read becomes overdue.
+        _searchedAt = now;
+        KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : SearchMarks(view.Log);
         if (markedTo > _begunTo)
         {
             long period = time.GetElapsedTime(0, now).Ticks / QuarterOf(view.Config).Ticks;
             if (period == _period) return;
             if (_rounds.Count < RoundsMax) _rounds.Add(new Round(markedTo, _waitingSince));
             else _rounds[^1] = new Round(markedTo, _rounds[^1].Since);
-            (_begunTo, _period) = (markedTo, period);
+            _begunTo = markedTo;
+            _period = period;
         }
 
         _waitingSince = Never;
+    }
+
+    private KafkaOffset SearchMarks(PartitionLog log)
+    {
+        _search ??= new MarkSearch(log);
+        return _search.Continue();
     }
 
     /// <param name="To">The offset after its last mark.</param>

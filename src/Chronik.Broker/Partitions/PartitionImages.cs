@@ -11,7 +11,7 @@ internal static class PartitionImages
     public static TargetMembers ToWanted(this PartitionImage image) => image.ToWanted([]);
 
     /// <summary>Returns the members that the partition's group should have.</summary>
-    /// <param name="standbys">The nodes that have a copy of every partition.</param>
+    /// <param name="standbys">The nodes that have a replica of every partition.</param>
     public static TargetMembers ToWanted(this PartitionImage image, ImmutableArray<NodeId> standbys) =>
         new(image.Target, [.. standbys.Except(image.Target)]) { Move = image.Move };
 

@@ -23,11 +23,15 @@ public sealed record PartitionLocation(
 /// </summary>
 internal sealed class PartitionLocator(NodeId self, LocalPartitions partitions, LeaderTable leaders)
 {
-    public NodeId LeaderOf(PartitionId partitionId) => Lead(partitionId).Leader;
+    public NodeId LeaderOf(PartitionId partitionId) => FindLeader(partitionId).Leader;
 
     /// <summary>The in-sync replicas by the leader: none before its announcement arrives, and null without a leader.</summary>
-    public IReadOnlyList<NodeId>? InSyncOf(PartitionId partitionId) =>
-        Lead(partitionId) is { Leader.IsSome: true } known ? known.Isr ?? [] : null;
+    public IReadOnlyList<NodeId>? InSyncOf(PartitionId partitionId)
+    {
+        KnownLeader known = FindLeader(partitionId);
+        if (!known.Leader.IsSome) return null;
+        return known.Isr ?? [];
+    }
 
     /// <summary>Returns the location of a partition; null when the metadata do not contain it.</summary>
     public PartitionLocation? Locate(MetadataImage image, TopicId topic, int partition)
@@ -35,24 +39,26 @@ internal sealed class PartitionLocator(NodeId self, LocalPartitions partitions, 
         PartitionId partitionId = new(topic, partition);
         if (image.Find(partitionId) is not { } known) return null;
         IReadOnlyList<NodeId> replicas = known.Replicas;
-        (NodeId leader, LeaderEpoch epoch, IReadOnlyList<NodeId>? isr) = Lead(partitionId);
+        (NodeId leader, LeaderEpoch epoch, IReadOnlyList<NodeId>? isr) = FindLeader(partitionId);
         IReadOnlyList<NodeId> offline = replicas.All(IsLive) ? [] : [.. replicas.Where(replica => !IsLive(replica))];
         return new PartitionLocation(leader, epoch, replicas, isr ?? known.Isr, offline);
 
         bool IsLive(NodeId node) => image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsLive;
     }
 
-    private (NodeId Leader, LeaderEpoch Epoch, IReadOnlyList<NodeId>? Isr) Lead(PartitionId partitionId)
+    private KnownLeader FindLeader(PartitionId partitionId)
     {
         PartitionView? view = partitions.Find(partitionId)?.View;
         LeaderLocation? announced = leaders.Locate(partitionId);
         if (view is { IsLeader: true, Failure: null } && view.Epoch.Value >= (announced?.Epoch.Value ?? -1))
-            return (self, view.Epoch, view.Isr);
+            return new KnownLeader(self, view.Epoch, view.Isr);
 
         // An announcement that names this node is older than what its own replica knows.
         if (announced is not null && announced.Leader != self && announced.Epoch.Value >= (view?.Epoch.Value ?? -1))
-            return (announced.Leader, announced.Epoch, announced.Isr);
+            return new KnownLeader(announced.Leader, announced.Epoch, announced.Isr);
         NodeId leader = view is { Failure: null } && view.Leader != self ? view.Leader : NodeId.None;
-        return (leader, view?.Epoch ?? LeaderEpoch.Unknown, null);
+        return new KnownLeader(leader, view?.Epoch ?? LeaderEpoch.Unknown, Isr: null);
     }
+
+    private readonly record struct KnownLeader(NodeId Leader, LeaderEpoch Epoch, IReadOnlyList<NodeId>? Isr);
 }

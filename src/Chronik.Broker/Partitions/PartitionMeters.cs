@@ -41,7 +41,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     private readonly Histogram<double> _readIndexTime;
     private readonly CounterSeries _readRounds;
     private readonly CounterSeries _readTimeouts;
-    private readonly DeliveryMeters _moves;
+    private readonly DeliveryMeters _deliveries;
     private long _producers;
     private long _elections;
     private Totals _totals = new();
@@ -50,7 +50,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     {
         _meter = node.Create(MeterName);
         _partitions = partitions;
-        _moves = new DeliveryMeters(_meter);
+        _deliveries = new DeliveryMeters(_meter);
         _batchesCommitted = CounterFamily.Single(
             _meter, "chronik.partition.appended.batches", "{batch}", "Record batches committed in partitions that this node leads.");
         _bytesCommitted = CounterFamily.Single(
@@ -88,7 +88,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
             "Replicas that lost their data and started to be restored from other nodes.");
         ObserveRaft(self);
         _meter.CreateObservableGauge(
-            "chronik.partition.log.end", () => Added().LogEnd, "{record}",
+            "chronik.partition.log.end", () => Sums().LogEnd, "{record}",
             "Log end offsets of all replicas on this node, added up.");
         _meter.CreateObservableGauge(
             "chronik.partition.failed", () => partitions.FailedCount, "{partition}",
@@ -137,13 +137,13 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
 
     public void ReadTimedOut() => _readTimeouts.Add();
 
-    public void Moved(bool areLetters, int records) => _moves.Moved(areLetters, records);
+    public void Moved(bool areLetters, int records) => _deliveries.Moved(areLetters, records);
 
-    public void DeliveredLate(TimeSpan time) => _moves.DeliveredLate(time);
+    public void DeliveredLate(TimeSpan time) => _deliveries.DeliveredLate(time);
 
-    public bool HasBlockedSenders => _moves.HasBlocked;
+    public bool HasBlockedSenders => _deliveries.HasBlocked;
 
-    public void BacklogChanged(DeliveryBacklog before, DeliveryBacklog after) => _moves.BacklogChanged(before, after);
+    public void BacklogChanged(DeliveryBacklog before, DeliveryBacklog after) => _deliveries.BacklogChanged(before, after);
 
     public void Duplicate() => _duplicates.Add();
 
@@ -170,21 +170,21 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
         // unit in braces.
         KeyValuePair<string, object?> node = new("node_id", self.ToString());
         _meter.CreateObservableGauge(
-            "chronik.raft.leader.count", () => new Measurement<long>(Added().Leaders, node), "{partition}",
+            "chronik.raft.leader.count", () => new Measurement<long>(Sums().Leaders, node), "{partition}",
             "Partitions that this node leads.");
         _meter.CreateObservableGauge(
             "chronik.raft.election.count", () => Elections, "{election}",
             "Elections that replicas on this node started since the node started. Only grows.");
         _meter.CreateObservableGauge(
-            "chronik.raft.follower.lag.max", () => Added().LagMax, "{record}",
+            "chronik.raft.follower.lag.max", () => Sums().LagMax, "{record}",
             "Records that the slowest follower lacks, over all partitions that this node leads.");
         _meter.CreateObservableGauge(
-            "chronik.raft.term", () => Added().Term, "{term}", "Highest Raft term of all partitions with a replica on this node.");
+            "chronik.raft.term", () => Sums().Term, "{term}", "Highest Raft term of all partitions with a replica on this node.");
         _meter.CreateObservableGauge(
-            "chronik.raft.commit.index", () => Added().Commit, "{entry}",
+            "chronik.raft.commit.index", () => Sums().Commit, "{entry}",
             "Raft commit indexes of all replicas on this node, added up.");
         _meter.CreateObservableGauge(
-            "chronik.raft.applied.index", () => Added().Applied, "{entry}", "Raft applied indexes of all replicas on this node, added up.");
+            "chronik.raft.applied.index", () => Sums().Applied, "{entry}", "Raft applied indexes of all replicas on this node, added up.");
     }
 
     private static IEnumerable<PartitionView> Led(LocalPartitions partitions) =>
@@ -193,7 +193,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     private static bool IsUnderMin(PartitionView view) => view.Isr.Count < Math.Min(view.Config.MinInsyncReplicas, view.Replicas.Count);
 
     /// <summary>Returns the totals, computed again when they are older than <see cref="TotalsAge"/>.</summary>
-    private Totals Added()
+    private Totals Sums()
     {
         Totals known = Volatile.Read(ref _totals);
         if (known.At != 0 && TimeProvider.System.GetElapsedTime(known.At) < TotalsAge) return known;

@@ -63,7 +63,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         });
         Recover<RecoveryCompleted>(_ =>
         {
-            if (_node.Storage.Identity.IsTakingOver) KeepWhatIsHere();
+            if (_node.Storage.Identity.IsTakingOver) TakeOverReplicas();
             else StartAll();
         });
         Command<AssignReplicas>(assign => Assign(assign.Replicas));
@@ -92,9 +92,9 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             if (damaged.MayBeOnlyCopy) KeepRecords(damaged.Group);
             _damage.Replace(damaged);
         });
-        Command<ReplicaSuspect>(_damage.Spare);
+        Command<ReplicaSuspect>(_damage.DropIfRedundant);
         Command<RetryRepair>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
-        Command<ReplicaRecovered>(recovered => Found(recovered.Group));
+        Command<ReplicaRecovered>(recovered => MarkRecovered(recovered.Group));
         Command<ReplicaDropped>(dropped => StartDropped(dropped));
         Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
         Command<SaveSnapshotFailure>(
@@ -120,14 +120,15 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     /// <summary>
     /// Takes over after the cluster was lost: the records on this node are all that is left, so replicas no longer wait to be filled.
     /// </summary>
-    private void KeepWhatIsHere()
+    private void TakeOverReplicas()
     {
         List<ReplicaAssigned> kept = [.. _replicas.Assigned.Values.Select(replica => replica.FoundBy(_node.Self, _node.Peers.Directory))];
         int left = kept.Count; // Never 0: the metadata's replica is here.
         PersistAll(kept, replica =>
         {
             _replicas.Assigned[replica.Group] = replica;
-            if (--left > 0) return;
+            left--;
+            if (left > 0) return;
             _node.Storage.SetAside.DemandReview(); // This node may lack the last metadata.
             _node.Storage.Owner.EndTakeOver();
             StartAll();
@@ -155,7 +156,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             // If a former replica of this partition is still being deleted, the new one starts after that.
             if (!_leaving.Contains(replica.Group) && !_dropping.Contains(replica.Group)) Start(replica);
-            SnapshotNowAndThen();
+            SnapshotIfDue();
         });
     }
 
@@ -183,7 +184,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
                 Drop(unassigned.Group); // The replica failed earlier; its files must still be deleted.
             }
 
-            SnapshotNowAndThen();
+            SnapshotIfDue();
         });
     }
 
@@ -196,29 +197,29 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         if (!_replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned)) return;
         _replicas.Images[partitionId] = image;
         _replicas.ActorOf(partitionId)?.Tell(image.ToWanted(_replicas.Standbys));
-        if (!image.Replicas.Contains(_node.Self)) return; // This is a standby's copy; it learns the group's members from its leader.
+        if (!image.Replicas.Contains(_node.Self)) return; // This is a standby's replica; it learns the members from its leader.
         if (image.IsMoving || assigned.Voters.SequenceEqual(image.Replicas)) return;
         bool isLost = assigned.IsLostBy(_node.Self, _node.Peers.Directory);
-        ReplicaAssigned there = assigned with { Voters = image.Replicas, Directories = image.Directories };
-        there = isLost ? there.LostBy(_node.Self) : there.FoundBy(_node.Self, _node.Peers.Directory);
-        Remember(there);
+        ReplicaAssigned updated = assigned with { Voters = image.Replicas, Directories = image.Directories };
+        updated = isLost ? updated.LostBy(_node.Self) : updated.FoundBy(_node.Self, _node.Peers.Directory);
+        Remember(updated);
     }
 
     /// <summary>Makes the replicas on this node match the loaded metadata. Files without a partition belong to deleted topics.</summary>
-    private void Reconcile(ReconcileReplicas truth)
+    private void Reconcile(ReconcileReplicas loaded)
     {
-        foreach ((TopicId topic, TopicConfig config) in truth.Configs) Configure(new ConfigureTopic(topic, config));
-        HashSet<PartitionId> wanted = [PartitionId.Metadata, .. truth.Replicas.Select(replica => replica.Group)];
+        foreach ((TopicId topic, TopicConfig config) in loaded.Configs) Configure(new ConfigureTopic(topic, config));
+        HashSet<PartitionId> wanted = [PartitionId.Metadata, .. loaded.Replicas.Select(replica => replica.Group)];
         List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(partitionId =>
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
         _removal.Review([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(KeepRecords);
-        HashSet<TopicId> topics = [.. truth.Configs.Select(config => config.Key)];
+        HashSet<TopicId> topics = [.. loaded.Configs.Select(config => config.Key)];
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId))], areElsewhere: true);
-        _replicas.Standbys = truth.Standbys;
-        Assign(truth.Replicas);
-        foreach ((PartitionId partitionId, PartitionImage image) in truth.Partitions) Follow(partitionId, image);
+        _replicas.Standbys = loaded.Standbys;
+        Assign(loaded.Replicas);
+        foreach ((PartitionId partitionId, PartitionImage image) in loaded.Partitions) Follow(partitionId, image);
         _damage.Decide();
         foreach (PartitionId orphan in orphans)
         {
@@ -317,7 +318,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     }
 
     /// <summary>Saves that a replica has its records again, so that it has its vote after a restart.</summary>
-    private void Found(PartitionId partitionId)
+    private void MarkRecovered(PartitionId partitionId)
     {
         if (!_replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned)) return;
         Remember(assigned.FoundBy(_node.Self, _node.Peers.Directory));
@@ -328,7 +329,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         _replicas.Assigned[replica.Group] = replica;
         Persist(replica, _ =>
         {
-            SnapshotNowAndThen();
+            SnapshotIfDue();
             then?.Invoke();
         });
     }
@@ -343,11 +344,11 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Start(replica);
     }
 
-    void IReplicaRepairs.LookAgain(PartitionId partitionId, string reason, TimeSpan after) =>
+    void IReplicaRepairs.RetryLater(PartitionId partitionId, string reason, TimeSpan after) =>
         Timers.StartSingleTimer((nameof(RetryRepair), partitionId), new RetryRepair(partitionId, reason), after);
 
     /// <summary>A snapshot lists all replicas, so more replicas need more events. Otherwise creation takes quadratic time.</summary>
-    private void SnapshotNowAndThen()
+    private void SnapshotIfDue()
     {
         if (LastSequenceNr - _snapshotAt < Math.Max(EventsPerSnapshot, _replicas.Assigned.Count / 2)) return;
         _snapshotAt = LastSequenceNr;

@@ -65,7 +65,7 @@ internal sealed class PublishedMetadata
             }
         }
 
-        foreach (TaskCompletionSource one in reached) one.SetResult();
+        foreach (TaskCompletionSource waiter in reached) waiter.SetResult();
         Changed?.Invoke(image);
     }
 

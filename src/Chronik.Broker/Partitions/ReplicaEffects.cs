@@ -63,7 +63,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     /// <summary>Called on the WAL's thread.</summary>
     void IWalCompletion.Completed(WalWrite write, Exception? failure) =>
-        _self.Tell(failure is null ? WriteEnded.Well : new WriteEnded(failure), ActorRefs.NoSender);
+        _self.Tell(failure is null ? WriteEnded.Succeeded : new WriteEnded(failure), ActorRefs.NoSender);
 
     void IReplicaEffects.Checkpoint(Checkpoint checkpoint) =>
         node.Storage.Checkpoint(spec.Group, checkpoint, failure => _self.Tell(new CheckpointEnded(failure), ActorRefs.NoSender));
@@ -127,8 +127,9 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => node.Peers.Send(to, PeerLane.Control, new PeerSnapshot(message));
 
-    void IReplicaEffects.Send(Delivery move) =>
-        node.SendDelivery!(move).PipeTo(_self, failure: failure => new DeliverySent(move, KafkaError.UnknownServerError, failure.Message));
+    void IReplicaEffects.Send(Delivery delivery) =>
+        node.SendDelivery!(delivery).PipeTo(
+            _self, failure: failure => new DeliverySent(delivery, KafkaError.UnknownServerError, failure.Message));
 
     void IReplicaEffects.Report(ReplicaReport report)
     {

@@ -24,10 +24,10 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
     {
         private const int RunsAtOnce = 16; // Runs of replicas before other actors get their turn.
 
-        private const int OneIn = 4; // Of so many runs, one prefers the replicas without clients.
+        private const int OthersFirstEvery = 4; // Of so many runs, one prefers the replicas without clients.
 
         // More than the processors, because some workers wait for the disk.
-        private static readonly int MostWorkers = 2 * Environment.ProcessorCount;
+        private static readonly int MaxWorkers = 2 * Environment.ProcessorCount;
 
         private readonly ConcurrentQueue<IRunnable> _serving = new();
         private readonly ConcurrentQueue<IRunnable> _others = new();
@@ -37,7 +37,9 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
         public override void Execute(IRunnable run)
         {
-            (run is Mailbox { MessageQueue: ReplicaMailbox.Queue { ServesClients: true } } ? _serving : _others).Enqueue(run);
+            bool servesClients = run is Mailbox { MessageQueue: ReplicaMailbox.Queue { ServesClients: true } };
+            if (servesClients) _serving.Enqueue(run);
+            else _others.Enqueue(run);
             AddWorker();
         }
 
@@ -48,7 +50,12 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
         void IThreadPoolWorkItem.Execute()
         {
-            for (int left = RunsAtOnce; left > 0 && Next(prefersOthers: left % OneIn == 1) is { } run; left--) run.Run();
+            for (int left = RunsAtOnce; left > 0; left--)
+            {
+                if (Next(prefersOthers: left % OthersFirstEvery == 1) is not { } run) break;
+                run.Run();
+            }
+
             if (HasWork)
             {
                 ActorThreads.Queue(this);
@@ -59,14 +66,16 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
             if (HasWork) AddWorker(); // A run may have been queued before the worker's count went down.
         }
 
-        private IRunnable? Next(bool prefersOthers) =>
-            (prefersOthers && _others.TryDequeue(out IRunnable? run)) || _serving.TryDequeue(out run) || _others.TryDequeue(out run)
-                ? run
-                : null;
+        private IRunnable? Next(bool prefersOthers)
+        {
+            if (prefersOthers && _others.TryDequeue(out IRunnable? run)) return run;
+            if (_serving.TryDequeue(out run)) return run;
+            return _others.TryDequeue(out run) ? run : null;
+        }
 
         private void AddWorker()
         {
-            for (int workers = Volatile.Read(ref _workers); workers < MostWorkers;)
+            for (int workers = Volatile.Read(ref _workers); workers < MaxWorkers;)
             {
                 int seen = Interlocked.CompareExchange(ref _workers, workers + 1, workers);
                 if (seen == workers)

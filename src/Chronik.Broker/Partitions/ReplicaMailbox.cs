@@ -32,11 +32,7 @@ internal sealed class ReplicaMailbox(Settings settings, Config config)
 
         public void Enqueue(IActorRef receiver, Envelope envelope)
         {
-            if (envelope.Message is AppendRequest or ConfirmRead or AskReadIndex or ShareRequest or FindIds
-                or PeerMessage { Message.Entries: [{ Kind: EntryKind.Batch }, ..] })
-            {
-                Volatile.Write(ref _servesUntilMs, Environment.TickCount64 + ServingMs);
-            }
+            if (IsClientWork(envelope.Message)) Volatile.Write(ref _servesUntilMs, Environment.TickCount64 + ServingMs);
 
             lock (_lock)
             {
@@ -59,5 +55,12 @@ internal sealed class ReplicaMailbox(Settings settings, Config config)
         {
             while (TryDequeue(out Envelope envelope)) deadletters.Enqueue(owner, envelope);
         }
+
+        private static bool IsClientWork(object message) => message switch
+        {
+            AppendRequest or ConfirmRead or AskReadIndex or ShareRequest or FindIds => true,
+            PeerMessage peer => peer.Message.Entries is [{ Kind: EntryKind.Batch }, ..],
+            _ => false,
+        };
     }
 }

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Partitions;
 /// <summary>To a replica, from the WAL thread: its oldest pending write is durable or has failed.</summary>
 internal sealed record WriteEnded(Exception? Failure)
 {
-    public static readonly WriteEnded Well = new(Failure: null);
+    public static readonly WriteEnded Succeeded = new(Failure: null);
 }
 
 /// <summary>To a replica, from storage or itself: write a checkpoint, so that the WAL can drop the entries below it.</summary>
@@ -142,7 +142,7 @@ internal sealed class ReadsIdle : IDeadLetterSuppression
 /// <param name="AskedAt">A <see cref="Stopwatch"/> timestamp.</param>
 internal sealed record ConfirmRead(IReadSink Reader, long AskedAt) : IDeadLetterSuppression;
 
-/// <summary>What the target of a move has answered.</summary>
+/// <summary>To a replica: the answer of a delivery's target.</summary>
 internal sealed record DeliverySent(Delivery Move, KafkaError Error, string? Message) : IDeadLetterSuppression;
 
 /// <summary>Answered with <see cref="SendersDescribed"/>.</summary>
@@ -166,5 +166,5 @@ internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answe
     public void Refuse() => Answer.TrySetResult(FoundIds.NoLeader);
 }
 
-/// <param name="Moves">Null unless the replica leads.</param>
-internal sealed record SendersDescribed(IReadOnlyList<SenderStatus>? Moves);
+/// <param name="Senders">Null unless the replica leads.</param>
+internal sealed record SendersDescribed(IReadOnlyList<SenderStatus>? Senders);

@@ -5,15 +5,15 @@ using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;
 
-/// <summary>Deletes the files of replicas, or sets them aside if they may have the only copy of committed records.</summary>
+/// <summary>Deletes the files of replicas, or sets them aside if all other nodes may lack their committed records.</summary>
 internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger)
 {
     private readonly Dictionary<PartitionId, string> _kept = []; // With their names for the log.
     private bool _isFirstReview = true;
 
     /// <summary>
-    /// Returns those of the replicas outside the metadata that may not be deleted ones, because the cluster may have lost metadata. The
-    /// doubt ends with a start that finds no such replica, so no crash ends it early.
+    /// Takes the replicas that the metadata do not list, and returns those to set aside: all of them if the cluster may have lost metadata,
+    /// otherwise none. The review ends only with a start that finds no unlisted replica, so that a crash cannot end it early.
     /// </summary>
     public List<PartitionId> Review(List<PartitionId> unlisted)
     {

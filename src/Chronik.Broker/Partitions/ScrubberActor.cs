@@ -51,7 +51,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
         if (_partition is null && _left.Count == 0) BeginPass();
         while (_partition is not null || _left.TryDequeue(out _partition))
         {
-            int bytes = ReadOn(_partition);
+            int bytes = CheckNextChunk(_partition);
             if (bytes > 0)
             {
                 // The token bucket lends one piece; the next piece waits until the debt is paid.
@@ -85,13 +85,14 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     /// <summary>
     /// Reads a piece and returns its size; 0 at the end of the log, and when the next piece is damaged or cannot be read.
     /// </summary>
-    private int ReadOn(Partition partition)
+    private int CheckNextChunk(Partition partition)
     {
         // A replica that is being filled checks its data as it arrives.
         if (partition.Published is not { Failure: null, IsRecovering: false } view) return 0;
         try
         {
-            return (_scan ??= view.Log.Scan()).CheckNext(ChunkBytes);
+            _scan ??= view.Log.Scan();
+            return _scan.CheckNext(ChunkBytes);
         }
         catch (StorageException damage) when (damage.IsDamage)
         {

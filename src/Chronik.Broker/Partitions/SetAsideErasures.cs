@@ -6,7 +6,7 @@ namespace Chronik.Broker.Partitions;
 
 /// <summary>
 /// Finds the partitions whose files in the folder set-aside may have erased records. The broker does not change these files, because they
-/// may be the only copy of other records. So the erasure is overdue until an operator deletes them. The compactor's thread calls this.
+/// may hold records that exist nowhere else. So the erasure is overdue until an operator deletes them. For the compactor's thread.
 /// </summary>
 internal sealed class SetAsideErasures(NodeContext node, LocalPartitions partitions, ILoggingAdapter logger)
 {
@@ -17,15 +17,15 @@ internal sealed class SetAsideErasures(NodeContext node, LocalPartitions partiti
     {
         MetadataImage image = node.Metadata.Image;
         List<(PartitionId Id, string Folder)> found = [.. node.Storage.SetAside.FoldersWithRecords(id => MayHaveErased(image, id))];
-        foreach ((PartitionId id, string folder) in found.Where(one => !_loggedFolders.Contains(one.Folder)))
+        foreach ((PartitionId id, string folder) in found.Where(entry => !_loggedFolders.Contains(entry.Folder)))
         {
             logger.Warning(
                 "{0} may have erased records in {1}. Delete that folder to finish the erasure.",
                 new TopicPartition(image.TopicsById[id.Topic].Name, id.Partition), folder);
         }
 
-        _loggedFolders = [.. found.Select(one => one.Folder)];
-        return [.. found.Select(one => one.Id).Distinct()];
+        _loggedFolders = [.. found.Select(entry => entry.Folder)];
+        return [.. found.Select(entry => entry.Id).Distinct()];
     }
 
     /// <summary>A node that no longer has the partition cannot know its erasures, so it assumes one.</summary>

@@ -27,7 +27,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
     private readonly Func<TokenBucket?> _throttle;
     private readonly IActorRef _self;
     private readonly SnapshotEndpoint _endpoint;
-    private ITimer? _goOn; // Uses the clock of the node's transfers.
+    private ITimer? _continueTimer; // Uses the clock of the node's transfers.
 
     public SnapshotActor(
         NodeContext node, PartitionId partitionId, Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
@@ -47,7 +47,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
 
     protected override void PostStop()
     {
-        _goOn?.Dispose();
+        _continueTimer?.Dispose();
         _endpoint.Dispose();
     }
 
@@ -89,8 +89,8 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
             return;
         }
 
-        _goOn?.Dispose();
-        _goOn = _node.Snapshots.Time.CreateTimer(_ => _self.Tell(run, ActorRefs.NoSender), null, delay, Timeout.InfiniteTimeSpan);
+        _continueTimer?.Dispose();
+        _continueTimer = _node.Snapshots.Time.CreateTimer(_ => _self.Tell(run, ActorRefs.NoSender), null, delay, Timeout.InfiniteTimeSpan);
     }
 
     void ISnapshotEffects.HasTurn() => _self.Tell(new TaskDue(SnapshotTask.Begin), ActorRefs.NoSender);

@@ -6,7 +6,7 @@ namespace Chronik.Broker.Partitions;
 internal sealed class WalPurges(NodeStorage storage, TimeProvider time)
 {
     private const int PurgesPerErasure = 16;
-    private const int QuickSteps = 8; // A purge that needs more waits for something else, such as a leader.
+    private const int QuickSteps = 8; // A purge that needs more steps waits for something, such as a leader, and is retried less often.
 
     private long? _beganAt;
     private long _steps;
@@ -14,8 +14,20 @@ internal sealed class WalPurges(NodeStorage storage, TimeProvider time)
     /// <param name="eraseMs">The shortest key.erase.ms on this node.</param>
     public void Step(long eraseMs)
     {
-        bool mayBegin = _beganAt is not { } began || time.GetElapsedTime(began).TotalMilliseconds * PurgesPerErasure >= eraseMs;
-        if (mayBegin && storage.Wal.TryBeginPurge()) (_beganAt, _steps) = (time.GetTimestamp(), 0);
-        if (++_steps < QuickSteps || _steps % QuickSteps == 0) storage.ContinuePurge();
+        if (MayBegin(eraseMs) && storage.Wal.TryBeginPurge())
+        {
+            _beganAt = time.GetTimestamp();
+            _steps = 0;
+        }
+
+        _steps++;
+        if (_steps < QuickSteps || _steps % QuickSteps == 0) storage.ContinuePurge();
+    }
+
+    /// <summary>At most <see cref="PurgesPerErasure"/> purges begin within key.erase.ms.</summary>
+    private bool MayBegin(long eraseMs)
+    {
+        if (_beganAt is not { } beganAt) return true;
+        return time.GetElapsedTime(beganAt).TotalMilliseconds * PurgesPerErasure >= eraseMs;
     }
 }
