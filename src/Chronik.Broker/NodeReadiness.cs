@@ -30,7 +30,12 @@ internal sealed class NodeReadiness(
         {
             // Other nodes ask every few seconds, so an idle node must not look at thousands of replicas each time.
             long changes = partitions.Additions + peers.Leaders.Removals;
-            if (changes == Volatile.Read(ref _allLedAt) && partitions.Count is var count) return (count, count);
+            if (changes == Volatile.Read(ref _allLedAt))
+            {
+                int count = partitions.Count;
+                return (count, count);
+            }
+
             ICollection<Partition> all = partitions.All;
             List<Partition> unlisted = [.. all.Where(partition => peers.Leaders.Locate(partition.Id) is null)];
             if (unlisted.Count == 0) Volatile.Write(ref _allLedAt, changes);
@@ -62,8 +67,9 @@ internal sealed class NodeReadiness(
 
         lock (_readyLock)
         {
-            if (_missing is null || !IsSettled(partitionId) || !_missing.Remove(partitionId) || _missing.Count > 0) return;
-            _ready.TrySetResult();
+            if (_missing is null || !IsSettled(partitionId)) return;
+            bool wasMissing = _missing.Remove(partitionId);
+            if (wasMissing && _missing.Count == 0) _ready.TrySetResult();
         }
     }
 

@@ -74,10 +74,10 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
 
         // A founder learns the members from its identity. All others learn them from the leader, also a founder that has lost its data
         // directory. Later changes of the group are in its own log and checkpoint.
-        bool founds = identity.MetadataVoters.Any(voter => voter.Id == identity.NodeId && voter.Directory == identity.DirectoryId);
+        bool isFounder = identity.MetadataVoters.Any(voter => voter.Id == identity.NodeId && voter.Directory == identity.DirectoryId);
         _partitions.Tell(new AssignReplicas(
         [
-            founds
+            isFounder
                 ? new ReplicaAssigned(PartitionId.Metadata, name, [.. identity.MetadataVoters.Select(voter => voter.Id)])
                 {
                     Directories = [.. identity.MetadataVoters.Select(voter => voter.Directory)],
@@ -123,8 +123,12 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     private void GreetAll()
     {
         if (_bootstrap.IsRefused) return;
-        if (Identity.IsFormed && _quietRounds < RoundsUntilSlow && ++_quietRounds == RoundsUntilSlow)
-            GreetEvery(SlowFactor * _setup.GreetInterval);
+        if (Identity.IsFormed && _quietRounds < RoundsUntilSlow)
+        {
+            _quietRounds++;
+            if (_quietRounds == RoundsUntilSlow) GreetEvery(SlowFactor * _setup.GreetInterval);
+        }
+
         _bootstrap.GreetAll();
         if (Identity.IsFormed || _bootstrap.IsRefused) return;
         _progress.Report(_bootstrap.Facts(), _bootstrap.KnowsEarlierMembers);

@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>Reports once a second what a node without a cluster waits for, and which nodes it has met.</summary>
-internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes met, Founding founding)
+internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes knownNodes, Founding founding)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -18,17 +18,29 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
     {
         if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
         _reportedAt = setup.Node.Time.GetTimestamp();
-        List<NodeInfo> others = [.. met.Facts.OrderBy(facts => facts.Id.Value)];
+        List<NodeInfo> others = [.. knownNodes.Facts.OrderBy(facts => facts.Id.Value)];
         string seen = others.Count == 0
             ? "no other node found yet"
             : $"met {string.Join(", ", others.Select(facts => $"{facts.Id} at {facts.HostPort()}"))}";
-        IEnumerable<Address> silent = met.All.Where(node => node.Value is { Facts: null, OtherCluster: null }).Select(node => node.Key)
-            .Concat(met.Contacts.Where(seed => !seed.Equals(setup.Self) && met.Find(seed) is null));
-        string unheard = string.Concat(silent.Select(address => $"; nothing is heard of {address.Host}:{address.Port}"
-            + (_unresolved.TryGetValue(address, out string? why) ? $" ({why})" : "")));
+        string silent = string.Concat(SilentAddresses().Select(DescribeSilence));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{unheard}{differing}");
+        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}");
+    }
+
+    /// <summary>The known nodes that have not introduced themselves, then the contact points that have never answered.</summary>
+    private IEnumerable<Address> SilentAddresses()
+    {
+        foreach ((Address address, KnownNode node) in knownNodes.All)
+            if (node is { Facts: null, OtherCluster: null }) yield return address;
+        foreach (Address contact in knownNodes.Contacts)
+            if (!contact.Equals(setup.Self) && knownNodes.Find(contact) is null) yield return contact;
+    }
+
+    private string DescribeSilence(Address address)
+    {
+        string cause = _unresolved.TryGetValue(address, out string? error) ? $" ({error})" : "";
+        return $"; nothing is heard of {address.Host}:{address.Port}{cause}";
     }
 
     private string DescribeWait(NodeInfo self, List<NodeInfo> others, bool knowsEarlierMembers)
@@ -39,18 +51,18 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         int missing = setup.Expect - others.Count - 1;
         if (missing > 0) return $"waiting for {missing} of {setup.Expect} nodes";
         if (!knowsEarlierMembers) return "waiting for a seed node to answer";
-        return founding.WaitReason([self, .. met.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
+        return founding.WaitReason([self, .. knownNodes.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
     }
 
     /// <summary>Resolves the names of silent seed nodes, only to report errors: each connection resolves the name again.</summary>
     /// <param name="answer">Receives <see cref="SeedResolved"/>.</param>
     public void ResolveSilentSeeds(IActorRef answer)
     {
-        foreach (Address seed in met.Contacts)
+        foreach (Address seed in knownNodes.Contacts)
         {
-            if (met.Find(seed) is not null || IPAddress.TryParse(seed.Host, out _) || !_resolving.Add(seed)) continue;
+            if (knownNodes.Find(seed) is not null || IPAddress.TryParse(seed.Host, out _) || !_resolving.Add(seed)) continue;
             Dns.GetHostAddressesAsync(seed.Host!).ContinueWith(
-                asked => new SeedResolved(seed, asked.Exception?.InnerException?.Message), TaskScheduler.Default).PipeTo(answer);
+                lookup => new SeedResolved(seed, lookup.Exception?.InnerException?.Message), TaskScheduler.Default).PipeTo(answer);
         }
     }
 

@@ -72,13 +72,14 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
 
         if (Identity.IsFormed || !self.KnowsEarlierMembers || _wasRejected) return;
         NodeInfo proposer = self.Facts();
-        List<NodeInfo> there = [proposer, .. met.Facts];
-        if (there.Count < setup.Expect || there.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
-        if (there.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(there) is not null) return;
+        List<NodeInfo> present = [proposer, .. met.Facts];
+        if (present.Count < setup.Expect || present.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
+        if (present.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(present) is not null) return;
         // The proposer is present, and will complete or withdraw its proposal.
         if (Promises.Any(promise => met.Find(promise.Proposer) is not null)) return;
-        Propose proposal = new(proposer, setup.NewClusterId(), Founders(there)) { Round = ++_round, Participants = VotersOf(there) };
-        if (!Promise([.. Promises, PromiseOf(proposal)])) return;
+        _round++;
+        Propose proposal = new(proposer, setup.NewClusterId(), Founders(present)) { Round = _round, Participants = VotersOf(present) };
+        if (!TrySavePromises([.. Promises, PromiseOf(proposal)])) return;
         _proposed = new Proposal(proposal, [.. Greeted]);
         foreach (Address address in _proposed.Missing) self.Tell(address, proposal);
         Complete();
@@ -86,25 +87,26 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
 
     private IEnumerable<Address> Greeted => met.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
 
-    private List<MetadataVoter> Founders(List<NodeInfo> there) =>
-        VotersOf(there.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
+    private List<MetadataVoter> Founders(List<NodeInfo> present) =>
+        VotersOf(present.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
 
     private static List<MetadataVoter> VotersOf(IEnumerable<NodeInfo> nodes) =>
         [.. nodes.Select(facts => new MetadataVoter(facts.Id, facts.Directory))];
 
     /// <summary>The reason why no cluster is created although enough nodes are present; null when there is none.</summary>
-    public string? WaitReason(List<NodeInfo> there)
+    public string? WaitReason(List<NodeInfo> present)
     {
         // A silent node may be creating a cluster itself, but only with more than half of the seed nodes.
-        HashSet<string> addresses = [.. there.Select(facts => facts.Address)];
-        if (there.Any(facts => facts.Seeds.Count > 0 && facts.Seeds.Count(addresses.Contains) * 2 <= facts.Seeds.Count))
+        HashSet<string> addresses = [.. present.Select(facts => facts.Address)];
+        bool LacksMostSeeds(NodeInfo node) => node.Seeds.Count > 0 && node.Seeds.Count(addresses.Contains) * 2 <= node.Seeds.Count;
+        if (present.Any(LacksMostSeeds))
             return "waiting for more than half of the seed nodes";
         // A cluster that grows looks like a new one to its new nodes, until they reach an old one. That is the first on their list.
-        if (there.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
+        if (present.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
             return "waiting for the first seed node, which may belong to a cluster already";
-        if (TooFewReason(there.Select(facts => facts.Id)) is { } tooFew) return tooFew;
+        if (TooFewReason(present.Select(facts => facts.Id)) is { } tooFew) return tooFew;
         if (met.All.Values.Any(node => node.Facts is null && !met.HasTimedOut(node))) return "waiting for a node that was seen earlier";
-        List<MetadataVoter> participants = VotersOf(there);
+        List<MetadataVoter> participants = VotersOf(present);
         return Promises.FirstOrDefault(promise => met.Find(promise.Proposer) is null && !promise.EndsWith(participants)) is { } blocking
             ? WaitingFor(blocking)
             : null;
@@ -141,7 +143,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
 
         // A new proposal of the same node replaces its earlier one, even if this node missed the withdrawal.
         List<FoundingPromise> others = [.. Promises.Where(known => known.Proposer != promise.Proposer)];
-        return Promises.All(MayBeSuperseded) && Promise([.. others, promise]);
+        return Promises.All(MayBeSuperseded) && TrySavePromises([.. others, promise]);
 
         bool MayBeSuperseded(FoundingPromise known)
         {
@@ -197,10 +199,10 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         MetadataVoter voter = new(Identity.NodeId, Identity.DirectoryId);
         FoundingPromise? agreed = Promises.FirstOrDefault(promise => promise.ClusterId == clusterId);
         IEnumerable<FoundingPromise> later =
-            Promises.Where(promise => promise.ClusterId != clusterId && agreed?.IsBefore(promise) != false);
+            Promises.Where(promise => promise.ClusterId != clusterId && (agreed is null || agreed.IsBefore(promise)));
         if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsInProgress(promise.Proposer));
-        List<MetadataVoter> inIt = [voter, .. VotersOf(met.Facts.Where(facts => facts.ClusterId == clusterId))];
-        return later.FirstOrDefault(promise => !promise.EndsWith(inIt));
+        List<MetadataVoter> members = [voter, .. VotersOf(met.Facts.Where(facts => facts.ClusterId == clusterId))];
+        return later.FirstOrDefault(promise => !promise.EndsWith(members));
     }
 
     private bool IsInProgress(Guid proposer) =>
@@ -222,7 +224,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
             && met.Find(address) is { } node) proposer = node.Facts?.Directory ?? Guid.Empty;
         List<FoundingPromise> left =
             [.. Promises.Where(promise => promise.ClusterId != withdrawn.ClusterId || promise.Proposer != proposer)];
-        if (left.Count < Promises.Count) Promise(left);
+        if (left.Count < Promises.Count) TrySavePromises(left);
     }
 
     /// <summary>Withdraws this node's proposal, after a participant refused or left. A later greeting proposes again.</summary>
@@ -237,10 +239,10 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
     private void DropOwnPromises()
     {
         List<FoundingPromise> left = [.. Promises.Where(promise => promise.Proposer != Identity.DirectoryId)];
-        if (left.Count < Promises.Count) Promise(left);
+        if (left.Count < Promises.Count) TrySavePromises(left);
     }
 
-    private bool Promise(List<FoundingPromise> promises)
+    private bool TrySavePromises(List<FoundingPromise> promises)
     {
         try
         {
@@ -266,8 +268,9 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
     /// <summary>Withdraws the proposal if a participant has returned with another data directory.</summary>
     public void Meet(NodeInfo facts)
     {
-        if (_proposed?.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory) == true)
-            WithdrawOwnProposal();
+        if (_proposed is null) return;
+        bool hasNewDirectory = _proposed.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory);
+        if (hasNewDirectory) WithdrawOwnProposal();
     }
 
     public void End() => _proposed = null;

@@ -37,7 +37,8 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Receive<FastGossipTick>(_ =>
         {
             foreach (object tick in Ticks) _daemon.Tell(tick);
-            if (--_roundsLeft == 0) Timers.Cancel(nameof(FastGossipTick));
+            _roundsLeft--;
+            if (_roundsLeft == 0) Timers.Cancel(nameof(FastGossipTick));
         });
     }
 

@@ -10,7 +10,7 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
     private readonly Dictionary<Address, KnownNode> _nodes = [];
     private MetadataImage? _ownImage;
     private ClusterMembers _own = ClusterMembers.None;
-    private ClusterMembers? _told; // From another node.
+    private ClusterMembers? _received; // From another node.
 
     public IReadOnlyDictionary<Address, KnownNode> All => _nodes;
 
@@ -40,11 +40,11 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
     public ClusterMembers Members => NewerOf(OwnMembers);
 
     /// <summary>The newer one of this list and the latest list from another node.</summary>
-    public ClusterMembers NewerOf(ClusterMembers own) => _told is { } told && told.End > own.End ? told : own;
+    public ClusterMembers NewerOf(ClusterMembers own) => _received is { } received && received.End > own.End ? received : own;
 
-    public void Take(ClusterMembers told)
+    public void Take(ClusterMembers received)
     {
-        if (_told is null || told.End > _told.End) _told = told;
+        if (_received is null || received.End > _received.End) _received = received;
     }
 
     public KnownNode? Find(Address address) => _nodes.GetValueOrDefault(address);
@@ -60,8 +60,9 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
 
     public KnownNode FindOrAdd(Address address)
     {
-        if (!_nodes.TryGetValue(address, out KnownNode? node))
-            _nodes.Add(address, node = new KnownNode { HeardAt = setup.Node.Time.GetTimestamp() });
+        if (_nodes.TryGetValue(address, out KnownNode? node)) return node;
+        node = new KnownNode { HeardAt = setup.Node.Time.GetTimestamp() };
+        _nodes.Add(address, node);
         return node;
     }
 

@@ -38,20 +38,21 @@ internal sealed class MembershipActor : ReceiveActor
         _setup = setup;
         Receive<ClusterEvent.CurrentClusterState>(state =>
         {
-            foreach (Member member in state.Members.Where(IsThere).OrderBy(IsSelf))
+            foreach (Member member in state.Members.Where(IsJoiningOrUp).OrderBy(IsSelf))
                 Seen(member);
         });
         Receive<ClusterEvent.MemberRemoved>(removed =>
         {
             // After a restart, the new process is seen before the old one is removed.
             UniqueAddress address = removed.Member.UniqueAddress;
-            if (IsSelf(removed.Member) || (_seen.TryGetValue(address.Address, out UniqueAddress? seen) && !seen.Equals(address))) return;
+            bool isReplaced = _seen.TryGetValue(address.Address, out UniqueAddress? latest) && !latest.Equals(address);
+            if (IsSelf(removed.Member) || isReplaced) return;
             _seen.Remove(address.Address);
             bootstrap.Tell(new MemberGone(address.Address));
         });
         Receive<ClusterEvent.IMemberEvent>(changed =>
         {
-            if (!IsThere(changed.Member)) return;
+            if (!IsJoiningOrUp(changed.Member)) return;
             _isMember |= IsSelf(changed.Member);
             if (IsSelf(changed.Member)) _cluster.SendCurrentClusterState(Self);
             else Seen(changed.Member);
@@ -104,5 +105,5 @@ internal sealed class MembershipActor : ReceiveActor
 
     private bool IsSelf(Member member) => member.Address.Equals(_cluster.SelfAddress);
 
-    private static bool IsThere(Member member) => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
+    private static bool IsJoiningOrUp(Member member) => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 }

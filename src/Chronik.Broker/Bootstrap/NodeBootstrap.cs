@@ -275,8 +275,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
         bool hasSuccessor = newest.Find(self.Id) is not null;
         if (_setup.Node.Metadata.Image.ClusterId.Length == 0)
         {
-            bool wasIn = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));
-            if (!wasIn || hasSuccessor || _hasLoggedRemoval) return false;
+            bool wasMember = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));
+            if (!wasMember || hasSuccessor || _hasLoggedRemoval) return false;
             _effects.Warn("this node was removed from its cluster while it was away: it joins again as an empty node");
             _hasLoggedRemoval = true;
             return false;
@@ -336,8 +336,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     {
         NodeInfo facts = node.Facts!;
         if (node.IsConnected && node.ConnectedTo == facts.Incarnation) return;
-        foreach ((Address former, KnownNode at) in Met.All.ToList())
-            if (at != node && at.Facts?.Id == facts.Id) Met.Remove(former);
+        foreach ((Address former, KnownNode other) in Met.All.ToList())
+            if (other != node && other.Facts?.Id == facts.Id) Met.Remove(former);
         node.IsConnected = true;
         node.ConnectedTo = facts.Incarnation;
         _effects.Connect(address, facts);

@@ -32,7 +32,8 @@ internal sealed class CatchUpProbe(SyncCheck check, TimeProvider time)
             checking = _checking;
         }
 
-        await await Task.WhenAny(checking, Task.Delay(AnswerTimeout, time));
+        Task first = await Task.WhenAny(checking, Task.Delay(AnswerTimeout, time));
+        await first; // Throws if the check has failed.
         return _whyNot;
     }
 

@@ -1,3 +1,4 @@
+using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 
@@ -15,11 +16,13 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
         MetadataImage before = setup.Node.Metadata.Image;
         if (!before.Brokers.ContainsKey(stopping)) return null;
         Task<SyncDescribed> here = own.RunAsync();
-        Dictionary<NodeId, Task<SyncDescribed>> asked = before.Brokers.Keys.Where(node => node != stopping).OrderBy(node => node.Value)
-            .ToDictionary(node => node, node => node == setup.Node.Self ? here : AskAsync(node));
+        Dictionary<NodeId, Task<SyncDescribed>> asked = [];
+        foreach (NodeId node in before.Brokers.Keys.Where(node => node != stopping).OrderBy(node => node.Value))
+            asked[node] = node == setup.Node.Self ? here : AskAsync(node);
         Dictionary<NodeId, SyncDescribed> answers = [];
         foreach ((NodeId node, Task<SyncDescribed> answer) in asked) answers[node] = await answer;
-        if ((await here).Behind.Contains(PartitionId.Metadata) || setup.Partitions.Find(PartitionId.Metadata)?.Published is not { } quorum)
+        bool isMetadataBehind = (await here).Behind.Contains(PartitionId.Metadata);
+        if (isMetadataBehind || setup.Partitions.Find(PartitionId.Metadata)?.Published is not { } quorum)
             return Refusal($"node {setup.Node.Self} cannot tell, because it does not reach a controller");
         foreach (NodeId node in asked.Keys.Where(setup.Nodes.IsStopping)) answers[node] = Unusable("is stopping");
         StopVerdict verdict = new(stopping, answers, new TopicRisks(setup.Node.Metadata.Image, setup.Node.Settings));
@@ -45,8 +48,11 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
     {
         IEnumerable<PartitionId> all = setup.Node.Metadata.Image.Topics.Values
             .SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i)));
-        bool votes = setup.Partitions.Find(PartitionId.Metadata)?.Published.Replicas.Contains(node) != false;
-        if (votes) all = all.Append(PartitionId.Metadata);
-        return new SyncDescribed([.. all.Where(id => setup.InSync(id)?.Contains(node) != true)], []);
+        Partition? metadata = setup.Partitions.Find(PartitionId.Metadata);
+        bool mayBeVoter = metadata is null || metadata.Published.Replicas.Contains(node);
+        if (mayBeVoter) all = all.Append(PartitionId.Metadata);
+        return new SyncDescribed(Behind: [.. all.Where(id => !IsInSync(id))], Leaderless: []);
+
+        bool IsInSync(PartitionId id) => setup.InSync(id) is { } isr && isr.Contains(node);
     }
 }

@@ -68,9 +68,10 @@ internal sealed class SyncCheck(RestartSetup setup)
     {
         Dictionary<PartitionId, long> ends = await AskLeadersAsync();
         long began = setup.Node.Time.GetTimestamp();
-        while (Voters().Any(id => ends.ContainsKey(id) && !HasCaughtUp(id, ends)) && setup.Node.Time.GetElapsedTime(began) < CatchUpTime)
+        bool IsCatchingUp(PartitionId id) => ends.ContainsKey(id) && !HasCaughtUp(id, ends);
+        while (VotingReplicas().Any(IsCatchingUp) && setup.Node.Time.GetElapsedTime(began) < CatchUpTime)
             await Task.Delay(PollInterval, setup.Node.Time);
-        ILookup<bool, PartitionId> late = Voters().Where(id => !HasCaughtUp(id, ends)).ToLookup(MayHaveLeader);
+        ILookup<bool, PartitionId> late = VotingReplicas().Where(id => !HasCaughtUp(id, ends)).ToLookup(MayHaveLeader);
         return new SyncDescribed(Behind: [.. late[true]], Leaderless: [.. late[false]])
         {
             Unreachable = [.. Metadata.Image.Brokers.Keys.Where(node => !setup.Nodes.IsAlive(node))],
@@ -87,7 +88,7 @@ internal sealed class SyncCheck(RestartSetup setup)
     }
 
     /// <summary>The metadata, and the partitions that have a voter on this node. A replica that a move adds has no vote yet.</summary>
-    private IEnumerable<PartitionId> Voters()
+    private IEnumerable<PartitionId> VotingReplicas()
     {
         yield return PartitionId.Metadata;
         foreach (TopicImage topic in Metadata.Image.Topics.Values)
