@@ -52,7 +52,7 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
     /// </summary>
     protected override void PostStop()
     {
-        foreach (PendingRequest asked in _waiting) asked.Answer(asked.Request.Refusal(KafkaError.NotCoordinator));
+        foreach (PendingRequest pending in _waiting) pending.Answer(pending.Request.Refusal(KafkaError.NotCoordinator));
     }
 
     protected override void OnReceive(object message)
@@ -65,19 +65,19 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
         }
         else if (message is ICoordinatorRequest request)
         {
-            PendingRequest asked = new(Sender, request);
-            _waiting.Add(asked);
-            Log.WhenFree(() => Serve(asked));
+            PendingRequest pending = new(Sender, request);
+            _waiting.Add(pending);
+            Log.WhenFree(() => Serve(pending));
         }
         else if (!Log.TryTake(message)) Unhandled(message);
     }
 
-    protected abstract void Serve(PendingRequest asked);
+    protected abstract void Serve(PendingRequest pending);
 
-    protected void Answer(PendingRequest asked, object response)
+    protected void Answer(PendingRequest pending, object response)
     {
-        Invariant.Require(_waiting.Remove(asked));
-        asked.Answer(response);
+        Invariant.Require(_waiting.Remove(pending));
+        pending.Answer(response);
     }
 
     protected virtual void CarryOut()

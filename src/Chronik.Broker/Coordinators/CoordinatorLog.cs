@@ -14,7 +14,7 @@ namespace Chronik.Broker.Coordinators;
 /// back.
 /// </summary>
 /// <remarks>
-/// This class shortens the log instead of compaction. When the log is long and mostly outdated, the live state is written again, and
+/// This class cuts the log instead of compacting it. When the log is long and mostly outdated, the live state is written again, and
 /// everything before it is deleted. New writes wait until the live state is written, which takes one commit. Batches name the epoch in
 /// which the log was read, so writes of a coordinator that has lost the leadership are refused.
 /// </remarks>
@@ -28,9 +28,9 @@ internal sealed class CoordinatorLog(
     private const int InFlightBytes = 8 << 20; // While this many bytes are not committed, further writes wait.
     private const int WriteBytesMax = 16 << 20; // A larger write is refused. Only a giant group needs one.
 
-    private readonly List<CoordinatorWrite> _gathered = [];
+    private readonly List<CoordinatorWrite> _unsent = [];
     private readonly Queue<Batch> _inFlight = new();
-    private readonly Queue<Action> _held = new();
+    private readonly Queue<Action> _deferred = new();
     private long? _wakeAt;
     private long _inFlightBytes;
     private long _checkAtBytes;
@@ -73,7 +73,7 @@ internal sealed class CoordinatorLog(
     /// <summary>Runs an action that may write: now, or when the log accepts writes again.</summary>
     public void WhenFree(Action action)
     {
-        if (_cutWanted) _held.Enqueue(action);
+        if (_cutWanted) _deferred.Enqueue(action);
         else action();
     }
 
@@ -82,7 +82,8 @@ internal sealed class CoordinatorLog(
     /// </summary>
     public void WakeAt(long? atMs)
     {
-        if (atMs is not { } wakeAt || _wakeAt <= wakeAt) return;
+        if (atMs is not { } wakeAt) return;
+        if (_wakeAt is { } scheduledAt && scheduledAt <= wakeAt) return;
         _wakeAt = wakeAt;
         double delay = Math.Clamp(wakeAt - Clock.NowMs, 0, TimeSpan.FromHours(1).TotalMilliseconds);
         coordinator.Timers.StartSingleTimer(nameof(Wake), Wake.Instance, TimeSpan.FromMilliseconds(delay));
@@ -90,17 +91,17 @@ internal sealed class CoordinatorLog(
 
     public void Write(in CoordinatorWrite write)
     {
-        if (_gathered.Count == 0) self.Tell(Flush.Instance, ActorRefs.NoSender);
-        _gathered.Add(write);
+        if (_unsent.Count == 0) self.Tell(Flush.Instance, ActorRefs.NoSender);
+        _unsent.Add(write);
     }
 
     /// <summary>
-    /// Appends the end of a transaction after all earlier writes. Reports the offset once the marker is applied; unknown for a late copy,
+    /// Appends the end of a transaction after all earlier writes. Reports the offset once the marker is applied; unknown for a duplicate,
     /// when the producer's next transaction has already begun.
     /// </summary>
     public void Write(MarkerRequest marker, Action<KafkaError, KafkaOffset> settled)
     {
-        WriteGathered(isAll: true);
+        SendWrites(ignoresLimit: true);
         byte[] bytes = marker.Build(Clock.NowMs);
         Append(bytes, new Batch(long.MinValue, bytes.Length) { Settled = settled }, (buffer, sink) => marker.ToAppend(buffer, sink, 0));
     }
@@ -111,7 +112,7 @@ internal sealed class CoordinatorLog(
         switch (message)
         {
             case BatchAppended appended: Settle(appended); return true;
-            case Flush: WriteGathered(); return true;
+            case Flush: SendWrites(); return true;
             case ClockAdvanced:
                 Clock.Read();
                 WhenFree(Tick);
@@ -130,17 +131,17 @@ internal sealed class CoordinatorLog(
     }
 
     /// <summary>Sends waiting writes while the limit allows it. Never splits a write.</summary>
-    private void WriteGathered(bool isAll = false)
+    private void SendWrites(bool ignoresLimit = false)
     {
         RecordBatchBuilder builder = new();
         long now = Clock.NowMs;
         int taken = 0;
-        while (taken < _gathered.Count && (isAll || _inFlightBytes < InFlightBytes))
+        while (taken < _unsent.Count && (ignoresLimit || _inFlightBytes < InFlightBytes))
         {
-            CoordinatorWrite write = _gathered[taken];
+            CoordinatorWrite write = _unsent[taken];
             int bytes = write.Records.Sum(record => record.Length);
-            bool isApart = write.Transaction is not null || bytes > WriteBytesMax;
-            if (isApart && builder.Count > 0) Send(builder, _gathered[taken - 1]);
+            bool needsOwnBatch = write.Transaction is not null || bytes > WriteBytesMax;
+            if (needsOwnBatch && builder.Count > 0) Send(builder, _unsent[taken - 1]);
             if (bytes > WriteBytesMax)
             {
                 Refuse(write, bytes);
@@ -148,14 +149,14 @@ internal sealed class CoordinatorLog(
             else
             {
                 foreach (CoordinatorRecord record in write.Records) builder.Add(now, record.Key, record.Value);
-                if (isApart || builder.RecordBytes >= BatchBytes) Send(builder, write);
+                if (needsOwnBatch || builder.RecordBytes >= BatchBytes) Send(builder, write);
             }
 
             taken++;
         }
 
-        if (builder.Count > 0) Send(builder, _gathered[taken - 1]);
-        _gathered.RemoveRange(0, taken);
+        if (builder.Count > 0) Send(builder, _unsent[taken - 1]);
+        _unsent.RemoveRange(0, taken);
     }
 
     private void Send(RecordBatchBuilder builder, in CoordinatorWrite last)
@@ -205,7 +206,7 @@ internal sealed class CoordinatorLog(
             else coordinator.Step(() => coordinator.Core.Settle(batch.Last, error, batch.BaseOffset));
         }
 
-        WriteGathered();
+        SendWrites();
         if (_cut is not null) ContinueCut();
         else if (_cutWanted) BeginCut();
         else CheckLength();
@@ -227,12 +228,12 @@ internal sealed class CoordinatorLog(
     /// <summary>Writes the live state when no write is on its way. Everything before it is then outdated.</summary>
     private void BeginCut()
     {
-        if (_inFlight.Count > 0 || _gathered.Count > 0) return;
+        if (_inFlight.Count > 0 || _unsent.Count > 0) return;
         _cutWanted = false;
         coordinator.Step(coordinator.Core.WriteLiveState);
-        _cut = new Cut(Bytes, _gathered.Count == 0 ? 0 : _gathered[^1].Id);
-        WriteGathered();
-        while (_held.TryDequeue(out Action? held)) held();
+        _cut = new Cut(Bytes, _unsent.Count == 0 ? 0 : _unsent[^1].Id);
+        SendWrites();
+        while (_deferred.TryDequeue(out Action? deferred)) deferred();
         ContinueCut();
     }
 
@@ -248,7 +249,7 @@ internal sealed class CoordinatorLog(
 
         cut.IsDeleting = true;
 
-        // Without live state, the whole log is outdated. All appends are answered, so the log's end cannot move.
+        // Without live state, the whole log is outdated. All appends are answered, so the log's end cannot advance.
         KafkaOffset before = cut.First == KafkaOffset.Unknown ? partition.View.HighWatermark : cut.First;
         partition.DeleteRecordsAsync(before).PipeTo(self);
     }

@@ -37,8 +37,8 @@ internal sealed class CoordinatorRouter(
     {
         if (!node.Metadata.Image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? topic)) return [];
         IEnumerable<Task<IResponseMessage>> answers = groupCoordinators.All
-            .Where(one => Leads(topic, one.Key))
-            .Select(one => AskCoordinatorAsync(one.Value, new GroupRequest(request, version, origin)));
+            .Where(coordinator => Leads(topic, coordinator.Key))
+            .Select(coordinator => AskCoordinatorAsync(coordinator.Value, new GroupRequest(request, version, origin)));
         return await Task.WhenAll(answers).ConfigureAwait(false);
     }
 
@@ -60,8 +60,8 @@ internal sealed class CoordinatorRouter(
     {
         if (!node.Metadata.Image.Topics.TryGetValue(TopicNames.TransactionState, out TopicImage? topic)) return [];
         IEnumerable<Task<IResponseMessage>> answers = transactionCoordinators.All
-            .Where(one => Leads(topic, one.Key))
-            .Select(one => AskCoordinatorAsync(one.Value, new TransactionRequest(request, version)));
+            .Where(coordinator => Leads(topic, coordinator.Key))
+            .Select(coordinator => AskCoordinatorAsync(coordinator.Value, new TransactionRequest(request, version)));
         return await Task.WhenAll(answers).ConfigureAwait(false);
     }
 
@@ -81,10 +81,10 @@ internal sealed class CoordinatorRouter(
         if (!node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return (KafkaError.CoordinatorNotAvailable, NodeId.None);
         int number = GroupCoordinator.PartitionFor(key, topic.Partitions.Length);
         NodeId leader = locator.Locate(node.Metadata.Image, topic.Id, number)?.Leader ?? NodeId.None;
-        bool isThere = leader == node.Self
+        bool isAvailable = leader == node.Self
             ? await coordinators.WaitForAsync(number, CoordinatorTimeout).ConfigureAwait(false)
             : leader.IsSome;
-        return isThere ? (KafkaError.None, leader) : (KafkaError.CoordinatorNotAvailable, NodeId.None);
+        return isAvailable ? (KafkaError.None, leader) : (KafkaError.CoordinatorNotAvailable, NodeId.None);
     }
 
     /// <summary>
@@ -97,7 +97,9 @@ internal sealed class CoordinatorRouter(
         {
             if (_internalTopicCreations.GetValueOrDefault(name, Task.CompletedTask) is { IsCompleted: false } creation) return creation;
             if (node.Metadata.Image.Topics.ContainsKey(name)) return Task.CompletedTask;
-            return _internalTopicCreations[name] = CreateTopicAsync(name);
+            Task started = CreateTopicAsync(name);
+            _internalTopicCreations[name] = started;
+            return started;
         }
     }
 

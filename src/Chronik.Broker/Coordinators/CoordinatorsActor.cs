@@ -23,9 +23,9 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
 
     private readonly string _topic;
     private readonly LocalCoordinators _coordinators;
-    private readonly Func<Partition, Props> _coordinator;
+    private readonly Func<Partition, Props> _propsOf;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
-    private readonly Dictionary<int, RunningCoordinator> _led = [];
+    private readonly Dictionary<int, RunningCoordinator> _running = [];
     private long _incarnation;
 
     public CoordinatorsActor(
@@ -33,21 +33,21 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
     {
         _topic = topic;
         _coordinators = coordinators;
-        _coordinator = coordinator;
+        _propsOf = coordinator;
         Context.System.EventStream.Subscribe(Self, typeof(LeadershipChanged));
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Receive<LeadershipChanged>(changed => changed.Partition.Name.Topic == _topic, changed =>
         {
             // The end of a deleted topic may arrive after the start of a new one with the same name.
             int number = changed.Partition.Name.Partition;
-            if (changed.Leads || (_led.TryGetValue(number, out RunningCoordinator? led) && led.Partition == changed.Partition))
-                Stop(number);
+            bool isRunning = _running.TryGetValue(number, out RunningCoordinator? running) && running.Partition == changed.Partition;
+            if (changed.Leads || isRunning) Stop(number);
             if (changed.Leads) Start(changed.Partition);
         });
         Receive<LeadershipChanged>(_ => { });
         Receive<TopicsChanged>(changed =>
         {
-            foreach (RunningCoordinator led in _led.Values) led.Coordinator.Tell(changed);
+            foreach (RunningCoordinator running in _running.Values) running.Coordinator.Tell(changed);
         });
         Receive<Terminated>(Failed);
         Receive<SuppressedDeadLetter>(Refuse);
@@ -67,35 +67,35 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
 
     private void Start(Partition partition)
     {
-        IActorRef coordinator = Context.ActorOf(_coordinator(partition), $"{partition.Name.Partition}-{++_incarnation}");
+        IActorRef coordinator = Context.ActorOf(_propsOf(partition), $"{partition.Name.Partition}-{++_incarnation}");
         Context.Watch(coordinator);
-        _led[partition.Name.Partition] = new RunningCoordinator(partition, coordinator);
+        _running[partition.Name.Partition] = new RunningCoordinator(partition, coordinator);
         _coordinators.Set(partition.Name.Partition, coordinator);
     }
 
     private void Stop(int number)
     {
-        if (!_led.Remove(number, out RunningCoordinator? led)) return;
+        if (!_running.Remove(number, out RunningCoordinator? running)) return;
         _coordinators.Remove(number);
-        Context.Unwatch(led.Coordinator);
-        Context.Stop(led.Coordinator);
+        Context.Unwatch(running.Coordinator);
+        Context.Stop(running.Coordinator);
     }
 
     private void Failed(Terminated terminated)
     {
-        foreach ((int number, RunningCoordinator led) in _led)
+        foreach ((int number, RunningCoordinator running) in _running)
         {
-            if (!led.Coordinator.Equals(terminated.ActorRef)) continue;
-            _logger.Warning("the coordinator of {0} failed; a new one reads its log in {1}", led.Partition.Name, PauseAfterFailure);
+            if (!running.Coordinator.Equals(terminated.ActorRef)) continue;
+            _logger.Warning("the coordinator of {0} failed; a new one reads its log in {1}", running.Partition.Name, PauseAfterFailure);
             Stop(number);
-            Timers.StartSingleTimer(number, new RestartCoordinator(led), PauseAfterFailure);
+            Timers.StartSingleTimer(number, new RestartCoordinator(running), PauseAfterFailure);
             return;
         }
     }
 
-    private void StartAgain(RunningCoordinator led)
+    private void StartAgain(RunningCoordinator running)
     {
-        if (Leads(led.Partition) && !_led.ContainsKey(led.Partition.Name.Partition)) Start(led.Partition);
+        if (Leads(running.Partition) && !_running.ContainsKey(running.Partition.Name.Partition)) Start(running.Partition);
     }
 
     /// <summary>Answers NOT_COORDINATOR when a request arrives after its coordinator has stopped.</summary>

@@ -72,9 +72,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         switch (message)
         {
-            case TopicsChanged changed: Log.WhenFree(() => Follow(changed)); break;
-            case TopicsRead read: Log.WhenFree(() => Forget(read)); break;
-            case TopicsPropagated shown: Log.WhenFree(() => Learn(shown)); break;
+            case TopicsChanged changed: Log.WhenFree(() => OnTopicsChanged(changed)); break;
+            case TopicsRead read: Log.WhenFree(() => OnTopicsRead(read)); break;
+            case TopicsPropagated propagated: Log.WhenFree(() => OnTopicsPropagated(propagated)); break;
             case TopicSearch search: Log.WhenFree(() => Step(() => _core.Found(search))); break;
             case ExpressionCheck check: Log.WhenFree(() => Step(() => _core.Checked(check))); break;
             case ReadTopics: ReadMetadata(); break;
@@ -97,34 +97,34 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             _core.Load(record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray(), transaction);
     }
 
-    protected override void Serve(PendingRequest asked)
+    protected override void Serve(PendingRequest pending)
     {
-        if (asked.Request is GroupRequest request)
-            Step(() => _core.Ask(asked, request.Request, request.Version, request.Origin, request.ConfirmedAt));
-        else if (asked.Request is WriteMarker { Marker: var marker }) Write(marker, asked);
+        if (pending.Request is GroupRequest request)
+            Step(() => _core.Ask(pending, request.Request, request.Version, request.Origin, request.ConfirmedAt));
+        else if (pending.Request is WriteMarker { Marker: var marker }) Write(marker, pending);
     }
 
     /// <summary>Applies the transaction's offsets, or drops them, before the transaction's coordinator gets its answer.</summary>
-    private void Write(MarkerRequest marker, PendingRequest asked) => Log.Write(marker, (error, at) =>
+    private void Write(MarkerRequest marker, PendingRequest pending) => Log.Write(marker, (error, offset) =>
     {
         // A marker with an offset is committed, even if too few replicas were in sync.
-        if (at != KafkaOffset.Unknown) Step(() => _core.EndTransaction(marker.ProducerId, marker.IsCommit));
-        Answer(asked, new MarkerWritten(error));
+        if (offset != KafkaOffset.Unknown) Step(() => _core.EndTransaction(marker.ProducerId, marker.IsCommit));
+        Answer(pending, new MarkerWritten(error));
     });
 
-    private void Follow(TopicsChanged changed)
+    private void OnTopicsChanged(TopicsChanged changed)
     {
-        AwaitNodes(new TopicsPropagated(changed.Metadata, IsCurrent: false));
+        AwaitPropagation(new TopicsPropagated(changed.Metadata, IsCurrent: false));
         foreach (TopicImage topic in changed.Gone) Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
     }
 
-    private void AwaitNodes(TopicsPropagated shown) => _topics.UntilPropagated().PipeTo(Self, success: () => shown);
+    private void AwaitPropagation(TopicsPropagated propagated) => _topics.UntilPropagated().PipeTo(Self, success: () => propagated);
 
     /// <summary>Takes the topics from the newest metadata: several sources report them.</summary>
-    private void Learn(TopicsPropagated shown)
+    private void OnTopicsPropagated(TopicsPropagated propagated)
     {
-        if (shown.Metadata.Version > _metadata.Version) _metadata = shown.Metadata;
-        _isCurrent |= shown.IsCurrent;
+        if (propagated.Metadata.Version > _metadata.Version) _metadata = propagated.Metadata;
+        _isCurrent |= propagated.IsCurrent;
         if (_isCurrent) Step(() => _core.SetTopics(_metadata));
     }
 
@@ -132,7 +132,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void ReadMetadata() =>
         _topics.Read().PipeTo(Self, success: image => new TopicsRead(image), failure: _ => new TopicsRead(Metadata: null));
 
-    private void Forget(TopicsRead read)
+    private void OnTopicsRead(TopicsRead read)
     {
         if (read.Metadata is not { } image)
         {
@@ -140,7 +140,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        AwaitNodes(new TopicsPropagated(image, IsCurrent: true));
+        AwaitPropagation(new TopicsPropagated(image, IsCurrent: true));
         Step(() => _core.DeleteOffsetsWithoutTopic(
             (topic, id) => id == TopicId.None ? image.Topics.ContainsKey(topic) : image.TopicsById.ContainsKey(id)));
     }

@@ -33,7 +33,11 @@ internal sealed class LocalCoordinators
         {
             if (_coordinators.ContainsKey(partition)) return true;
             if (!_awaited.TryGetValue(partition, out TaskCompletionSource? awaited))
-                _awaited.Add(partition, awaited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            {
+                awaited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _awaited.Add(partition, awaited);
+            }
+
             added = awaited.Task;
         }
 

@@ -50,6 +50,7 @@ internal sealed record WriteMarkers(IReadOnlyList<MarkerRequest> Markers) : IRpc
 /// <summary>One result for each marker, after its commit.</summary>
 internal sealed record MarkersWritten(IReadOnlyList<KafkaError> Errors) : IRpcMessage;
 
+/// <summary>Writes transaction markers into the partitions that this node leads.</summary>
 internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions, LocalCoordinators groups)
 {
     /// <summary>Completes when all markers are committed and applied, or have failed.</summary>

@@ -25,11 +25,12 @@ internal static class ShareRetries
         if (request.Kind == ShareOrderKind.Begin) return answers;
         while (time.GetElapsedTime(began) < RetryTimeout)
         {
-            int[] open = [.. Enumerable.Range(0, answers.Length).Where(i => LacksLeader(answers[i]))];
-            if (open.Length == 0) break;
+            int[] leaderless = [.. Enumerable.Range(0, answers.Length).Where(i => LacksLeader(answers[i]))];
+            if (leaderless.Length == 0) break;
             await Task.Delay(Backoff, time).ConfigureAwait(false);
-            ShareOrder rest = request with { Partitions = [.. open.Select(i => request.Partitions[i])] };
-            foreach ((int i, ShareAnswer answer) in open.Zip(await send(rest).ConfigureAwait(false))) answers[i] = answer;
+            ShareOrder retry = request with { Partitions = [.. leaderless.Select(i => request.Partitions[i])] };
+            IReadOnlyList<ShareAnswer> retried = await send(retry).ConfigureAwait(false);
+            foreach ((int i, ShareAnswer answer) in leaderless.Zip(retried)) answers[i] = answer;
         }
 
         return answers;

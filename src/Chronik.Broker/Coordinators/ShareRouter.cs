@@ -26,7 +26,7 @@ internal sealed record ShareStateResponse(IReadOnlyList<ShareStateResult> Result
 internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open);
 
 /// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
-internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient calls)
+internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient rpc)
 {
     /// <summary>Returns one answer for each partition, and never fails.</summary>
     public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder request, LeaderEpoch coordinatorEpoch) =>
@@ -34,7 +34,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
 
     /// <summary>Applies a request in partitions that this node leads.</summary>
     public async Task<ShareStateResponse> ApplyHereAsync(ShareStateRequest request) =>
-        new(await Task.WhenAll(request.Partitions.Select(one => ApplyAsync(request, one))).ConfigureAwait(false));
+        new(await Task.WhenAll(request.Partitions.Select(target => ApplyAsync(request, target))).ConfigureAwait(false));
 
     private async Task<IReadOnlyList<ShareAnswer>> SendOnceAsync(ShareOrder request, LeaderEpoch coordinatorEpoch)
     {
@@ -43,39 +43,39 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
             Enumerable.Range(0, answers.Length).ToLookup(i => locator.LeaderOf(request.Partitions[i].Partition));
         await Task.WhenAll(byLeader.Select(async leader =>
         {
-            int[] places = [.. leader];
-            IReadOnlyList<ShareStatePartition> requested = [.. places.Select(i => Write(request.Partitions[i]))];
+            int[] indexes = [.. leader];
+            IReadOnlyList<ShareStatePartition> requested = [.. indexes.Select(i => ToMessage(request.Partitions[i]))];
             ShareStateRequest message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested);
             ShareStateResponse? answer = leader.Key == node.Self
                 ? await ApplyHereAsync(message).ConfigureAwait(false)
-                : await calls.AskAsync(leader.Key, message).ConfigureAwait(false) as ShareStateResponse;
-            for (int i = 0; i < places.Length; i++)
+                : await rpc.AskAsync(leader.Key, message).ConfigureAwait(false) as ShareStateResponse;
+            for (int i = 0; i < indexes.Length; i++)
             {
                 ShareStateResult? result = answer?.Results.ElementAtOrDefault(i);
-                answers[places[i]] = result is null
-                    ? new ShareAnswer(ErrorWithoutAnswer(request.Partitions[places[i]]))
+                answers[indexes[i]] = result is null
+                    ? new ShareAnswer(ErrorWithoutAnswer(request.Partitions[indexes[i]]))
                     : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
             }
         })).ConfigureAwait(false);
         return answers;
     }
 
-    private static ShareStatePartition Write(SharePlace place) =>
+    private static ShareStatePartition ToMessage(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);
 
     private KafkaError ErrorWithoutAnswer(SharePlace place) => node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
         ? KafkaError.LeaderNotAvailable
         : KafkaError.UnknownTopicOrPartition;
 
-    private async Task<ShareStateResult> ApplyAsync(ShareStateRequest request, ShareStatePartition one)
+    private async Task<ShareStateResult> ApplyAsync(ShareStateRequest request, ShareStatePartition target)
     {
-        if (partitions.Find(new PartitionId(new TopicId(one.Topic), one.Partition)) is not { View.IsLeader: true } partition)
+        if (partitions.Find(new PartitionId(new TopicId(target.Topic), target.Partition)) is not { View.IsLeader: true } partition)
             return new ShareStateResult(KafkaError.NotLeaderOrFollower, -1, 0, -1);
         KafkaError error = KafkaError.None;
         if (request.Kind != ShareOrderKind.Describe)
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            KafkaOffset begin = StartOf(one, partition.View);
+            KafkaOffset begin = StartOf(target, partition.View);
             partition.Share(new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), begin, answer.SetResult));
             error = await answer.Task.ConfigureAwait(false);
         }
@@ -84,19 +84,20 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         if (view.Shares.Find(request.GroupId) is not { } state) return new ShareStateResult(error, -1, view.Epoch.Value, -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
         KafkaOffset end = view.ShownEnd();
-        if (node.Metadata.Image.HidesJumps() && start > end && start <= view.HighWatermark) start = end;
+        bool startsInHiddenJump = node.Metadata.Image.HidesJumps() && start > end && start <= view.HighWatermark;
+        if (startsInHiddenJump) start = end;
         long open = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(end, view.HighWatermark);
         return new ShareStateResult(error, start.Value, view.Epoch.Value, open);
     }
 
     /// <summary>Records that are only in the object store are found by object: some may be older than wanted.</summary>
-    private static KafkaOffset StartOf(ShareStatePartition one, PartitionView view)
+    private static KafkaOffset StartOf(ShareStatePartition target, PartitionView view)
     {
-        if (one.Offset >= 0) return new KafkaOffset(one.Offset);
-        if (one.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;
-        if (one.SinceMs < 0) return view.LogStartOffset;
+        if (target.Offset >= 0) return new KafkaOffset(target.Offset);
+        if (target.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;
+        if (target.SinceMs < 0) return view.LogStartOffset;
         foreach (RemoteRange range in view.Remote.Ranges.TakeWhile(range => range.First < view.Log.LogStartOffset))
-            if (range.MaxTimestamp >= one.SinceMs) return range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
-        return view.Log.FindByTimestamp(one.SinceMs, view.HighWatermark)?.Offset ?? KafkaOffset.Unknown;
+            if (range.MaxTimestamp >= target.SinceMs) return range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
+        return view.Log.FindByTimestamp(target.SinceMs, view.HighWatermark)?.Offset ?? KafkaOffset.Unknown;
     }
 }

@@ -57,7 +57,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         switch (message)
         {
             case MarkersAnswered answered:
-                Log.WhenFree(() => Take(answered));
+                Log.WhenFree(() => OnMarkersAnswered(answered));
                 break;
             case HoldRequest hold:
                 Log.WhenFree(() => Step(() => hold.ApplyTo(_core, Log.Epoch)));
@@ -86,18 +86,19 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             _core.Load(record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray(), record.Offset);
     }
 
-    protected override void Serve(PendingRequest asked)
+    protected override void Serve(PendingRequest pending)
     {
-        TransactionRequest request = (TransactionRequest)asked.Request;
-        Step(() => _core.Ask(asked, request.Request, request.Version, request.Withdrawn));
+        TransactionRequest request = (TransactionRequest)pending.Request;
+        Step(() => _core.Ask(pending, request.Request, request.Version, request.Withdrawn));
     }
 
-    private void Take(MarkersAnswered answered)
+    private void OnMarkersAnswered(MarkersAnswered answered)
     {
         TransactionMarker marker = answered.Marker;
         for (int i = 0; i < answered.Errors.Count; i++)
         {
-            (TopicPartition partition, KafkaError error) = (marker.Partitions[i], answered.Errors[i]);
+            TopicPartition partition = marker.Partitions[i];
+            KafkaError error = answered.Errors[i];
             Step(() => _core.Marked(marker.TransactionalId, marker.Decision, partition, error));
         }
     }

@@ -27,7 +27,7 @@ internal sealed record TransactionJoined(IReadOnlyList<KafkaError> Errors) : IRp
 
 /// <summary>Finds a transaction's coordinator and the leaders of its partitions, on any node. Thread-safe.</summary>
 internal sealed class TransactionRouter(
-    NodeContext node, PartitionLocator locator, NodeRpcClient calls, CommandRouter commands, LocalCoordinators coordinators,
+    NodeContext node, PartitionLocator locator, NodeRpcClient rpc, CommandRouter commands, LocalCoordinators coordinators,
     MarkerWriter markers)
 {
     private const int ProducerIdsAtOnce = 1_000;
@@ -54,7 +54,7 @@ internal sealed class TransactionRouter(
         if (PartitionOf(join.TransactionalId) is not var (topic, partition)) return Refused(KafkaError.CoordinatorNotAvailable);
         NodeId leader = locator.LeaderOf(new PartitionId(topic.Id, partition));
         if (leader == node.Self) return (await JoinHereAsync(join).ConfigureAwait(false)).Errors;
-        object? answer = await calls.AskAsync(leader, join).ConfigureAwait(false);
+        object? answer = await rpc.AskAsync(leader, join).ConfigureAwait(false);
         if (answer is TransactionJoined joined && joined.Errors.Count == join.Partitions.Count) return joined.Errors;
         return Refused(KafkaError.CoordinatorNotAvailable);
     }
@@ -73,9 +73,9 @@ internal sealed class TransactionRouter(
                     ProducerId = join.ProducerId,
                     ProducerEpoch = join.ProducerEpoch,
                     VerifyOnly = !join.Adds,
-                    Topics = [.. join.Partitions.Select(at => new AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
+                    Topics = [.. join.Partitions.Select(name => new AddPartitionsToTxnRequest.AddPartitionsToTxnTopic
                     {
-                        Name = at.Topic, Partitions = [at.Partition],
+                        Name = name.Topic, Partitions = [name.Partition],
                     })],
                 },
             ],
@@ -94,13 +94,13 @@ internal sealed class TransactionRouter(
         bool isFresh = false;
         for (int i = 0; i < errors.Length; i++)
         {
-            TopicPartition at = marker.Partitions[i];
-            PartitionLocation? location = Locate(at);
+            TopicPartition name = marker.Partitions[i];
+            PartitionLocation? location = Locate(name);
             if (location is null && !isFresh)
             {
                 // The partition is deleted, or this node's metadata is old.
                 isFresh = await RefreshAsync().ConfigureAwait(false);
-                location = Locate(at);
+                location = Locate(name);
             }
 
             if (location is not { Leader.IsSome: true })
@@ -110,9 +110,13 @@ internal sealed class TransactionRouter(
             }
 
             if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerRequest)>? requests))
-                byLeader.Add(location.Leader, requests = []);
+            {
+                requests = [];
+                byLeader.Add(location.Leader, requests);
+            }
+
             requests.Add((i, new MarkerRequest(
-                at.Topic, at.Partition, marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, coordinatorEpoch.Value)
+                name.Topic, name.Partition, marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, coordinatorEpoch.Value)
             {
                 IsRaised = marker.IsRaised,
                 Decision = marker.Decision,
@@ -123,10 +127,10 @@ internal sealed class TransactionRouter(
 
         await Task.WhenAll(byLeader.Select(async leader =>
         {
-            WriteMarkers request = new([.. leader.Value.Select(one => one.Marker)]);
+            WriteMarkers request = new([.. leader.Value.Select(entry => entry.Marker)]);
             object? answer = leader.Key == node.Self
                 ? await markers.WriteAsync(request).ConfigureAwait(false)
-                : await calls.AskAsync(leader.Key, request).ConfigureAwait(false);
+                : await rpc.AskAsync(leader.Key, request).ConfigureAwait(false);
             MarkersWritten? written = answer as MarkersWritten;
             for (int i = 0; i < leader.Value.Count; i++)
             {
@@ -137,8 +141,8 @@ internal sealed class TransactionRouter(
         return errors;
     }
 
-    private PartitionLocation? Locate(TopicPartition at) => node.Metadata.Image.Topics.TryGetValue(at.Topic, out TopicImage? topic)
-        ? locator.Locate(node.Metadata.Image, topic.Id, at.Partition)
+    private PartitionLocation? Locate(TopicPartition name) => node.Metadata.Image.Topics.TryGetValue(name.Topic, out TopicImage? topic)
+        ? locator.Locate(node.Metadata.Image, topic.Id, name.Partition)
         : null;
 
     /// <summary>

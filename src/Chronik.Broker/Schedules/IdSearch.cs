@@ -23,27 +23,32 @@ internal sealed class IdSearch(LocalPartitions partitions, LeaderCalls leaders)
         long clockMs = 0;
         IEnumerable<IGrouping<NodeId, int>> byNode = Enumerable.Range(0, partitionCount).Where(number => number != except.Partition)
             .GroupBy(number => leaders.LeaderOf(new PartitionId(except.Topic, number)));
-        foreach ((int call, KeyId[] some) in ids.Chunk(IdsInCall).Index())
+        foreach ((int chunkIndex, KeyId[] chunk) in ids.Chunk(IdsInCall).Index())
         {
-            FoundIds answer = await JoinAsync(byNode.Select(led => AskAsync(new FindWaiting(except.Topic.Value, [.. led], some))));
+            FoundIds answer = await MergeAsync(byNode.Select(led => AskAsync(new FindWaiting(except.Topic.Value, [.. led], chunk))));
             if (answer.Problem is not null) return answer;
             clockMs = Math.Max(clockMs, answer.ClockMs);
-            found.AddRange(answer.Records.Select(one => one with { Id = (call * IdsInCall) + one.Id }));
+            // A record names its id by the index in the chunk. The caller needs the index among all ids.
+            found.AddRange(answer.Records.Select(record => record with { Id = (chunkIndex * IdsInCall) + record.Id }));
         }
 
         return new(found) { ClockMs = clockMs };
     }
 
-    public async Task<WaitingFound> FindHereAsync(FindWaiting question) =>
-        new(await JoinAsync(question.Partitions.Select(number => FindHereAsync(new(new TopicId(question.Topic), number), question.Ids))));
+    public async Task<WaitingFound> FindHereAsync(FindWaiting question)
+    {
+        TopicId topic = new(question.Topic);
+        IEnumerable<Task<FoundIds>> searches = question.Partitions.Select(number => FindHereAsync(new(topic, number), question.Ids));
+        return new WaitingFound(await MergeAsync(searches));
+    }
 
-    private static async Task<FoundIds> JoinAsync(IEnumerable<Task<FoundIds>> asked)
+    private static async Task<FoundIds> MergeAsync(IEnumerable<Task<FoundIds>> searches)
     {
         List<FoundId> found = [];
         long clockMs = 0;
-        foreach (Task<FoundIds> one in asked.ToList())
+        foreach (Task<FoundIds> search in searches.ToList())
         {
-            FoundIds answer = await one;
+            FoundIds answer = await search;
             if (answer.Problem is not null) return answer;
             clockMs = Math.Max(clockMs, answer.ClockMs);
             found.AddRange(answer.Records);
@@ -52,15 +57,19 @@ internal sealed class IdSearch(LocalPartitions partitions, LeaderCalls leaders)
         return new(found) { ClockMs = clockMs };
     }
 
-    private static FoundIds From(int partition, FoundIds answer) =>
+    private static FoundIds NamePartitionInProblem(int partition, FoundIds answer) =>
         answer.Problem is null ? answer : answer with { Problem = $"partition {partition}: {answer.Problem}" };
 
     private async Task<FoundIds> AskAsync(FindWaiting question)
     {
         PartitionId first = new(new TopicId(question.Topic), question.Partitions[0]);
-        return (await leaders.AskAsync(first, question, FindHereAsync))?.Found ?? From(first.Partition, FoundIds.NoLeader);
+        WaitingFound? answer = await leaders.AskAsync(first, question, FindHereAsync);
+        return answer?.Found ?? NamePartitionInProblem(first.Partition, FoundIds.NoLeader);
     }
 
-    private async Task<FoundIds> FindHereAsync(PartitionId id, KeyId[] ids) =>
-        From(id.Partition, partitions.Find(id) is { View.IsLeader: true } leader ? await leader.FindIdsAsync(ids) : FoundIds.NoLeader);
+    private async Task<FoundIds> FindHereAsync(PartitionId id, KeyId[] ids)
+    {
+        FoundIds found = partitions.Find(id) is { View.IsLeader: true } leader ? await leader.FindIdsAsync(ids) : FoundIds.NoLeader;
+        return NamePartitionInProblem(id.Partition, found);
+    }
 }

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Schedules;
 /// <summary>The services of a node that an <see cref="IdWrite"/> needs.</summary>
 internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Deliveries, TimeProvider Time);
 
-/// <summary>Makes the replacements and cancellations of one batch hold in the schedule's other partitions.</summary>
+/// <summary>Applies the replacements and cancellations of one batch to the records in the schedule's other partitions.</summary>
 /// <remarks>
 /// <code>
 ///   1. find the records with the batch's ids in the other partitions
@@ -34,9 +34,14 @@ internal sealed class IdWrite
     private readonly bool _isTransactional;
     private readonly List<Instruction> _records; // Their offsets count from the batch's start.
 
-    private IdWrite(ScheduleIds node, TopicImage topic, int partition, bool isTransactional, List<Instruction> records) =>
-        (_node, _partition, _partitionCount, _isTransactional, _records) =
-        (node, new PartitionId(topic.Id, partition), topic.Partitions.Length, isTransactional, records);
+    private IdWrite(ScheduleIds node, TopicImage topic, int partition, bool isTransactional, List<Instruction> records)
+    {
+        _node = node;
+        _partition = new PartitionId(topic.Id, partition);
+        _partitionCount = topic.Partitions.Length;
+        _isTransactional = isTransactional;
+        _records = records;
+    }
 
     /// <summary>Why the client must send the batch again; null if it may be appended.</summary>
     public string? Delay { get; private set; } = "the other partitions are not searched for the batch's ids yet";
@@ -46,7 +51,7 @@ internal sealed class IdWrite
     /// <inheritdoc cref="BatchAppend.NotBeforeMs"/>
     public long NotBeforeMs { get; private set; }
 
-    private KeyId[] Ids => field ??= [.. _records.Select(one => one.Id).Distinct(WaitingIds.Comparer)];
+    private KeyId[] Ids => field ??= [.. _records.Select(record => record.Id).Distinct(WaitingIds.Comparer)];
 
     private long NowMs => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -55,12 +60,14 @@ internal sealed class IdWrite
     {
         KeyHash hash = Instruction.HashOf(topic.Id);
         List<Instruction> records = [];
-        (long room, int number) = (ScheduleRules.ExpandedMax(config), 0);
+        long bytesLeft = ScheduleRules.ExpandedMax(config);
+        int number = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
-            room -= record.Bytes;
-            if (room < 0) return null;
-            if (Instruction.Read(record, hash) is { RemovesId: true } one) records.Add(one with { Place = new(0, number) });
+            bytesLeft -= record.Bytes;
+            if (bytesLeft < 0) return null;
+            if (Instruction.Read(record, hash) is { RemovesId: true } instruction)
+                records.Add(instruction with { Place = new(0, number) });
             number++;
         }
 
@@ -104,10 +111,10 @@ internal sealed class IdWrite
     private async Task<string?> TryPrepareAsync()
     {
         FoundIds found = await FindAsync();
-        NotBeforeMs = Plausible(found.ClockMs);
+        NotBeforeMs = ZeroIfFarAhead(found.ClockMs);
         foreach ((Instruction own, FoundId other) in PairsOf(found))
         {
-            NotBeforeMs = Math.Max(NotBeforeMs, Plausible(other.Record.AppendedMs) + 1);
+            NotBeforeMs = Math.Max(NotBeforeMs, ZeroIfFarAhead(other.Record.AppendedMs) + 1);
             if (!_isTransactional) continue;
             Refusal ??= BatchRefusal.Of(
                 (int)own.Place.Offset,
@@ -124,36 +131,47 @@ internal sealed class IdWrite
         HashSet<(int Partition, long Offset)> older = [];
         foreach ((Instruction own, FoundId other) in PairsOf(found))
         {
-            long otherMs = Plausible(other.Record.AppendedMs);
+            long otherMs = ZeroIfFarAhead(other.Record.AppendedMs);
             bool isOtherOlder = (otherMs, other.Partition).CompareTo((appended.LogAppendTimeMs, _partition.Partition)) < 0;
             if (isOtherOlder) older.Add((other.Partition, other.Record.Offset));
             else if (other.Record.Replaces && !own.IsCancellation)
                 older.Add((_partition.Partition, appended.BaseOffset.Value + own.Place.Offset));
         }
 
-        List<Task<string?>> sent = [.. older.GroupBy(one => one.Partition, one => one.Offset).Select(CancelAsync)];
-        foreach (Task<string?> one in sent) problem = await one ?? problem;
+        List<Task<string?>> sent = [.. older.GroupBy(record => record.Partition, record => record.Offset).Select(CancelAsync)];
+        foreach (Task<string?> cancellation in sent)
+            if (await cancellation is { } failure) problem = failure;
         return problem;
     }
 
     private Task<FoundIds> FindAsync() => _node.Search.FindAsync(_partition, _partitionCount, Ids);
 
-    /// <summary>Records with different keys may have the same id, if they are in different partitions.</summary>
-    private IEnumerable<(Instruction Own, FoundId Other)> PairsOf(FoundIds found) => Enumerable.Reverse(_records)
-        .DistinctBy(own => (own.Id, own.Key))
-        .Join(found.Records, own => own.Id, other => Ids[other.Id], (own, other) => (Own: own, Other: other), WaitingIds.Comparer)
-        .Where(pair => pair.Own.Key == 0 || pair.Other.Record.Key == 0 || pair.Own.Key == pair.Other.Record.Key);
+    /// <summary>Pairs the batch's last record for each id and key with the records that it matches in other partitions.</summary>
+    private IEnumerable<(Instruction Own, FoundId Other)> PairsOf(FoundIds found)
+    {
+        IEnumerable<Instruction> latest = Enumerable.Reverse(_records).DistinctBy(own => (own.Id, own.Key));
+        ILookup<KeyId, FoundId> othersById = found.Records.ToLookup(other => Ids[other.Id], WaitingIds.Comparer);
+        foreach (Instruction own in latest)
+        {
+            foreach (FoundId other in othersById[own.Id])
+            {
+                // Records with different keys may have the same id, if they are in different partitions.
+                bool keysDiffer = own.Key != 0 && other.Record.Key != 0 && own.Key != other.Record.Key;
+                if (!keysDiffer) yield return (own, other);
+            }
+        }
+    }
 
     /// <summary>A timestamp in the distant future is from before the clock was set back.</summary>
-    private long Plausible(long timeMs) => timeMs > NowMs + SkewMaxMs ? 0 : timeMs;
+    private long ZeroIfFarAhead(long timeMs) => timeMs > NowMs + SkewMaxMs ? 0 : timeMs;
 
     private async Task<string?> CancelAsync(IGrouping<int, long> offsets)
     {
-        foreach (long[] some in offsets.Chunk(CancellationsInBatch))
+        foreach (long[] chunk in offsets.Chunk(CancellationsInBatch))
         {
             RecordBatchBuilder batch = new();
             RecordRewriter records = new();
-            foreach (long offset in some)
+            foreach (long offset in chunk)
             {
                 records.BeginEmpty();
                 records.AddHeader(ScheduleHeaders.CancelOffset, "", offset);

@@ -6,7 +6,7 @@ internal sealed class FairTurns(int turns, int forOneUser)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, User> _users = [];
-    private long _clock;
+    private long _sequence;
     private int _taken;
 
     /// <summary>Call <see cref="Leave"/> afterwards, unless the task is cancelled.</summary>
@@ -15,10 +15,16 @@ internal sealed class FairTurns(int turns, int forOneUser)
         if (stop.IsCancellationRequested) return Task.FromCanceled(stop);
         lock (_lock)
         {
-            if (!_users.TryGetValue(name, out User? user)) _users[name] = user = new User { Since = ++_clock };
+            if (!_users.TryGetValue(name, out User? user))
+            {
+                user = new User { Since = NextSequence() };
+                _users[name] = user;
+            }
+
             LinkedListNode<Waiter> place = user.Waiting.AddLast(new Waiter());
             Serve();
-            if (place.List is not null) place.Value.OnStop = stop.Register(() => Withdraw(name, place, stop));
+            bool isStillWaiting = place.List is not null;
+            if (isStillWaiting) place.Value.OnStop = stop.Register(() => Withdraw(name, place, stop));
             return place.Value.Task;
         }
     }
@@ -29,7 +35,7 @@ internal sealed class FairTurns(int turns, int forOneUser)
         {
             _taken--;
             _users[name].Taken--;
-            _users[name].Since = ++_clock;
+            _users[name].Since = NextSequence();
             ForgetIfIdle(name);
             Serve();
         }
@@ -45,6 +51,8 @@ internal sealed class FairTurns(int turns, int forOneUser)
         }
     }
 
+    private long NextSequence() => ++_sequence;
+
     private void ForgetIfIdle(string name)
     {
         if (_users[name] is { Taken: 0, Waiting.Count: 0 }) _users.Remove(name);
@@ -53,7 +61,8 @@ internal sealed class FairTurns(int turns, int forOneUser)
     private void Serve()
     {
         if (_taken == turns) return;
-        User? next = _users.Values.Where(one => one.Waiting.Count > 0 && one.Taken < forOneUser).MinBy(one => (one.Taken, one.Since));
+        IEnumerable<User> eligible = _users.Values.Where(user => user.Waiting.Count > 0 && user.Taken < forOneUser);
+        User? next = eligible.MinBy(user => (user.Taken, user.Since));
         if (next is null) return;
         Waiter waiter = next.Waiting.First!.Value;
         next.Waiting.RemoveFirst();

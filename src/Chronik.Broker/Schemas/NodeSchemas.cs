@@ -26,8 +26,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     public SchemaMemory Memory { get; } = new(memory);
 
     /// <summary>A schema can make work slow. Such work must leave processors to Raft.</summary>
-    public SchemaWork Work { get; } =
-        new((int)Math.Max(1, Math.Min(Environment.ProcessorCount / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapForEachJob)));
+    public SchemaWork Work { get; } = new(ProcessorsForWork());
 
     /// <summary>The memory of the schemas and settings that this node has read.</summary>
     public long Bytes => follower.State?.Image.Bytes ?? 0;
@@ -78,6 +77,12 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             }
         }, stop);
 
+    private static int ProcessorsForWork()
+    {
+        long jobsThatFit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapForEachJob;
+        return (int)Math.Max(1, Math.Min(Environment.ProcessorCount / 2, jobsThatFit));
+    }
+
     /// <summary>False if the records are certainly not written, and never will be.</summary>
     private async Task<bool> TryWriteAsync(RegistryState state, IReadOnlyList<SchemaRecord> records, Attempts attempts)
     {
@@ -91,7 +96,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
         if (SchemasTopic.Flaw(topic.Partitions.Length, topic.Configs) is { } flaw)
             throw new RegistryException(RegistryErrors.StoreError, flaw);
         AppendSchemas append = new(topic.Id.Value, state.End, records);
-        for (bool mayBeWritten = false; ;)
+        bool mayBeWritten = false;
+        while (true)
         {
             SchemasAppended result = await log.AppendAsync(append).WaitAsync(attempts.Stop);
             if (result.Error == KafkaError.None) return true;
@@ -99,7 +105,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             if (result.Error == KafkaError.MessageTooLarge)
                 throw new RegistryException(RegistryErrors.SchemaTooLarge, $"The topic {topic.Name} refuses: {result.Message}.");
 
-            // An answer may be lost although the records are committed. The records that have got the offset tell.
+            // An answer may be lost although the records are committed. So read which records are at the offset.
             mayBeWritten |= result.Error != KafkaError.OffsetOutOfRange;
             ReadSchemas read = new(append.Topic, append.Offset);
             SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop);

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Schemas;
 /// <param name="Topic">Null while the topic does not exist.</param>
 internal sealed record RegistryState(RegistryImage Image, TopicImage? Topic, long End);
 
-/// <summary>Keeps this node's copy of the registry. It reads only when asked, so an idle registry wakes nothing. Thread-safe.</summary>
+/// <summary>Keeps this node's image of the registry. It reads only when asked, so an idle registry wakes nothing. Thread-safe.</summary>
 /// <param name="readMetadata">Returns all committed metadata; null without a controller.</param>
 internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<MetadataImage?>> readMetadata, ILoggingAdapter logger)
 {
@@ -35,7 +35,9 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
     {
         lock (_lock)
         {
-            if (_waitingRound is null) _lastRound = _waitingRound = RunAfterAsync(_lastRound);
+            if (_waitingRound is not null) return _waitingRound;
+            _waitingRound = RunAfterAsync(_lastRound);
+            _lastRound = _waitingRound;
             return _waitingRound;
         }
     }

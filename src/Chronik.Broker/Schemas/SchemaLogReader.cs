@@ -6,18 +6,22 @@ namespace Chronik.Broker.Schemas;
 /// <param name="warn">Gets a line for a record that is skipped.</param>
 internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
 {
-    private (int Epoch, long TombstonesTo) _source;
+    private (int Epoch, long TombstonesTo) _source; // Of the last page. It changes with a new leader, and with a compaction.
 
     public Guid Topic => topic;
 
-    /// <summary>A compacted log shows a state that has existed only at its end, so use this only there.</summary>
+    /// <summary>Valid only once the end of the log is reached: a part of a compacted log may show a state that never existed.</summary>
     public RegistryImage Image { get; private set; } = RegistryImage.Empty;
 
     /// <summary>The offset of the next page.</summary>
     public long Next { get; private set; }
 
     /// <summary>Sets <see cref="RegistryImage.SkippedIds"/>. The image stays the same object while nothing changes.</summary>
-    public RegistryImage Skipping(int ids) => Image = Image.Skipping(ids);
+    public RegistryImage Skipping(int ids)
+    {
+        Image = Image.Skipping(ids);
+        return Image;
+    }
 
     /// <summary>Applies the page that was read from <see cref="Next"/>. True if it reaches the end of the log.</summary>
     public bool Take(SchemaPage page)
@@ -26,7 +30,8 @@ internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
         bool mayLackTombstones = Next > 0 && Next < page.TombstonesTo && _source != (page.Epoch, page.TombstonesTo);
         if (mayLackTombstones)
         {
-            (Image, Next) = (RegistryImage.Empty, 0);
+            Image = RegistryImage.Empty;
+            Next = 0;
             return false;
         }
 

@@ -19,8 +19,11 @@ internal sealed record AppendSchemas(Guid Topic, long Offset, IReadOnlyList<Sche
     }
 
     /// <summary>True if a page that was read from <see cref="Offset"/> begins with these records.</summary>
-    public bool IsIn(SchemaPage page) => page.Records.Count >= Records.Count && Records.Zip(page.Records).All(pair =>
-        pair.First.Key.AsSpan().SequenceEqual(pair.Second.Key) && pair.First.Value.AsSpan().SequenceEqual(pair.Second.Value));
+    public bool IsIn(SchemaPage page) =>
+        page.Records.Count >= Records.Count && Records.Zip(page.Records).All(pair => AreEqual(pair.First, pair.Second));
+
+    private static bool AreEqual(SchemaRecord first, SchemaRecord second) =>
+        first.Key.AsSpan().SequenceEqual(second.Key) && first.Value.AsSpan().SequenceEqual(second.Value);
 }
 
 internal sealed record SchemasAppended(KafkaError Error, string? Message) : IRpcMessage;

@@ -8,11 +8,11 @@ namespace Chronik.Broker.Schemas;
 internal sealed class SchemaWork(int processors)
 {
     /// <summary>Paused work keeps its thread and its memory, so only this much work may begin beyond the processors.</summary>
-    private const int Paused = 3;
+    private const int MaxPaused = 3;
 
     private const int SliceMs = 10;
 
-    private readonly FairTurns _begun = new(processors + Paused, processors);
+    private readonly FairTurns _begun = new(processors + MaxPaused, processors);
     private readonly FairTurns _running = new(processors, processors);
 
     /// <summary>Runs work in the thread pool.</summary>
@@ -33,28 +33,29 @@ internal sealed class SchemaWork(int processors)
 
     private T RunInSlices<T>(string user, Func<T> work, Action<TimeSpan> charge, CancellationToken stop)
     {
-        long since = Stopwatch.GetTimestamp();
+        long sliceBegan = Stopwatch.GetTimestamp();
         long dueMs = Environment.TickCount64 + SliceMs; // This clock is cheap enough for each record.
         try
         {
-            return Checkpoint.Run(work, GiveWay);
+            return Checkpoint.Run(work, YieldIfDue);
         }
         finally
         {
             _running.Leave(user);
-            charge(Stopwatch.GetElapsedTime(since));
+            charge(Stopwatch.GetElapsedTime(sliceBegan));
         }
 
-        void GiveWay()
+        void YieldIfDue()
         {
             if (Environment.TickCount64 < dueMs) return;
             stop.ThrowIfCancellationRequested();
-            charge(Stopwatch.GetElapsedTime(since));
+            charge(Stopwatch.GetElapsedTime(sliceBegan));
             _running.Leave(user);
 
             // The thread pool adds a thread for each one that waits for a task.
             _running.EnterAsync(user, CancellationToken.None).Wait(CancellationToken.None);
-            (since, dueMs) = (Stopwatch.GetTimestamp(), Environment.TickCount64 + SliceMs);
+            sliceBegan = Stopwatch.GetTimestamp();
+            dueMs = Environment.TickCount64 + SliceMs;
         }
     }
 }
