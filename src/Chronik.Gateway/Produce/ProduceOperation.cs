@@ -1,23 +1,19 @@
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Schedules;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.FatalAnswers;
-using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
-using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
 namespace Chronik.Gateway.Produce;
 
 /// <summary>
-/// One produce request, from decoding to the response: validates each batch, appends it to its partition, and answers once all
-/// partitions have answered.
+/// One produce request, from decoding to the response: routes each batch to its partition or to another leader, and answers once all
+/// have answered. <see cref="ProduceRules"/> decides which batches are accepted.
 /// </summary>
 /// <remarks>
 /// Partitions call <see cref="Appended"/> on their own threads, which only stores the result. The response is made on the connection's
@@ -34,10 +30,7 @@ internal sealed class ProduceOperation(
     private const int ShortestTimeoutMs = 500;
 
     private readonly List<ProduceSlot> _slots = SlotsFor(body);
-    private readonly bool _isForwarded = Forwarder.IsForwarded(request.ClientId);
-    private TransactionConfirmation? _transaction; // For a request with a transactional id.
-    private SchemaValidation? _schemas; // For a request with a topic that demands schemas.
-    private IdWrites? _ids; // For a request with a schedule of several partitions.
+    private ProduceRules _rules = new(services, body, request, access);
     private ForwardedProduce? _toForward; // For batches of other leaders.
     private int _pending = 1;
     private int _answered;
@@ -47,29 +40,19 @@ internal sealed class ProduceOperation(
     // Only acks=all has a deadline, so other requests save reading the clock.
     public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
 
-    /// <summary>True when the request has a transactional id.</summary>
-    private bool IsTransactional => body.TransactionalId is not null;
-
-    /// <summary>Asks the transaction's coordinator, checks schemas, and looks for the ids of scheduled records.</summary>
+    /// <summary>Starts the checks that must complete before <see cref="Start"/>.</summary>
     public Task ConfirmAsync()
     {
         request.Operation = this;
         if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
-        if (access is { Refusal: not KafkaError.None }) return Task.CompletedTask;
-        if (IsTransactional) _transaction = new TransactionConfirmation(services, body, request, access);
-        Task confirmed = _transaction?.ConfirmAsync() ?? Task.CompletedTask;
-        PrepareIds();
-        if (_ids is not null) confirmed = Task.WhenAll(confirmed, _ids.Prepared);
-        if (!SchemaValidation.IsNeeded(services, body, request)) return confirmed;
-        _schemas = new SchemaValidation(services, body, request);
-        return Task.WhenAll(confirmed, _schemas.RunAsync(access));
+        return _rules.ConfirmAsync(this);
     }
 
     /// <summary>The client disconnected, or the request timed out, before <see cref="Start"/>.</summary>
     public void Dispose()
     {
         _isDropped = true;
-        _schemas?.Cancel();
+        _rules.Cancel();
         CompletePending();
     }
 
@@ -82,7 +65,7 @@ internal sealed class ProduceOperation(
             return;
         }
 
-        KafkaError refused = CheckRequest();
+        KafkaError refused = _rules.CheckRequest();
         int slot = 0;
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
         {
@@ -171,24 +154,6 @@ internal sealed class ProduceOperation(
     private static long DueAfter(TimeProvider time, int timeoutMs) =>
         time.GetTimestamp() + (Math.Max(timeoutMs, ShortestTimeoutMs) * time.TimestampFrequency / 1000);
 
-    private void PrepareIds()
-    {
-        int slot = 0;
-        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
-        {
-            if (access?.IsDenied(topic) != true && ImageOf(topic) is { } image && ScheduleConfigs.SharesIds(services.Node.Metadata, image))
-                (_ids ??= new IdWrites(services, request, this)).Prepare(slot, image, topic.PartitionData);
-            slot += topic.PartitionData.Count;
-        }
-    }
-
-    private KafkaError CheckRequest()
-    {
-        if (access is { Refusal: not KafkaError.None }) return access.Refusal;
-        if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Compacting) return KafkaError.InvalidTxnState;
-        return body.Acks is >= (short)RequiredAcks.All and <= (short)RequiredAcks.Leader ? KafkaError.None : KafkaError.InvalidRequiredAcks;
-    }
-
     // An error with one batch does not affect the others.
     private void AppendOrRefuse(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
@@ -207,90 +172,32 @@ internal sealed class ProduceOperation(
     private void Append(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
         ProduceSlot state = _slots[slot];
-        (Partition? partition, KafkaError error) = request.Version >= FirstVersionWithTopicIds
-            ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
-            : services.Node.FindHere(topic.Name, data.Index);
-        if (access is not null && ScheduleAccess.TargetOf(ImageOf(topic)) is { } target && !access.Allows(AclOperation.Write, target))
-        {
-            state.Refuse(KafkaError.TopicAuthorizationFailed, "writing to a schedule also needs Write on its schedule.target");
-            return;
-        }
+        (Partition? partition, KafkaError error) = topic.FindPartition(data.Index, services.Node, request.Version);
+        if (!_rules.Admit(topic, data, state)) return;
 
-        if (services.Quotas.IsUsed && ScheduleAccess.TargetOf(ImageOf(topic)) is not null)
-            request.ScheduledBytes += request.SliceOf(data.Records).Length;
-        bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
-        if (mayForward
-            && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)
-        {
-            _toForward ??= new ForwardedProduce(services, body, request, _slots, CompletePending);
-            _toForward.Add(slot, partitionId, topic, data, link);
-            return;
-        }
-
+        bool mayForward = services.Settings.Forward && !_rules.IsForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
+        if (mayForward && TryForward(slot, topic, data, partition)) return;
         if (partition is null)
         {
             state.Refuse(error, null);
             return;
         }
 
-        if (TopicNames.IsInternal(partition.Name.Topic))
-        {
-            state.Refuse(KafkaError.InvalidTopicException, "clients cannot write to an internal topic");
-            return;
-        }
-
-        BufferSlice batch = request.SliceOf(data.Records);
-        TopicConfig config = partition.View.Config;
-        error = ProducedBatch.Validate(services, request.Version, batch, config, state);
-        if (error != KafkaError.None) return;
-        RecordBatchView header = new(batch.Span);
-        state.Producer = (header.ProducerId, header.ProducerEpoch, header.BaseSequence);
-        (error, string? refusal) = CheckTransaction(slot, header);
-        if (error is not (KafkaError.None or KafkaError.NotEnoughReplicas))
-        {
-            state.Refuse(error, refusal);
-            return;
-        }
-
-        PooledBuffer? compressed = null;
-        if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != header.Compression)
-        {
-            compressed = ProducedBatch.Compress(services, batch, codec, config, state);
-            if (compressed is null) return;
-            batch = compressed.Slice(0, compressed.Length);
-        }
-
-        SchemaVerdict verdict = _schemas?.VerdictOf(slot) ?? SchemaVerdict.Unchecked(config);
-        IdWrite? ids = _ids?.Find(slot);
-        AppendRequest append = new(batch, (RequiredAcks)body.Acks, ids is null ? this : _ids, slot)
-        {
-            IsForwarded = _isForwarded,
-            ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = refusal ?? verdict.Delay ?? ids?.Delay,
-            Invalid = verdict.Refusal ?? ids?.Refusal,
-            NotBeforeMs = ids?.NotBeforeMs ?? 0,
-            MayRead = config.KeyIndex == KeyIndexMode.Versions && MayRead(partition.Name.Topic),
-        };
+        AppendRequest? append = _rules.PrepareAppend(partition, data, slot, state, this, out PooledBuffer? compressed);
+        if (append is null) return;
         Interlocked.Increment(ref _pending);
         partition.Append(append);
         compressed?.Release();
     }
 
-    /// <summary>The reason why a batch cannot belong to its transaction; no error when it can be tried.</summary>
-    private (KafkaError Error, string? Message) CheckTransaction(int slot, in RecordBatchView batch)
+    /// <summary>False if this node must append or refuse the batch itself.</summary>
+    private bool TryForward(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, Partition? partition)
     {
-        if (!batch.IsTransactional) return default;
-        if (!IsTransactional) return (KafkaError.InvalidTxnState, "the request of a transaction needs a transactional id");
-        return _transaction?.Check(slot) ?? default;
+        if (ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId id) is not { } link) return false;
+        _toForward ??= new ForwardedProduce(services, body, request, _slots, CompletePending);
+        _toForward.Add(slot, id, topic, data, link);
+        return true;
     }
-
-    private TopicImage? ImageOf(ProduceRequest.TopicProduceData topic) => request.Version >= FirstVersionWithTopicIds
-        ? services.Node.Metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId))
-        : services.Node.Metadata.Topics.GetValueOrDefault(topic.Name);
-
-    /// <summary>A forwarded request has the permissions of a node, not those of its client.</summary>
-    private bool MayRead(string topic) =>
-        access is null || (!_isForwarded && access.Allows(AclOperation.Read, AclResource.Topic(topic), isAudited: false));
 
     private void CompletePending()
     {
@@ -326,7 +233,7 @@ internal sealed class ProduceOperation(
     {
         bool isBadRecord = slot.Result is { Error: KafkaError.InvalidRecord, BadRecord: not null }; // librdkafka may not show the cause.
         if (!isBadRecord && !FatalAnswer.IsFatal(slot.Result.Error)) return;
-        TopicPartition partition = new(ImageOf(topic)?.Name ?? topic.Name, index);
+        TopicPartition partition = new(topic.FindImage(services.Node, request.Version)?.Name ?? topic.Name, index);
         FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
 
         // Only an authorized batch has a producer. A client without permission must not reach a coordinator.

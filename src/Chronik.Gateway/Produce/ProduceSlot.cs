@@ -4,6 +4,9 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Produce;
 
+/// <summary>The producer fields of a batch's header.</summary>
+internal readonly record struct BatchProducer(long Id, short Epoch, int Sequence);
+
 /// <summary>The result for one batch of a produce request.</summary>
 internal sealed class ProduceSlot
 {
@@ -21,7 +24,7 @@ internal sealed class ProduceSlot
     public IReadOnlyList<int> BadRecords { get; private set; } = [];
 
     /// <summary>From the header of a valid batch, for the log: the batch is gone when the answer is made.</summary>
-    public (long Id, short Epoch, int Sequence)? Producer { get; set; }
+    public BatchProducer? Producer { get; set; }
 
     /// <summary>Call once, from any thread.</summary>
     public void Answer(in AppendResult result)

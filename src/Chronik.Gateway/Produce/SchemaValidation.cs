@@ -12,6 +12,7 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Produce;
 
+/// <summary>The result of checking one batch against its schemas. The default value accepts the batch.</summary>
 /// <param name="Refusal">Why the batch is invalid.</param>
 /// <param name="Delay">Why the batch could not be checked. The client then sends it again.</param>
 internal readonly record struct SchemaVerdict(BatchRefusal? Refusal, string? Delay = null)
@@ -43,8 +44,11 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
             if (access?.IsDenied(topic) != true && FindValidated(services, topic, request) is { } image)
             {
                 foreach ((int i, ProduceRequest.PartitionProduceData data) in topic.PartitionData.Index())
-                    if (services.Node.Find(image.Id, data.Index) is { } partition && request.SliceOf(data.Records) is { Length: > 0 } batch)
-                        _verdicts[first + i] = JudgeAsync(image, batch, partition.View.Config.MaxMessageBytes);
+                {
+                    if (services.Node.Find(image.Id, data.Index) is not { } partition) continue;
+                    BufferSlice batch = request.SliceOf(data.Records);
+                    if (batch.Length > 0) _verdicts[first + i] = ValidateAsync(image, batch, partition.View.Config.MaxMessageBytes);
+                }
             }
 
             first += topic.PartitionData.Count;
@@ -61,15 +65,12 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
 
     private static TopicImage? FindValidated(GatewayServices services, ProduceRequest.TopicProduceData topic, Request request)
     {
-        MetadataImage metadata = services.Node.Metadata;
-        TopicImage? image = request.Version >= ProduceOperation.FirstVersionWithTopicIds
-            ? metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId))
-            : metadata.Topics.GetValueOrDefault(topic.Name);
+        TopicImage? image = topic.FindImage(services.Node, request.Version);
         return image is { Configs.IsEmpty: false } && SchemaConfigs.ChecksOf(image.Configs) != SchemaChecks.None ? image : null;
     }
 
-    // ProducedBatch refuses a batch that is too large or damaged, and names the cause. Such a verdict only must not let it pass.
-    private async Task<SchemaVerdict> JudgeAsync(TopicImage topic, BufferSlice batch, int maxBytes)
+    // ProducedBatch refuses a batch that is too large or damaged, and names the cause. Here it is enough not to accept it.
+    private async Task<SchemaVerdict> ValidateAsync(TopicImage topic, BufferSlice batch, int maxBytes)
     {
         if (batch.Length > maxBytes) return SchemaVerdict.Retry("the batch is too large");
         batch.Retain(); // The request ends early if its client disconnects.
@@ -79,6 +80,8 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
             RegistryImage recent = await schemas.RecentAsync(_ended.Token).ConfigureAwait(false);
             (SchemaVerdict verdict, bool lacksSchema) = await CheckAsync(recent, topic, batch).ConfigureAwait(false);
             if (!lacksSchema) return verdict;
+
+            // The schema may be newer than this node's image of the registry.
             RegistryImage current = await schemas.ReadAsync(image => image, _ended.Token).ConfigureAwait(false);
             return current == recent ? verdict : (await CheckAsync(current, topic, batch).ConfigureAwait(false)).Verdict;
         }
@@ -111,7 +114,7 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
         ConnectionQuota quota = request.Connection.Quota;
         Principal user = request.Connection.Principal;
 
-        // Where the connection does not tell who has sent a batch, the topics take turns.
+        // Users take turns at the validation threads. If the user is not known, the topics take turns instead.
         string turns = user == Principal.Anonymous || quota.IsExempt(request) ? $"records for {topic.Name}" : $"records of {user}";
         return await services.Schemas!.Value.Work
             .RunAsync(turns, () => Check(parts, batch), time => quota.CountWork(request, time), _ended.Token).ConfigureAwait(false);

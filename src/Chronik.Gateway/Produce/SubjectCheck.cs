@@ -12,7 +12,7 @@ internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, str
 
     private readonly string _subject = RecordSchemas.SubjectOf(topic, isKey);
     private readonly Dictionary<SchemaId, ParsedSchema?> _known = [];
-    private readonly int[] _message = parser is null ? [] : new int[SchemaLimits.Depth];
+    private readonly int[] _messageIndexes = parser is null ? [] : new int[SchemaLimits.Depth];
 
     /// <summary>True if a record was refused for a schema that a newer image may have.</summary>
     public bool LacksSchema { get; private set; }
@@ -32,12 +32,13 @@ internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, str
             LacksSchema = stored is null;
             if (stored is null) return $"its {Part} names schema {prefix.Id}, which is not a version of the subject {_subject}";
             if (parser is not null && _known.Count == KnownMax) _known.Clear();
-            _known[prefix.Id] = schema = parser?.Parse(image, stored);
+            schema = parser?.Parse(image, stored);
+            _known[prefix.Id] = schema;
         }
 
         if (schema is null) return null;
-        string? problem = prefix.TryOpen(schema, _message, out int length, out ReadOnlySpan<byte> data)
-            ? schema.Validate(data, _message.AsSpan(0, length))
+        string? problem = prefix.TryOpen(schema, _messageIndexes, out int length, out ReadOnlySpan<byte> data)
+            ? schema.Validate(data, _messageIndexes.AsSpan(0, length))
             : "the indexes of its Protobuf message are damaged";
         return problem is null ? null : $"its {Part} does not fit schema {prefix.Id}: {problem}";
     }

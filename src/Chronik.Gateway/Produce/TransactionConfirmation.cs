@@ -1,7 +1,6 @@
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
-using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -27,22 +26,13 @@ internal sealed class TransactionConfirmation(
     public Task ConfirmAsync()
     {
         List<Task>? asked = null;
-        int slot = 0;
-        foreach (IGrouping<(long ProducerId, short Epoch), Unconfirmed> producer in Unknown().GroupBy(one => one.Producer))
+        foreach (IGrouping<(long ProducerId, short Epoch), Unconfirmed> producer in UnconfirmedBatches().GroupBy(batch => batch.Producer))
         {
             _confirmations ??= new Confirmation?[body.TopicData.Sum(topic => topic.PartitionData.Count)];
             (asked ??= []).Add(ConfirmAsync(producer.Key, [.. producer], _confirmations));
         }
 
         return asked is null ? Task.CompletedTask : Task.WhenAll(asked);
-
-        IEnumerable<Unconfirmed> Unknown()
-        {
-            foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
-                foreach (ProduceRequest.PartitionProduceData data in topic.PartitionData)
-                    if (FindUnconfirmed(slot++, topic, data) is { } one && access?.IsDenied(topic) != true)
-                        yield return one;
-        }
     }
 
     /// <summary>The reason why a batch cannot belong to its transaction; no error when it can be tried.</summary>
@@ -67,11 +57,22 @@ internal sealed class TransactionConfirmation(
     public static KafkaError ForClient(KafkaError error, short version) =>
         error == KafkaError.InvalidTxnState && version >= AbortableSince ? KafkaError.TransactionAbortable : error;
 
+    private IEnumerable<Unconfirmed> UnconfirmedBatches()
+    {
+        int slot = 0;
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            foreach (ProduceRequest.PartitionProduceData data in topic.PartitionData)
+            {
+                if (FindUnconfirmed(slot, topic, data) is { } batch && access?.IsDenied(topic) != true) yield return batch;
+                slot++;
+            }
+        }
+    }
+
     private Unconfirmed? FindUnconfirmed(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
     {
-        (Partition? partition, _) = request.Version >= ProduceOperation.FirstVersionWithTopicIds
-            ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
-            : services.Node.FindHere(topic.Name, data.Index);
+        (Partition? partition, _) = topic.FindPartition(data.Index, services.Node, request.Version);
         BufferSlice records = request.SliceOf(data.Records);
         if (partition is null) return null;
         PartitionView view = partition.View;
@@ -87,7 +88,7 @@ internal sealed class TransactionConfirmation(
     {
         JoinTransaction join = new(
             body.TransactionalId!, producer.ProducerId, producer.Epoch, request.Version >= AddsSince,
-            partitions.ConvertAll(one => one.Partition));
+            partitions.ConvertAll(batch => batch.Partition));
         IReadOnlyList<KafkaError> errors = await services.Node.JoinTransactionAsync(join).ConfigureAwait(false);
         for (int i = 0; i < partitions.Count; i++) confirmations[partitions[i].Slot] = new Confirmation(partitions[i].At, errors[i]);
     }
