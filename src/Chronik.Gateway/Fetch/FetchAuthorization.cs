@@ -12,7 +12,8 @@ internal static class FetchAuthorization
     public static bool[]? FindDenied(RequestAccess<FetchResponse> access, FetchRequest body, List<FetchItem> items)
     {
         bool[]? denied = null;
-        if (body.ReplicaId >= 0 || body.ReplicaState.ReplicaId >= 0)
+        bool claimsToBeReplica = body.ReplicaId >= 0 || body.ReplicaState.ReplicaId >= 0;
+        if (claimsToBeReplica)
         {
             if (access.Allows(AclOperation.ClusterAction, AclResource.Cluster)) return null;
             denied = new bool[items.Count];
@@ -25,8 +26,11 @@ internal static class FetchAuthorization
         {
             // Partitions of a topic mostly come together.
             FetchKey key = items[i].Key;
-            if (i == 0 || key.Name != items[i - 1].Key.Name || key.Id != items[i - 1].Key.Id) isDenied = !MayRead(access, key);
-            if (isDenied) (denied ??= new bool[items.Count])[i] = true;
+            bool isNextTopic = i == 0 || key.Name != items[i - 1].Key.Name || key.Id != items[i - 1].Key.Id;
+            if (isNextTopic) isDenied = !MayRead(access, key);
+            if (!isDenied) continue;
+            denied ??= new bool[items.Count];
+            denied[i] = true;
         }
 
         return denied;

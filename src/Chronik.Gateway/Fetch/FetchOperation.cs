@@ -9,21 +9,24 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Fetch;
 
+/// <summary>The partitions that a fetch reads, and its session, if it has one.</summary>
+/// <param name="IsIncremental">True if the response leaves out the partitions without changes.</param>
+internal readonly record struct FetchScope(List<FetchItem> Items, FetchSession? Session, bool IsIncremental);
+
 /// <summary>
 /// One fetch, from its start to its answer. Reads the available records. If the client wants more, waits for a partition's high watermark,
 /// the confirmation of a follower read, or the timeout, and reads again.
 /// </summary>
 /// <remarks>Runs on its connection's thread. Only <see cref="Wake"/> is called on others, and just posts a message.</remarks>
 internal sealed class FetchOperation(
-    GatewayServices services, FetchRequest body, Request request, List<FetchItem> items, FetchSession? session, bool isIncremental,
-    RequestAccess<FetchResponse>? access)
+    GatewayServices services, FetchRequest body, Request request, FetchScope scope, RequestAccess<FetchResponse>? access)
     : IFetchWaiter, IConnectionWork, IDisposable, IDeadLetterSuppression
 {
     public const sbyte ReadCommitted = 1;
     public const short FirstVersionWithTopicIds = 13;
 
-    private readonly bool[]? _denied = access is null ? null : FetchAuthorization.FindDenied(access, body, items);
-    private readonly List<FetchResult> _results = new(items.Count);
+    private readonly bool[]? _denied = access is null ? null : FetchAuthorization.FindDenied(access, body, scope.Items);
+    private readonly List<FetchResult> _results = new(scope.Items.Count);
     private FetchReader? _reader;
     private ICancelable? _timer;
     private TimeSpan _timerDue;
@@ -37,7 +40,7 @@ internal sealed class FetchOperation(
 
     public Request Request => request;
 
-    public List<FetchItem> Items => items;
+    public List<FetchItem> Items => scope.Items;
 
     public long StartedAt { get; } = services.Time.GetTimestamp();
 
@@ -95,11 +98,12 @@ internal sealed class FetchOperation(
         return true;
     }
 
-    // The client asks again after its pause, then also for a session: it takes no session from an answer without partitions.
+    // Clients ignore a new session in an answer without partitions, so it is closed. They open another one after their pause.
     private FetchResponse RespondWithPause()
     {
         foreach (FetchResult result in _results) result.Data.Records?.Dispose();
-        if (session is null || isIncremental) return new FetchResponse { SessionId = session?.Id ?? 0 };
+        FetchSession? session = scope.Session;
+        if (session is null || scope.IsIncremental) return new FetchResponse { SessionId = session?.Id ?? 0 };
         services.Sessions.Close(session.Id);
         return new FetchResponse();
     }
@@ -159,6 +163,7 @@ internal sealed class FetchOperation(
     private FetchResponse Respond()
     {
         foreach (FetchResult result in _results) services.Metrics.Fetched(result.Data.ErrorCode);
+        FetchSession? session = scope.Session;
         FetchResponse response = new() { SessionId = session?.Id ?? 0 };
         if (session is null)
         {
@@ -169,7 +174,7 @@ internal sealed class FetchOperation(
             lock (session.Gate)
             {
                 foreach (FetchResult result in _results)
-                    if (HasChanged(result) || !isIncremental) Add(response, result);
+                    if (HasChanged(result) || !scope.IsIncremental) Add(response, result);
             }
         }
 
@@ -192,7 +197,7 @@ internal sealed class FetchOperation(
             item.SentLogStart = new KafkaOffset(data.LogStartOffset);
         }
 
-        if (hasRecords) session!.MoveToEnd(item);
+        if (hasRecords) scope.Session!.MoveToEnd(item);
         return hasChanged;
     }
 

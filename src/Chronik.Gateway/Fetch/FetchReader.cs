@@ -28,7 +28,7 @@ internal sealed class FetchReader(FetchOperation operation)
     /// <summary>Bytes of records that were found.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>True if the client may not move past an empty batch.</summary>
+    /// <summary>True if the client may not advance past an empty batch.</summary>
     public bool IsOlderClient => Request.Version < FirstVersionPastEmptyBatches;
 
     /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
@@ -74,7 +74,7 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     /// <summary>
-    /// Adds a partition's batches to <see cref="Bytes"/>. A lone empty batch does not count for older clients: some do not move past it,
+    /// Adds a partition's batches to <see cref="Bytes"/>. A lone empty batch does not count for older clients: some do not get past it,
     /// and would ask again without a pause.
     /// </summary>
     public bool TryCount(Records records)
@@ -143,10 +143,12 @@ internal sealed class FetchReader(FetchOperation operation)
         };
     }
 
-    // The journal, also that of earlier releases, fetches until it has reached the real end, which a read by key has told it.
+    // Chronik.Journal must see the real high watermark: it learns that from a read by key, and fetches until it has reached it.
+    // It fetches indexed topics without a session, in one of two versions.
     private bool MayBeJournal(PartitionView view) =>
         view.Keys is not null && Request.Version is JournalVersion or OldJournalVersion && Body.SessionEpoch < 0;
 
+    // A hidden jump is a range of offsets without records, from the end that consumers see to the high watermark.
     // For a consumer inside a hidden jump, the partition ends at its position. Clients report the end only if the two are equal.
     private void Describe(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
@@ -186,11 +188,14 @@ internal sealed class FetchReader(FetchOperation operation)
         if (from >= limit || (room == 0 && !isFirst)) return;
         try
         {
-            FileRecords? records;
-            while ((records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst)) is null)
+            FileRecords? records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst);
+            while (records is null)
             {
-                if (from >= view.Log.LogStartOffset || Remote.Read(index, from, limit, partition, room, data) is not { } next) return;
+                // Only the object store has records before the local log. If it has none at this offset, it names the next one to try.
+                if (from >= view.Log.LogStartOffset) return;
+                if (Remote.Read(index, from, limit, partition, room, data) is not { } next) return;
                 from = next;
+                records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst);
             }
 
             if (Body.IsolationLevel == FetchOperation.ReadCommitted && IsOutdated(view))

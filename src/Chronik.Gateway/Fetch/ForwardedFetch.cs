@@ -49,8 +49,8 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         if (result is null)
         {
             _toForward ??= [];
-            if (!_toForward.TryGetValue(leader, out List<int>? indexes)) _toForward.Add(leader, indexes = []);
-            indexes.Add(index);
+            if (_toForward.TryGetValue(leader, out List<int>? indexes)) indexes.Add(index);
+            else _toForward.Add(leader, [index]);
         }
 
         if (result is null or { IsComplete: false })
@@ -76,11 +76,12 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         _results ??= new LeaderResult?[Items.Count];
         TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(0, Body.MaxWaitMs)) - Services.Time.GetElapsedTime(operation.StartedAt);
         if (left > Services.Limits.FollowerFetchWait) left = Services.Limits.FollowerFetchWait;
-        bool isWhole = byLeader.Count == 1 && byLeader.First().Value.Count == Items.Count;
+        bool oneLeaderHasAll = byLeader.Count == 1 && byLeader.First().Value.Count == Items.Count;
         foreach ((NodeId leader, List<int> indexes) in byLeader)
         {
-            LeaderResult[] results = [.. indexes.Select(index => _results[index] = new LeaderResult())];
-            TimeSpan wait = isWhole && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+            foreach (int index in indexes) _results[index] = new LeaderResult();
+            LeaderResult[] results = [.. indexes.Select(index => _results[index]!)];
+            TimeSpan wait = oneLeaderHasAll && left > TimeSpan.Zero ? left : TimeSpan.Zero;
             Services.Metrics.Forwarded(ApiKey.Fetch);
             FetchRequest forwarded = RequestFor(indexes, wait);
             ForwardedCall call = new(forwarded, Request.Version, ExpectsAnswer: true, wait, answer =>

@@ -13,15 +13,15 @@ namespace Chronik.Gateway.Fetch;
 /// unavailable, the client gets an answer at its own timeout, and asks again.
 /// </summary>
 /// <remarks>
-/// While the memory for such records is full, a partition waits for a later fetch. But a fetch that gets none of them insists on one
-/// partition, so that every client makes progress.
+/// While the memory for such records is full, a partition waits for a later fetch. But a fetch that gets none of them forces the read
+/// of one partition, so that every client makes progress.
 /// </remarks>
 internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
 {
     private Reading?[]? _readings; // By index in Items.
-    private (int Index, Partition Partition, RemoteRange Range, KafkaOffset Offset)? _firstRefused;
+    private RefusedRead? _firstRefused;
     private bool _hasRecords;
-    private Reading? _insistedOn;
+    private Reading? _forcedReading;
 
     /// <summary>Adds the records that have arrived from the store.</summary>
     /// <param name="index">The index in Items.</param>
@@ -44,7 +44,7 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         {
             if (store.TryReadPart(partition, range, from) is not { } started)
             {
-                _firstRefused ??= (index, partition, range, from);
+                _firstRefused ??= new RefusedRead(index, partition, range, from);
                 return null;
             }
 
@@ -62,7 +62,7 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         store.ReadAhead(partition, range, next);
         if (batches.Length == EmptyBatch.Bytes && next < limit && reader.IsOlderClient)
         {
-            if (_insistedOn == reading) _insistedOn = null; // The next part may need the same help.
+            if (_forcedReading == reading) _forcedReading = null; // The next part may have to be forced, too.
             return next;
         }
 
@@ -70,14 +70,14 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         return null;
     }
 
-    /// <summary>Follows the reads of all partitions.</summary>
+    /// <summary>Call after all partitions were read. Forces the first refused read if the store has given no records.</summary>
     public void Finish()
     {
-        if (!_hasRecords && _insistedOn is null && _firstRefused is var (index, partition, range, offset))
+        if (!_hasRecords && _forcedReading is null && _firstRefused is var (index, partition, range, offset))
         {
             Task<RangeRead> started = operation.Services.Node.RemoteReader!.ReadPartAsync(partition, range, offset);
             _readings![index] = new Reading(offset, started);
-            _insistedOn = _readings[index];
+            _forcedReading = _readings[index];
             WakeAfter(started);
         }
 
@@ -97,6 +97,9 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         foreach (StoredAbort aborted in aborts)
             data.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
     }
+
+    /// <summary>A read that did not start because the memory for remote records was full.</summary>
+    private readonly record struct RefusedRead(int Index, Partition Partition, RemoteRange Range, KafkaOffset Offset);
 
     private sealed record Reading(KafkaOffset Offset, Task<RangeRead> Read);
 }

@@ -42,7 +42,7 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
     {
         if (request.Version < FirstVersionWithBatches)
         {
-            AddPartitionsToTxnResponse.AddPartitionsToTxnResult one = await AddAsync(
+            AddPartitionsToTxnResponse.AddPartitionsToTxnResult single = await AddAsync(
                 new()
                 {
                     TransactionalId = body.V3AndBelowTransactionalId,
@@ -52,13 +52,13 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
                 },
                 FirstVersionWithBatches).ConfigureAwait(false);
             foreach (AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult result in
-                one.TopicResults.SelectMany(topic => topic.ResultsByPartition))
+                single.TopicResults.SelectMany(topic => topic.ResultsByPartition))
             {
                 result.PartitionErrorCode =
                     (short)TransactionResponses.ForClient((KafkaError)result.PartitionErrorCode, request.Version, FencedSince);
             }
 
-            return new() { ResultsByTopicV3AndBelow = one.TopicResults };
+            return new() { ResultsByTopicV3AndBelow = single.TopicResults };
         }
 
         AddPartitionsToTxnResponse response = new();
@@ -80,14 +80,18 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
             return new()
             {
                 TransactionalId = transaction.TransactionalId,
-                TopicResults = Refused(
-                    transaction.Topics,
-                    (topic, index) => Check(topic, index) is var error and not KafkaError.None ? error : KafkaError.OperationNotAttempted),
+                TopicResults = Refused(transaction.Topics, ErrorOrNotAttempted),
             };
         }
 
-        AddPartitionsToTxnRequest one = new() { Transactions = [transaction] };
-        return (await AskAsync(transaction.TransactionalId, one, version).ConfigureAwait(false)).ResultsByTransaction[0];
+        AddPartitionsToTxnRequest single = new() { Transactions = [transaction] };
+        return (await AskAsync(transaction.TransactionalId, single, version).ConfigureAwait(false)).ResultsByTransaction[0];
+    }
+
+    private KafkaError ErrorOrNotAttempted(string topic, int index)
+    {
+        KafkaError error = Check(topic, index);
+        return error == KafkaError.None ? KafkaError.OperationNotAttempted : error;
     }
 
     private KafkaError Check(string topic, int index)

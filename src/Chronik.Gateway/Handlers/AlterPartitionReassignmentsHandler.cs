@@ -24,7 +24,7 @@ internal sealed class AlterPartitionReassignmentsHandler(GatewayServices service
         List<Reassignment> items =
         [
             .. body.Topics.SelectMany(topic => topic.Partitions.Select(
-                one => new Reassignment(topic.Name, one.PartitionIndex, one.Replicas?.ConvertAll(id => new NodeId(id))))),
+                partition => new Reassignment(topic.Name, partition.PartitionIndex, partition.Replicas?.ConvertAll(id => new NodeId(id))))),
         ];
         if (items.Count == 0) return Answer(body, [], KafkaError.None, null);
         try
@@ -58,7 +58,7 @@ internal sealed class AlterPartitionReassignmentsHandler(GatewayServices service
                 .. body.Topics.Select(topic => new AlterPartitionReassignmentsResponse.ReassignableTopicResponse
                 {
                     Name = topic.Name,
-                    Partitions = topic.Partitions.ConvertAll(one => Describe(one.PartitionIndex)),
+                    Partitions = topic.Partitions.ConvertAll(partition => Describe(partition.PartitionIndex)),
                 }),
             ],
         };

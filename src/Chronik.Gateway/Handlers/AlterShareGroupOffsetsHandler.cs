@@ -6,7 +6,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>AlterShareGroupOffsets: lets a share group without members begin elsewhere.</summary>
+/// <summary>AlterShareGroupOffsets: sets the start offsets of a share group without members.</summary>
 internal sealed class AlterShareGroupOffsetsHandler(GatewayServices services)
     : GroupHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
         services, ApiKey.AlterShareGroupOffsets, FeatureLevel.Secured)
@@ -20,9 +20,9 @@ internal sealed class AlterShareGroupOffsetsHandler(GatewayServices services)
             answer.Responses.Add(new()
             {
                 TopicName = topic.TopicName,
-                Partitions = topic.Partitions.ConvertAll(one => new AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition
+                Partitions = topic.Partitions.ConvertAll(asked => new AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition
                 {
-                    PartitionIndex = one.PartitionIndex,
+                    PartitionIndex = asked.PartitionIndex,
                     ErrorCode = (short)error,
                 }),
             });

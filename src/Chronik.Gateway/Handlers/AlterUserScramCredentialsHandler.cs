@@ -28,13 +28,13 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
         if (body.Upsertions.Count > 0 && !request.Connection.IsPrivate) return Answer(body, KafkaError.PolicyViolation, UnencryptedMessage);
         CredentialChange[] changes =
         [
-            .. body.Deletions.Select(one => new CredentialChange(new ScramUser(one.Name, (ScramMechanism)one.Mechanism), null)),
+            .. body.Deletions.Select(item => new CredentialChange(new ScramUser(item.Name, (ScramMechanism)item.Mechanism), null)),
             .. body.Upsertions.Select(Read),
         ];
         AlterUserScramCredentialsResponse response = new();
         foreach (UserResult result in await SubmitAsync(changes, request.Connection).ConfigureAwait(false))
         {
-            CredentialChange change = changes.First(one => one.User.Name == result.User);
+            CredentialChange change = changes.First(item => item.User.Name == result.User);
             UserResult answer = result;
             bool isPasswordSet = result.Error == KafkaError.None && change.Credential is not null;
             if (isPasswordSet) answer = await EndFirstPasswordAsync(change.User, request.Connection).ConfigureAwait(false) ?? result;
@@ -62,8 +62,8 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
         {
             Results =
             [
-                .. body.Deletions.Select(one => one.Name).Concat(body.Upsertions.Select(one => one.Name)).Distinct(StringComparer.Ordinal)
-                    .Select(user => Describe(user, error, message)),
+                .. body.Deletions.Select(item => item.Name).Concat(body.Upsertions.Select(item => item.Name))
+                    .Distinct(StringComparer.Ordinal).Select(user => Describe(user, error, message)),
             ],
         };
 
@@ -83,9 +83,9 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
         IReadOnlyList<ItemResult> results =
             await Services.Node.SubmitAsync(new AlterCredentials(changes), Services.Limits.AdminTimeout).ConfigureAwait(false);
         UserResult[] users = [.. results.Cast<UserResult>()];
-        foreach (UserResult result in users.Where(one => one.Error == KafkaError.None))
+        foreach (UserResult result in users.Where(item => item.Error == KafkaError.None))
         {
-            CredentialChange change = changes.First(one => one.User.Name == result.User);
+            CredentialChange change = changes.First(item => item.User.Name == result.User);
             string what = $"{Scram.NameOf(change.User.Mechanism)} password of user {result.User}";
             Services.Audit.Changed(connection.Client, $"{(change.Credential is null ? "deleted" : "set")} the {what}");
         }
@@ -97,14 +97,15 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     /// A request can change only one mechanism of a user, so a new password also deletes the <see cref="FirstPassword"/> of the other one,
     /// unless that could lock the user out. Returns null, or why the deletion has failed.
     /// </summary>
-    private async Task<UserResult?> EndFirstPasswordAsync(ScramUser set, KafkaConnection connection)
+    private async Task<UserResult?> EndFirstPasswordAsync(ScramUser changed, KafkaConnection connection)
     {
-        ScramUser other = set with { Mechanism = set.Mechanism == ScramMechanism.Sha512 ? ScramMechanism.Sha256 : ScramMechanism.Sha512 };
+        ScramMechanism otherMechanism = changed.Mechanism == ScramMechanism.Sha512 ? ScramMechanism.Sha256 : ScramMechanism.Sha512;
+        ScramUser other = changed with { Mechanism = otherMechanism };
         if (!FirstPassword.IsIn(Services.Node.Metadata.Security.Credentials.GetValueOrDefault(other))) return null;
-        bool isOnlyWayIn = IsEnabled(other) && !IsEnabled(set);
+        bool isOnlyWayIn = IsEnabled(other) && !IsEnabled(changed);
         if (isOnlyWayIn || LogsInWith(connection, other)) return null;
         UserResult[] deleted = await SubmitAsync([new CredentialChange(other, null)], connection).ConfigureAwait(false);
-        return Array.Find(deleted, one => one.Error is not (KafkaError.None or KafkaError.ResourceNotFound));
+        return Array.Find(deleted, item => item.Error is not (KafkaError.None or KafkaError.ResourceNotFound));
 
         bool IsEnabled(ScramUser user) => Services.Settings.Mechanisms.Contains(Scram.NameOf(user.Mechanism));
     }

@@ -10,6 +10,7 @@ using Chronik.Protocol;
 
 namespace Chronik.Gateway.Handlers;
 
+/// <summary>Serves one API of Kafka's protocol. One instance serves all connections.</summary>
 internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 {
     /// <summary>In place of operations: the client did not ask for them.</summary>

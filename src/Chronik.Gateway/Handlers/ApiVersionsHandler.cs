@@ -64,7 +64,7 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     private ApiVersionsResponse Describe(short version)
     {
         ApiVersionsResponse response = new() { ApiKeys = new List<ApiVersionsResponse.ApiVersion>(table.All.Count) };
-        foreach (ApiHandler handler in table.All.Where(one => one.IsAdvertised)) response.ApiKeys.Add(Describe(handler));
+        foreach (ApiHandler handler in table.All.Where(api => api.IsAdvertised)) response.ApiKeys.Add(Describe(handler));
         MetadataImage metadata = Services.Node.Metadata;
         ProtocolVersions supported =
             metadata.Brokers.TryGetValue(Services.Node.Id, out BrokerImage? self) ? self.Protocol : ProtocolVersions.Current;
@@ -74,10 +74,13 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
             [new() { Name = FeatureLevel.Name, MinVersionLevel = (short)metadata.Level, MaxVersionLevel = (short)metadata.Level }];
         response.FinalizedFeaturesEpoch = metadata.Level;
         if (metadata.Level >= FeatureLevel.Compacting) AddFeature(TransactionVersion, NewestTransactions);
-        if (metadata.Level >= FeatureLevel.Secured) AddFeature(GroupVersion, NewestGroups);
         if (metadata.Level >= FeatureLevel.Secured)
+        {
+            AddFeature(GroupVersion, NewestGroups);
             AddFeature(ShareVersion, metadata.Level >= FeatureLevel.RecordAware ? NewestShares : FirstShares);
-        if (metadata.Level >= FeatureLevel.Secured) AddFeature(StreamsVersion, NewestStreams);
+            AddFeature(StreamsVersion, NewestStreams);
+        }
+
         return response;
 
         void AddFeature(string name, short newest)

@@ -26,12 +26,12 @@ internal sealed class CreateDelegationTokenHandler(GatewayServices services)
 
         // Only new tokens make the list longer, so this is the time to shorten it.
         long expiryMs = ClusterClock.ExpiryMsOf(Services.Time);
-        if (Services.Node.Metadata.Security.Tokens.Values.Any(one => one.ExpiresMs < expiryMs))
+        if (Services.Node.Metadata.Security.Tokens.Values.Any(existing => existing.ExpiresMs < expiryMs))
             await SubmitAsync(new RemoveExpiredTokens(expiryMs)).ConfigureAwait(false);
         long max = now + (body.MaxLifetimeMs > 0 ? Math.Min(body.MaxLifetimeMs, Settings.MaxLifetimeMs) : Settings.MaxLifetimeMs);
         DelegationToken token = new(
-            owner.Text, client.Principal.Text, [.. body.Renewers.Select(one => $"{one.PrincipalType}:{one.PrincipalName}")], now, max,
-            Math.Min(max, now + Settings.ExpiryMs));
+            owner.Text, client.Principal.Text, [.. body.Renewers.Select(renewer => $"{renewer.PrincipalType}:{renewer.PrincipalName}")],
+            now, max, Math.Min(max, now + Settings.ExpiryMs));
         string id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         ItemResult result = await SubmitAsync(new CreateToken(id, token)).ConfigureAwait(false);
         if (result.Error != KafkaError.None) return Failure(result.Error);

@@ -42,7 +42,7 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
         new(
             topic.Name,
             topic.Count,
-            topic.Assignments?.ConvertAll<IReadOnlyList<NodeId>>(one => [.. one.BrokerIds.Select(id => new NodeId(id))]));
+            topic.Assignments?.ConvertAll<IReadOnlyList<NodeId>>(assignment => [.. assignment.BrokerIds.Select(id => new NodeId(id))]));
 
     private static CreatePartitionsResponse.CreatePartitionsTopicResult Describe(
         CreatePartitionsRequest.CreatePartitionsTopic topic, KafkaError error, string? message) =>

@@ -6,6 +6,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
+/// <summary>DeleteGroups: asks the coordinator of each group to delete it.</summary>
 internal sealed class DeleteGroupsHandler(GatewayServices services)
     : GroupHandler<DeleteGroupsRequest, DeleteGroupsResponse>(services, ApiKey.DeleteGroups)
 {
@@ -18,8 +19,8 @@ internal sealed class DeleteGroupsHandler(GatewayServices services)
         DeleteGroupsResponse response = new();
         foreach (string group in body.GroupsNames.Distinct(StringComparer.Ordinal))
         {
-            DeleteGroupsRequest one = new() { GroupsNames = [group] };
-            response.Results.AddRange((await AskAsync(group, one, request).ConfigureAwait(false)).Results);
+            DeleteGroupsRequest forGroup = new() { GroupsNames = [group] };
+            response.Results.AddRange((await AskAsync(group, forGroup, request).ConfigureAwait(false)).Results);
         }
 
         return response;

@@ -24,7 +24,7 @@ internal sealed class DeleteRecordsHandler(GatewayServices services)
         foreach (DeleteRecordsRequest.DeleteRecordsTopic topic in body.Topics)
         {
             IEnumerable<Task<DeleteRecordsResponse.DeleteRecordsPartitionResult>> work =
-                topic.Partitions.Select(one => DeleteAsync(topic.Name, one));
+                topic.Partitions.Select(asked => DeleteAsync(topic.Name, asked));
             response.Topics.Add(new() { Name = topic.Name, Partitions = [.. await Task.WhenAll(work).ConfigureAwait(false)] });
         }
 
@@ -51,7 +51,7 @@ internal sealed class DeleteRecordsHandler(GatewayServices services)
 
     private static DeleteRecordsResponse.DeleteRecordsTopicResult Refused(
         DeleteRecordsRequest.DeleteRecordsTopic topic, KafkaError error) =>
-        new() { Name = topic.Name, Partitions = topic.Partitions.ConvertAll(one => Describe(one, error, KafkaOffset.Unknown)) };
+        new() { Name = topic.Name, Partitions = topic.Partitions.ConvertAll(asked => Describe(asked, error, KafkaOffset.Unknown)) };
 
     private static DeleteRecordsResponse.DeleteRecordsPartitionResult Describe(
         DeleteRecordsRequest.DeleteRecordsPartition asked, KafkaError error, KafkaOffset lowWatermark) =>

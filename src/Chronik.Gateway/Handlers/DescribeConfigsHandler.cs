@@ -38,9 +38,11 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
             result.ErrorCode = (short)error;
             result.ErrorMessage = message;
             foreach (ConfigDescription config in configs)
-                if (asked.ConfigurationKeys is null || asked.ConfigurationKeys.Count == 0
-                    || asked.ConfigurationKeys.Contains(config.Key.Name))
-                    result.Configs.Add(Describe(config, body));
+            {
+                bool isWanted = asked.ConfigurationKeys is not { Count: > 0 } keys || keys.Contains(config.Key.Name);
+                if (isWanted) result.Configs.Add(Describe(config, body));
+            }
+
             if (HttpPortRequest.Is(body) && request.Connection.Listener.HttpAddress is { } http)
                 result.Configs.Add(DescribePort(HttpPortRequest.Key, http));
             if (HttpPortRequest.Is(body, HttpPortRequest.RegistryKey) && request.Connection.Listener.RegistryAddress is { } registry)

@@ -14,9 +14,10 @@ internal sealed class DescribeDelegationTokenHandler(GatewayServices services)
     {
         HashSet<string>? owners = body.Owners?.Select(owner => $"{owner.PrincipalType}:{owner.PrincipalName}").ToHashSet();
         DescribeDelegationTokenResponse response = new();
-        foreach ((string id, DelegationToken token) in Services.Node.Metadata.Security.Tokens.OrderBy(one => one.Value.IssuedMs))
+        foreach ((string id, DelegationToken token) in Services.Node.Metadata.Security.Tokens.OrderBy(entry => entry.Value.IssuedMs))
         {
-            if (token.ExpiresMs < NowMs || owners?.Contains(token.Owner) == false || !MayDescribe(client, id, token)) continue;
+            bool isWanted = owners is null || owners.Contains(token.Owner);
+            if (token.ExpiresMs < NowMs || !isWanted || !MayDescribe(client, id, token)) continue;
             Principal owner = Principal.Parse(token.Owner);
             Principal requester = Principal.Parse(token.Requester);
             response.Tokens.Add(new()

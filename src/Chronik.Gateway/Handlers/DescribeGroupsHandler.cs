@@ -19,8 +19,8 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
         DescribeGroupsResponse response = new();
         foreach (string group in body.Groups)
         {
-            DescribeGroupsRequest one = new() { Groups = [group], IncludeAuthorizedOperations = body.IncludeAuthorizedOperations };
-            response.Groups.AddRange((await AskAsync(group, one, request).ConfigureAwait(false)).Groups);
+            DescribeGroupsRequest forGroup = new() { Groups = [group], IncludeAuthorizedOperations = body.IncludeAuthorizedOperations };
+            response.Groups.AddRange((await AskAsync(group, forGroup, request).ConfigureAwait(false)).Groups);
         }
 
         if (body.IncludeAuthorizedOperations)

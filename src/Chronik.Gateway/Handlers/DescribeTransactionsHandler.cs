@@ -28,8 +28,8 @@ internal sealed class DescribeTransactionsHandler(GatewayServices services)
         DescribeTransactionsResponse response = new();
         foreach (string id in body.TransactionalIds)
         {
-            DescribeTransactionsRequest one = new() { TransactionalIds = [id] };
-            response.TransactionStates.AddRange((await AskAsync(id, one, request.Version).ConfigureAwait(false)).TransactionStates);
+            DescribeTransactionsRequest forId = new() { TransactionalIds = [id] };
+            response.TransactionStates.AddRange((await AskAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
         }
 
         return response;

@@ -20,8 +20,8 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
     protected override void Authorize(DescribeWaitingRequest body, RequestAccess<DescribeWaitingResponse> access)
     {
         if (!access.Require(AclOperation.Read, AclResource.Topic(body.Topic))) return;
-        access.Change(answer => answer.Backlogs.RemoveAll(one =>
-            one.GroupId.Length > 0 && !access.Allows(AclOperation.Describe, AclResource.Group(one.GroupId), isAudited: false)));
+        access.Change(answer => answer.Backlogs.RemoveAll(backlog =>
+            backlog.GroupId.Length > 0 && !access.Allows(AclOperation.Describe, AclResource.Group(backlog.GroupId), isAudited: false)));
     }
 
     protected override async ValueTask<DescribeWaitingResponse> HandleAsync(DescribeWaitingRequest body, Request request)
@@ -33,15 +33,16 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
         {
             (Partition? partition, KafkaError error) = Services.Node.FindHere(body.Topic, number);
             if (partition is null) return Failure(body, request, error);
-            if (await partition.DescribeSendersAsync(Math.Clamp(body.MaxRecords, 0, RecordsMax)).ConfigureAwait(false) is not { } movers)
+            int maxRecords = Math.Clamp(body.MaxRecords, 0, RecordsMax);
+            if (await partition.DescribeSendersAsync(maxRecords).ConfigureAwait(false) is not { } senders)
                 return Failure(body, request, KafkaError.NotLeaderOrFollower);
-            answer.Backlogs.AddRange(movers.Select(mover => new DescribeWaitingResponse.Backlog
+            answer.Backlogs.AddRange(senders.Select(sender => new DescribeWaitingResponse.Backlog
             {
                 Partition = number,
-                GroupId = mover.GroupId,
-                Waiting = mover.Waiting,
-                Problem = mover.Problem,
-                Next = [.. mover.Next.Select(one => new DescribeWaitingResponse.DueRecord { DueMs = one.DueMs, Offset = one.Offset })],
+                GroupId = sender.GroupId,
+                Waiting = sender.Waiting,
+                Problem = sender.Problem,
+                Next = [.. sender.Next.Select(due => new DescribeWaitingResponse.DueRecord { DueMs = due.DueMs, Offset = due.Offset })],
             }));
         }
 

@@ -8,7 +8,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>ElectLeaders: moves leadership of partitions to their preferred replica, the first one (KIP-183, KIP-460).</summary>
+/// <summary>ElectLeaders: transfers leadership of partitions to their preferred replica, the first one (KIP-183, KIP-460).</summary>
 /// <remarks>
 /// Any node can serve it. An unclean election has no effect: a partition with a leader needs none, and without a leader only a replica with
 /// every acknowledged record may lead, which is elected without a request.
@@ -95,23 +95,23 @@ internal sealed class ElectLeadersHandler(GatewayServices services)
     {
         MetadataImage image = Services.Node.Metadata;
         ItemResult[] results = new ItemResult[asked.Count];
-        List<(int Item, LeaderMove Move)> moves = [];
+        List<(int Item, LeaderMove Transfer)> transfers = [];
         for (int i = 0; i < asked.Count; i++)
         {
             (string name, int partition) = asked[i];
             if (!image.Topics.TryGetValue(name, out TopicImage? topic) || (uint)partition >= (uint)topic.Partitions.Length)
                 results[i] = Unknown(asked[i]);
-            else moves.Add((i, new LeaderMove(topic.Id, partition, topic.Partitions[partition].Replicas[0])));
+            else transfers.Add((i, new LeaderMove(topic.Id, partition, topic.Partitions[partition].Replicas[0])));
         }
 
-        if (moves.Count == 0) return results;
-        IReadOnlyList<ItemResult> moved =
-            await Services.Node.MoveLeadersAsync([.. moves.Select(move => move.Move)], timeout).ConfigureAwait(false);
-        for (int i = 0; i < moves.Count; i++)
+        if (transfers.Count == 0) return results;
+        IReadOnlyList<ItemResult> transferred =
+            await Services.Node.MoveLeadersAsync([.. transfers.Select(entry => entry.Transfer)], timeout).ConfigureAwait(false);
+        for (int i = 0; i < transfers.Count; i++)
         {
             // A partition without a leader elects one as soon as possible, without a request.
-            ItemResult result = moved[i];
-            results[moves[i].Item] = result.Error == KafkaError.LeaderNotAvailable
+            ItemResult result = transferred[i];
+            results[transfers[i].Item] = result.Error == KafkaError.LeaderNotAvailable
                 ? new ItemResult(KafkaError.PreferredLeaderNotAvailable, result.Message)
                 : result;
         }

@@ -53,7 +53,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             }
         }
 
-        new FetchOperation(Services, body, request, items, session, isIncremental: false, access).Start();
+        new FetchOperation(Services, body, request, new FetchScope(items, session, IsIncremental: false), access).Start();
     }
 
     private void StartIncremental(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)
@@ -93,7 +93,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             session = null;
         }
 
-        new FetchOperation(Services, body, request, items, session, isIncremental: session is not null, access).Start();
+        new FetchOperation(Services, body, request, new FetchScope(items, session, IsIncremental: session is not null), access).Start();
     }
 
     private static void ApplyQuota(FetchRequest body, Request request)

@@ -50,14 +50,14 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
             return response;
         }
 
-        FindCoordinatorResponse.Coordinator one = await FindAsync(body.Key, body.KeyType, request).ConfigureAwait(false);
+        FindCoordinatorResponse.Coordinator coordinator = await FindAsync(body.Key, body.KeyType, request).ConfigureAwait(false);
         return new FindCoordinatorResponse
         {
-            ErrorCode = one.ErrorCode,
-            ErrorMessage = one.ErrorMessage,
-            NodeId = one.NodeId,
-            Host = one.Host,
-            Port = one.Port,
+            ErrorCode = coordinator.ErrorCode,
+            ErrorMessage = coordinator.ErrorMessage,
+            NodeId = coordinator.NodeId,
+            Host = coordinator.Host,
+            Port = coordinator.Port,
         };
     }
 

@@ -5,6 +5,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
+/// <summary>Heartbeat: a member stays in a classic group, and learns whether it has to join again.</summary>
 internal sealed class HeartbeatHandler(GatewayServices services)
     : GroupHandler<HeartbeatRequest, HeartbeatResponse>(services, ApiKey.Heartbeat)
 {

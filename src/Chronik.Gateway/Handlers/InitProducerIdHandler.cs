@@ -29,7 +29,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     private readonly SemaphoreSlim _refill = new(1, 1);
     private readonly Lock _lock = new();
-    private long _next;
+    private long _next; // The ids from _next up to, but without, _end are reserved and unused.
     private long _end;
     private long _failedAt; // When a refill last failed. Requests that began earlier fail, too. Guarded by _refill.
 
@@ -41,8 +41,9 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
             return;
         }
 
-        if (!access.Allows(AclOperation.IdempotentWrite, AclResource.Cluster, isAudited: false)
-            && !access.AllowsAny(AclOperation.Write, AclResourceType.Topic)) access.Refuse(KafkaError.ClusterAuthorizationFailed);
+        bool mayWrite = access.Allows(AclOperation.IdempotentWrite, AclResource.Cluster, isAudited: false)
+            || access.AllowsAny(AclOperation.Write, AclResourceType.Topic);
+        if (!mayWrite) access.Refuse(KafkaError.ClusterAuthorizationFailed);
     }
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest body, Request request)
@@ -59,7 +60,11 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
                 if (_failedAt > began || await AllocateAsync(began).ConfigureAwait(false) is not { } results)
                     return Refused(KafkaError.CoordinatorLoadInProgress); // All clients retry after this error.
                 if (results[0] is not ProducerIdsResult { Error: KafkaError.None } block) return Refused(results[0].Error);
-                lock (_lock) (_next, _end) = (block.First, block.First + block.Count);
+                lock (_lock)
+                {
+                    _next = block.First;
+                    _end = block.First + block.Count;
+                }
             }
         }
         finally

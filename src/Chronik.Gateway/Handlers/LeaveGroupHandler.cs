@@ -5,6 +5,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
+/// <summary>LeaveGroup: removes members from a classic group.</summary>
 internal sealed class LeaveGroupHandler(GatewayServices services)
     : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(services, ApiKey.LeaveGroup)
 {

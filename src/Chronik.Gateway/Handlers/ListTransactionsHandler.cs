@@ -13,7 +13,7 @@ internal sealed class ListTransactionsHandler(GatewayServices services)
 {
     protected override void Authorize(ListTransactionsRequest body, RequestAccess<ListTransactionsResponse> access) =>
         access.Change(answer => answer.TransactionStates.RemoveAll(
-            one => !access.Allows(AclOperation.Describe, AclResource.TransactionalId(one.TransactionalId), isAudited: false)));
+            listed => !access.Allows(AclOperation.Describe, AclResource.TransactionalId(listed.TransactionalId), isAudited: false)));
 
     protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest body, Request request)
     {

@@ -17,7 +17,7 @@ internal sealed class OffsetDeleteHandler(GatewayServices services)
         access.Filter(body.Topics, AclOperation.Read, topic => AclResource.Topic(topic.Name), (answer, topic, error) =>
         {
             if (answer.ErrorCode != (short)KafkaError.None) return;
-            answer.Topics.Add(new() { Name = topic.Name, Partitions = topic.Partitions.ConvertAll(one => Refused(one, error)) });
+            answer.Topics.Add(new() { Name = topic.Name, Partitions = topic.Partitions.ConvertAll(asked => Refused(asked, error)) });
         });
     }
 
@@ -32,8 +32,11 @@ internal sealed class OffsetDeleteHandler(GatewayServices services)
                 topic.Partitions.FindAll(partition => (uint)partition.PartitionIndex >= (uint)count);
             if (unknown.Count > 0)
             {
-                refused.Add(
-                    new() { Name = topic.Name, Partitions = unknown.ConvertAll(one => Refused(one, KafkaError.UnknownTopicOrPartition)) });
+                refused.Add(new()
+                {
+                    Name = topic.Name,
+                    Partitions = unknown.ConvertAll(asked => Refused(asked, KafkaError.UnknownTopicOrPartition)),
+                });
             }
 
             topic.Partitions.RemoveAll(unknown.Contains);

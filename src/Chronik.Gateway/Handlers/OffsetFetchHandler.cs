@@ -34,7 +34,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
     {
         OffsetFetchResponse response = await AskCoordinatorsAsync(body, request).ConfigureAwait(false);
-        await ShownCommits.MoveOutOfJumpsAsync(response, Services.Node).ConfigureAwait(false);
+        await ShownCommits.ClampToShownEndsAsync(response, Services.Node).ConfigureAwait(false);
         return response;
     }
 
@@ -47,8 +47,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             List<OffsetFetchResponse.OffsetFetchResponseTopics> unknown = request.Version >= FirstVersionWithTopicIds
                 ? TakeUnknown(group)
                 : [];
-            OffsetFetchRequest one = new() { Groups = [group], RequireStable = body.RequireStable };
-            OffsetFetchResponse answer = await AskAsync(group.GroupId, one, request).ConfigureAwait(false);
+            OffsetFetchRequest forGroup = new() { Groups = [group], RequireStable = body.RequireStable };
+            OffsetFetchResponse answer = await AskAsync(group.GroupId, forGroup, request).ConfigureAwait(false);
             foreach (OffsetFetchResponse.OffsetFetchResponseGroup part in answer.Groups)
             {
                 if (request.Version >= FirstVersionWithTopicIds) FillIds(part);

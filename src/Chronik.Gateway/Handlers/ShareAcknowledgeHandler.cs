@@ -27,7 +27,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         if (session is null) return Refused(error);
         ShareTerms config = SharePartitions.ConfigOf(Services.Node, session.GroupId);
         SharePartitions partitions = new(Services, request, session);
-        List<(PartitionId PartitionId, Task<KafkaError> Result, string? Message)> acknowledging = [];
+        List<PendingAcknowledgement> acknowledging = [];
         foreach (ShareAcknowledgeRequest.AcknowledgeTopic topic in body.Topics)
         {
             foreach (ShareAcknowledgeRequest.AcknowledgePartition partition in topic.Partitions)
@@ -36,7 +36,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
                 AcknowledgementReader reader = new(body.IsRenewAck, config.MayRenew);
                 foreach (ShareAcknowledgeRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
                     reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
-                acknowledging.Add((partitionId, partitions.AcknowledgeAsync(partitionId, reader), reader.Message));
+                acknowledging.Add(new(partitionId, partitions.AcknowledgeAsync(partitionId, reader), reader.Message));
             }
         }
 
@@ -67,4 +67,6 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
             CurrentLeader = new() { LeaderId = leader, LeaderEpoch = epoch },
         });
     }
+
+    private readonly record struct PendingAcknowledgement(PartitionId PartitionId, Task<KafkaError> Result, string? Message);
 }

@@ -68,7 +68,11 @@ internal sealed class ShareFetchHandler(GatewayServices services)
                 if (partition.AcknowledgementBatches.Count == 0) continue;
                 PartitionId partitionId = new(new TopicId(topic.TopicId), partition.PartitionIndex);
                 if (!all.TryGetValue(partitionId, out AcknowledgementReader? reader))
-                    all.Add(partitionId, reader = new(body.IsRenewAck, config.MayRenew));
+                {
+                    reader = new AcknowledgementReader(body.IsRenewAck, config.MayRenew);
+                    all.Add(partitionId, reader);
+                }
+
                 foreach (ShareFetchRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
                     reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
             }
@@ -95,7 +99,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         Dictionary<PartitionId, ShareFetchResponse.PartitionData> byPartition = [];
         SharePartitions partitions = new(Services, request, session);
         List<(PartitionId PartitionId, Task<KafkaError> Result)> acknowledging =
-            [.. acknowledged.Select(one => (one.Key, partitions.AcknowledgeAsync(one.Key, one.Value)))];
+            [.. acknowledged.Select(entry => (entry.Key, partitions.AcknowledgeAsync(entry.Key, entry.Value)))];
         bool isFinal = body.ShareSessionEpoch == ShareSessions.FinalEpoch;
         // A renewal acquires no records: waiting for them would use up the renewed acquisition locks.
         if (!isFinal && !body.IsRenewAck)
@@ -127,9 +131,15 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         {
             if (byPartition.TryGetValue(partitionId, out ShareFetchResponse.PartitionData? data)) return data;
             Guid topicId = partitionId.Topic.Value;
-            ShareFetchResponse.ShareFetchableTopicResponse? topic = response.Responses.Find(one => one.TopicId == topicId);
-            if (topic is null) response.Responses.Add(topic = new() { TopicId = topicId });
-            topic.Partitions.Add(data = new() { PartitionIndex = partitionId.Partition, Records = Records.Empty });
+            ShareFetchResponse.ShareFetchableTopicResponse? topic = response.Responses.Find(entry => entry.TopicId == topicId);
+            if (topic is null)
+            {
+                topic = new() { TopicId = topicId };
+                response.Responses.Add(topic);
+            }
+
+            data = new() { PartitionIndex = partitionId.Partition, Records = Records.Empty };
+            topic.Partitions.Add(data);
             byPartition.Add(partitionId, data);
             return data;
         }

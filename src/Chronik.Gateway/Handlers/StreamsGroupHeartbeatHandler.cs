@@ -31,7 +31,8 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
-        if (body.InstanceId is not null && Services.Node.Metadata.Level is < FeatureLevel.Recoverable and int level)
+        int level = Services.Node.Metadata.Level;
+        if (body.InstanceId is not null && level < FeatureLevel.Recoverable)
         {
             // An older coordinator would forget the instance, and refuse the member.
             string needs = $"A static member of a streams group needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
@@ -43,7 +44,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         if (reason is not null)
             return new() { ErrorCode = (short)KafkaError.StreamsInvalidTopology, ErrorMessage = reason, Status = [] };
         StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
-        if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status) return response;
+        if (response.Status?.Find(entry => entry.StatusCode == MissingInternalTopics) is not { } status) return response;
         if (!_creating.TryAdd(body.GroupId, true)) return response;
         try
         {
@@ -68,9 +69,9 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
     /// <summary>Returns the reason when topics were not created.</summary>
     private async Task<string?> CreateTopicsAsync(string groupId, Request request)
     {
-        StreamsGroupDescribeRequest ask = new() { GroupIds = [groupId] };
+        StreamsGroupDescribeRequest describe = new() { GroupIds = [groupId] };
         IResponseMessage? answer =
-            await Services.Node.AskGroupCoordinatorAsync(groupId, ask, version: 0, OriginOf(request)).ConfigureAwait(false);
+            await Services.Node.AskGroupCoordinatorAsync(groupId, describe, version: 0, OriginOf(request)).ConfigureAwait(false);
         if (answer is not StreamsGroupDescribeResponse { Groups: [{ Topology.Subtopologies: { } parts }] }) return null;
         MetadataImage image = Services.Node.Metadata;
         NewTopic[] missing =
@@ -80,7 +81,9 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
                 .Select(Read),
         ];
         if (missing.Length == 0) return null; // They exist, and the coordinator will soon know.
-        return (await new AutoTopicCreation(Services).CreateAsync(request, missing).ConfigureAwait(false)).Values.FirstOrDefault()?.Message;
+        IReadOnlyDictionary<string, ItemResult> refused =
+            await new AutoTopicCreation(Services).CreateAsync(request, missing).ConfigureAwait(false);
+        return refused.Values.FirstOrDefault()?.Message;
     }
 
     private static NewTopic Read(StreamsGroupDescribeResponse.TopicInfo topic) => new()

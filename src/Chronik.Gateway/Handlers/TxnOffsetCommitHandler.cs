@@ -30,7 +30,8 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
 
     protected override async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest body, Request request)
     {
-        if (Services.Node.OffsetsPartitionOf(body.GroupId) is not { } at || Services.Node.Find(at) is not { View.IsLeader: true } partition)
+        if (Services.Node.OffsetsPartitionOf(body.GroupId) is not { } offsets
+            || Services.Node.Find(offsets) is not { View.IsLeader: true } partition)
             return Refused(body, request, KafkaError.NotCoordinator);
         PartitionView view = partition.View;
         KafkaOffset? confirmedAt = null;
@@ -39,7 +40,7 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
             bool adds = request.Version >= AddsSince;
             confirmedAt = view.ConfirmedNow(isRaised: adds);
             IReadOnlyList<KafkaError> errors = await Services.Node.JoinTransactionAsync(
-                new JoinTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, adds, [at])).ConfigureAwait(false);
+                new JoinTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, adds, [offsets])).ConfigureAwait(false);
             if (errors[0] != KafkaError.None) return Refused(body, request, ForClient(errors[0], request.Version));
         }
 
@@ -48,8 +49,8 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
         IResponseMessage? answer = await Services.Node.AskGroupCoordinatorAsync(
             body.GroupId, body, request.Version, OriginOf(request), confirmedAt).ConfigureAwait(false);
         if (answer is not TxnOffsetCommitResponse response) return Refused(body, request, KafkaError.NotCoordinator);
-        foreach (TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition one in response.Topics.SelectMany(topic => topic.Partitions))
-            one.ErrorCode = (short)ForClient((KafkaError)one.ErrorCode, request.Version);
+        foreach (TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition result in response.Topics.SelectMany(topic => topic.Partitions))
+            result.ErrorCode = (short)ForClient((KafkaError)result.ErrorCode, request.Version);
         response.Topics.AddRange(unknown);
         return response;
     }

@@ -6,38 +6,45 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Gateway.Lookups;
 
 /// <summary>
-/// Shows a committed offset inside a hidden jump as the end of its partition. No record lies between the two. Otherwise tools would show a
-/// negative lag, and sarama would reset the group.
+/// Lowers committed offsets in a response to the end of the partition that consumers see, if they lie in a <see cref="HiddenJump"/>:
+/// offsets without records after that end. Otherwise tools would show a negative lag, and sarama would reset the group.
 /// </summary>
 internal static class ShownCommits
 {
-    public static async Task MoveOutOfJumpsAsync(OffsetFetchResponse response, IBrokerNode node)
+    public static async Task ClampToShownEndsAsync(OffsetFetchResponse response, IBrokerNode node)
     {
         List<Commit> commits = [.. CommitsOf(response).Where(commit => commit.Offset > 0)];
         Dictionary<TopicPartition, HiddenJump> jumps =
             await node.FindHiddenJumpsAsync(commits.Select(commit => commit.Partition)).ConfigureAwait(false);
         foreach (Commit commit in commits)
-            if (jumps.TryGetValue(commit.Partition, out HiddenJump jump) && jump.Contains(commit.Offset)) commit.MoveTo(jump.ShownEnd);
+            if (jumps.TryGetValue(commit.Partition, out HiddenJump jump) && jump.Contains(commit.Offset)) commit.SetOffset(jump.ShownEnd);
     }
 
     // A response has topics below version 8, and groups from then on.
-    private static IEnumerable<Commit> CommitsOf(OffsetFetchResponse response) => Enumerable.Concat(
-        response.Topics.SelectMany(topic => topic.Partitions, (topic, one) => CommitOf(topic.Name, one)),
-        response.Groups.SelectMany(group => group.Topics).SelectMany(topic => topic.Partitions, (topic, one) => CommitOf(topic.Name, one)));
+    private static IEnumerable<Commit> CommitsOf(OffsetFetchResponse response)
+    {
+        foreach (OffsetFetchResponse.OffsetFetchResponseTopic topic in response.Topics)
+            foreach (OffsetFetchResponse.OffsetFetchResponsePartition partition in topic.Partitions)
+                yield return CommitOf(topic.Name, partition);
 
-    private static Commit CommitOf(string topic, OffsetFetchResponse.OffsetFetchResponsePartition one) =>
-        new(new TopicPartition(topic, one.PartitionIndex), one.CommittedOffset, offset =>
+        foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in response.Groups.SelectMany(group => group.Topics))
+            foreach (OffsetFetchResponse.OffsetFetchResponsePartitions partition in topic.Partitions)
+                yield return CommitOf(topic.Name, partition);
+    }
+
+    private static Commit CommitOf(string topic, OffsetFetchResponse.OffsetFetchResponsePartition partition) =>
+        new(new TopicPartition(topic, partition.PartitionIndex), partition.CommittedOffset, offset =>
         {
-            one.CommittedOffset = offset;
-            one.CommittedLeaderEpoch = LeaderEpoch.Unknown.Value;
+            partition.CommittedOffset = offset;
+            partition.CommittedLeaderEpoch = LeaderEpoch.Unknown.Value;
         });
 
-    private static Commit CommitOf(string topic, OffsetFetchResponse.OffsetFetchResponsePartitions one) =>
-        new(new TopicPartition(topic, one.PartitionIndex), one.CommittedOffset, offset =>
+    private static Commit CommitOf(string topic, OffsetFetchResponse.OffsetFetchResponsePartitions partition) =>
+        new(new TopicPartition(topic, partition.PartitionIndex), partition.CommittedOffset, offset =>
         {
-            one.CommittedOffset = offset;
-            one.CommittedLeaderEpoch = LeaderEpoch.Unknown.Value;
+            partition.CommittedOffset = offset;
+            partition.CommittedLeaderEpoch = LeaderEpoch.Unknown.Value;
         });
 
-    private readonly record struct Commit(TopicPartition Partition, long Offset, Action<long> MoveTo);
+    private readonly record struct Commit(TopicPartition Partition, long Offset, Action<long> SetOffset);
 }

@@ -19,15 +19,15 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         while (true)
         {
             PartitionView view = partition.View;
-            KafkaOffset local = view.Log.LogStartOffset;
-            foreach (RemoteRange range in RemoteOnly(view, local))
+            KafkaOffset localStart = view.Log.LogStartOffset;
+            foreach (RemoteRange range in RemoteOnly(view, localStart))
             {
                 if (range.MaxTimestamp < timestampMs) continue;
                 if (await SearchAsync(range, timestampMs, view.LogStartOffset).ConfigureAwait(false) is { } stored) return stored;
             }
 
             TimestampedOffset? found = view.Log.FindByTimestamp(timestampMs, limit);
-            if (view.Log.LogStartOffset == local) return found; // Otherwise records have left the log meanwhile: search again.
+            if (view.Log.LogStartOffset == localStart) return found; // Otherwise records have left the log meanwhile: search again.
         }
     }
 
@@ -39,23 +39,29 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         while (true)
         {
             PartitionView view = partition.View;
-            KafkaOffset local = view.Log.LogStartOffset;
+            KafkaOffset localStart = view.Log.LogStartOffset;
             TimestampedOffset? best = view.Log.MaxTimestamp(limit);
-            foreach (RemoteRange range in RemoteOnly(view, local).OrderByDescending(range => range.MaxTimestamp))
+            foreach (RemoteRange range in RemoteOnly(view, localStart).OrderByDescending(range => range.MaxTimestamp))
             {
-                if (range.MaxTimestamp < best?.TimestampMs) break;
+                if (best is { } largest && range.MaxTimestamp < largest.TimestampMs) break;
                 TimestampedOffset? found = await SearchAsync(range, null, view.LogStartOffset).ConfigureAwait(false);
-                bool isBetter = found?.TimestampMs > (best?.TimestampMs ?? -1)
-                    || (found?.TimestampMs == best?.TimestampMs && found?.Offset < best?.Offset);
-                if (isBetter) best = found;
+                if (HasLargerTimestamp(found, best) || WinsTie(found, best)) best = found;
             }
 
-            if (view.Log.LogStartOffset == local) return best;
+            if (view.Log.LogStartOffset == localStart) return best;
         }
     }
 
-    private static IEnumerable<RemoteRange> RemoteOnly(PartitionView view, KafkaOffset local) =>
-        view.Remote.Ranges.TakeWhile(range => range.First < local);
+    /// <summary>A record without a timestamp (-1) never counts.</summary>
+    private static bool HasLargerTimestamp(TimestampedOffset? found, TimestampedOffset? best) =>
+        found is { } candidate && candidate.TimestampMs > (best?.TimestampMs ?? -1);
+
+    /// <summary>Of two records with the same timestamp, the one with the lower offset counts.</summary>
+    private static bool WinsTie(TimestampedOffset? found, TimestampedOffset? best) =>
+        found is { } candidate && best is { } other && candidate.TimestampMs == other.TimestampMs && candidate.Offset < other.Offset;
+
+    private static IEnumerable<RemoteRange> RemoteOnly(PartitionView view, KafkaOffset localStart) =>
+        view.Remote.Ranges.TakeWhile(range => range.First < localStart);
 
     /// <summary>Searches a range part by part, from the log's start on. Without a timestamp, it finds the largest.</summary>
     private async Task<TimestampedOffset?> SearchAsync(RemoteRange range, long? atLeast, KafkaOffset start)
@@ -70,7 +76,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             store.Release(partition, range, from);
             TimestampedOffset? found = Pick(content, atLeast, start);
             if (found is not null && atLeast is not null) return found;
-            if (found?.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+            if (HasLargerTimestamp(found, best)) best = found;
             from = read.Next;
         }
 
@@ -84,10 +90,11 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         {
             RecordBatchView batch = new(content.Batches.Span[at..]);
             at += (int)batch.Size;
-            if (batch.RecordCount == 0 || batch.MaxTimestamp < (atLeast ?? (best?.TimestampMs + 1) ?? 0)) continue;
+            long aboveBest = best is { } largest ? largest.TimestampMs + 1 : 0;
+            if (batch.RecordCount == 0 || batch.MaxTimestamp < (atLeast ?? aboveBest)) continue;
             TimestampedOffset? found = TimestampSearch.Pick(batch, atLeast, start, limit);
             if (found is not null && atLeast is not null) return found;
-            if (found?.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+            if (HasLargerTimestamp(found, best)) best = found;
         }
 
         return best;

@@ -26,10 +26,14 @@ internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)
         if (Error != KafkaError.None) return;
         (Error, Message) = Check(first, last, types);
         if (Error != KafkaError.None) return;
-        for (int i = 0, begin = 0; i < types.Count; i++)
+
+        // Each run of records with the same type becomes one acknowledgement.
+        int begin = 0;
+        for (int i = 0; i < types.Count; i++)
         {
-            if (i + 1 < types.Count && types[i + 1] == types[i]) continue;
-            KafkaOffset next = new(i + 1 == types.Count ? last + 1 : first + i + 1);
+            bool isLast = i + 1 == types.Count;
+            if (!isLast && types[i + 1] == types[i]) continue;
+            KafkaOffset next = new(isLast ? last + 1 : first + i + 1);
             _all.Add(new Acknowledgement(new KafkaOffset(first + begin), next, (AcknowledgeType)types[i]));
             begin = i + 1;
         }

@@ -13,10 +13,10 @@ internal sealed class FoundBatches
     /// <summary>One fetch gets no more of a partition, unless a single batch is larger. The others go to other members.</summary>
     private const int BytesMax = 1 << 20;
 
-    private readonly List<(FoundBatch Batch, int End)> _batches = [];
+    private readonly List<(FoundBatch Batch, int End)> _batches = []; // End is a position in _bytes.
     private ReadOnlyMemory<byte> _bytes;
 
-    public IReadOnlyList<FoundBatch> Found => _batches.ConvertAll(one => one.Batch);
+    public IReadOnlyList<FoundBatch> Found => _batches.ConvertAll(entry => entry.Batch);
 
     public int Length => _bytes.Length;
 
@@ -49,14 +49,14 @@ internal sealed class FoundBatches
             return records;
         }
 
-        RangeRead read = store is null
-            ? throw new StorageException($"old records of {partition.Name} are in an object store, and this node has none")
-            : await store.ReadPartAsync(partition, range, from).ConfigureAwait(false);
+        if (store is null) throw new StorageException($"old records of {partition.Name} are in an object store, and this node has none");
+        RangeRead read = await store.ReadPartAsync(partition, range, from).ConfigureAwait(false);
         if (read.Content is not { } content) throw new StorageException(read.Trouble ?? "the records were deleted");
         ReadOnlyMemory<byte> stored = content.Read(from, maxBytes, atLeastOneBatch: true, out _);
-        records._bytes = stored[..records.AddBatches(
+        int storedLength = records.AddBatches(
             partition, stored.Span, from, maxRecords,
-            (producer, offset) => readsCommitted && content.AbortedBetween(offset, offset + 1).Any(one => one.ProducerId == producer))];
+            (producer, offset) => readsCommitted && content.AbortedBetween(offset, offset + 1).Any(abort => abort.ProducerId == producer));
+        records._bytes = stored[..storedLength];
         if (records._batches is [.., var last]) store.ReadAhead(partition, range, last.Batch.Next);
         return records;
     }
@@ -64,9 +64,10 @@ internal sealed class FoundBatches
     /// <summary>The batches from the first acquired record to the last.</summary>
     public ReadOnlyMemory<byte> Slice(IReadOnlyList<ShareRange> acquired)
     {
-        int first = _batches.FindIndex(one => one.Batch.Next > acquired[0].First);
-        int last = _batches.FindIndex(one => one.Batch.Next >= acquired[^1].Next);
-        return _bytes[(first == 0 ? 0 : _batches[first - 1].End).._batches[last].End];
+        int first = _batches.FindIndex(entry => entry.Batch.Next > acquired[0].First);
+        int last = _batches.FindIndex(entry => entry.Batch.Next >= acquired[^1].Next);
+        int start = first == 0 ? 0 : _batches[first - 1].End;
+        return _bytes[start.._batches[last].End];
     }
 
     /// <summary>Returns the length in bytes of the batches that it has added.</summary>
@@ -74,7 +75,8 @@ internal sealed class FoundBatches
         Partition partition, ReadOnlySpan<byte> bytes, KafkaOffset from, int maxRecords, Func<long, KafkaOffset, bool> isAborted)
     {
         BatchWalk walk = new(bytes, KafkaOffset.Unknown);
-        for (long records = 0; records < maxRecords && walk.MoveNext();)
+        long records = 0;
+        while (records < maxRecords && walk.MoveNext())
         {
             RecordBatchView batch = walk.Current;
             bool hasRecords = batch.RecordCount > 0 && !batch.IsControl

@@ -32,7 +32,7 @@ internal sealed class ShareFetchOperation : IDisposable
     private readonly Func<PartitionId, ShareFetchResponse.PartitionData> _responseFor;
     private readonly Channel<ShareOffer> _offers = Channel.CreateUnbounded<ShareOffer>(new UnboundedChannelOptions { SingleReader = true });
     private readonly List<ShareReader> _readers = [];
-    private readonly List<(PartitionId PartitionId, Partition Partition, KafkaOffset End)> _caughtUp = [];
+    private readonly List<CaughtUpPartition> _caughtUp = [];
     private int _bytesLeft;
     private int _recordsLeft;
     private int _pendingFirstOffers;
@@ -100,7 +100,7 @@ internal sealed class ShareFetchOperation : IDisposable
         PartitionView view = partition.View;
         if (view.Shares.Find(_session.GroupId)?.CountOpen(view.LogStartOffset, view.HighWatermark) == 0)
         {
-            _caughtUp.Add((partitionId, partition, view.HighWatermark));
+            _caughtUp.Add(new CaughtUpPartition(partitionId, partition, view.HighWatermark));
             return;
         }
 
@@ -205,4 +205,7 @@ internal sealed class ShareFetchOperation : IDisposable
         _mustAnswer = true;
         _responseFor(partitionId).ErrorCode = (short)error;
     }
+
+    /// <summary>A partition in which the group has no open records before <paramref name="End"/>.</summary>
+    private readonly record struct CaughtUpPartition(PartitionId PartitionId, Partition Partition, KafkaOffset End);
 }

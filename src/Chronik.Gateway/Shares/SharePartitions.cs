@@ -59,7 +59,8 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
         if (!PartitionLookup.HintsAtLeader(error)) return (-1, -1);
         if (services.Node.Locate(partitionId.Topic, partitionId.Partition) is not { } location) return (-1, -1);
         if (request.Connection.Brokers.Find(location.Leader) is not { } broker) return (-1, -1);
-        (_leaders ??= [])[broker.Id] = broker;
+        _leaders ??= [];
+        _leaders[broker.Id] = broker;
         return (broker.Id.Value, location.Epoch.Value);
     }
 
@@ -69,6 +70,7 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
         if (_mayRead.TryGetValue(topic, out bool isAllowed)) return isAllowed;
         isAllowed = !services.Node.Metadata.TopicsById.TryGetValue(topic, out TopicImage? image)
             || services.Access.Allows(request.Connection.Client, AclOperation.Read, AclResourceType.Topic, image.Name);
-        return _mayRead[topic] = isAllowed;
+        _mayRead[topic] = isAllowed;
+        return isAllowed;
     }
 }

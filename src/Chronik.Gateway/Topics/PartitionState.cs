@@ -16,7 +16,7 @@ internal readonly record struct PartitionState(
 /// <param name="knowsListenerNotFound">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
 internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool knowsListenerNotFound)
 {
-    private readonly HashSet<NodeId>? _without = brokers.WithoutListener();
+    private readonly HashSet<NodeId>? _withoutListener = brokers.WithoutListener();
 
     public PartitionState Of(TopicImage topic, int index)
     {
@@ -26,16 +26,16 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
 
         // Do not name a leader whose broker is missing from the response: the client could not connect to it.
         bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
-        bool isReached = isLed && _without?.Contains(location.Leader) != true;
+        bool isReached = isLed && HasListener(location.Leader);
         KafkaError error = KafkaError.None;
         if (!isReached) error = isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound : KafkaError.LeaderNotAvailable;
         PartitionState state = new(
             error, isReached ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),
             Values(location.Offline));
-        if (_without is not null)
+        if (_withoutListener is not null)
         {
             foreach (NodeId replica in location.Replicas)
-                if (_without.Contains(replica) && !state.Offline.Contains(replica.Value)) state.Offline.Add(replica.Value);
+                if (_withoutListener.Contains(replica) && !state.Offline.Contains(replica.Value)) state.Offline.Add(replica.Value);
         }
 
         foreach (NodeId standby in node.Metadata.Standbys) Add(standby, state);
@@ -47,9 +47,11 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
     {
         if (state.Replicas.Contains(standby.Value)) return;
         state.Replicas.Add(standby.Value);
-        bool isReached = brokers.IsAvailable(standby) && _without?.Contains(standby) != true;
-        (isReached ? state.Isr : state.Offline).Add(standby.Value);
+        if (brokers.IsAvailable(standby) && HasListener(standby)) state.Isr.Add(standby.Value);
+        else state.Offline.Add(standby.Value);
     }
+
+    private bool HasListener(NodeId broker) => _withoutListener is null || !_withoutListener.Contains(broker);
 
     private static List<int> Values(IReadOnlyList<NodeId> nodes)
     {
