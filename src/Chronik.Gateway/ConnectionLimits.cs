@@ -66,9 +66,9 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     private bool IsFull(ConnectionContext connection, long open)
     {
         int max = services.Limits.MaxConnections;
-        (string Key, int Max, int Limit) lowest = (GatewayLimits.MaxConnectionsKey, max, max);
-        if (files?.Invoke() is { } withFiles && withFiles < lowest.Max) lowest = ("ulimit -n", withFiles, openFiles);
-        if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = ("max.connections", Settings.Max, Settings.Max);
+        Bound lowest = new(GatewayLimits.MaxConnectionsKey, max, max);
+        if (files?.Invoke() is { } withFiles && withFiles < lowest.Max) lowest = new("ulimit -n", withFiles, openFiles);
+        if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = new("max.connections", Settings.Max, Settings.Max);
         if (open <= lowest.Max)
         {
             if (_isFull) Volatile.Write(ref _isFull, false);
@@ -91,6 +91,9 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 
         Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, max);
     }
+
+    /// <summary>The setting <paramref name="Key"/> = <paramref name="Limit"/> allows <paramref name="Max"/> connections.</summary>
+    private readonly record struct Bound(string Key, int Max, int Limit);
 }
 
 /// <summary>The decision about a new connection.</summary>

@@ -5,37 +5,41 @@ using Chronik.Protocol;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// A change of configs needs AlterConfigs, and Write on any topic to which it makes the broker write. Copies of a group's records also need
-/// Read on the group.
+/// Authorizes changes of configs. A change needs AlterConfigs, and Write on any topic to which it makes the broker write. If a group's
+/// dead letters contain the original records, it also needs Read on the group.
 /// </summary>
 internal static class ConfigAccess
 {
     /// <summary>Takes the resources out of a request whose configs the client may not change.</summary>
-    /// <param name="of">The resource, and the values that it gets. A removed config has the value null.</param>
+    /// <param name="changeOf">The resource, and the values that it gets. A removed config has the value null.</param>
     public static void FilterChanges<TResponse, T>(
-        this RequestAccess<TResponse> access, List<T> items, Func<T, ConfigReplacement> of, Action<TResponse, T, ItemResult> add)
-        where TResponse : class, IResponseMessage => access.Filter(items, item =>
-        {
-            ConfigReplacement change = of(item);
-            if (AclResource.OfConfigs((sbyte)change.Resource.Kind, change.Resource.Name) is not { } resource) return null;
-            if (!access.Allows(AclOperation.AlterConfigs, resource)) return new ItemResult(resource.Error, null);
-            (string key, string? target) = resource.Type switch
-            {
-                AclResourceType.Topic => (ScheduleConfigs.Target, ScheduleAccess.TargetOf(TopicOf(access.Metadata, resource))?.Name),
-                AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicOf(access.Metadata, change)),
-                _ => ("", null),
-            };
-            if (string.IsNullOrEmpty(target)) return null;
-            if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
-            bool copies = resource.Type == AclResourceType.Group && CopiesAfter(access.Metadata, change);
-            return copies && !access.Allows(AclOperation.Read, resource)
-                ? new ItemResult(resource.Error, $"this also needs Read on the group, because of {DeadLetterConfigs.Copies}")
-                : null;
-        }, add);
+        this RequestAccess<TResponse> access, List<T> items, Func<T, ConfigReplacement> changeOf, Action<TResponse, T, ItemResult> add)
+        where TResponse : class, IResponseMessage => access.Filter(items, item => RefusalOf(changeOf(item), access), add);
 
     /// <summary>The refusal is the same whether the target exists or not.</summary>
     public static ItemResult LacksWrite(string key, string target) =>
         new(KafkaError.TopicAuthorizationFailed, $"this also needs Write on the topic {target}, because {key} names it");
+
+    private static ItemResult? RefusalOf<TResponse>(ConfigReplacement change, RequestAccess<TResponse> access)
+        where TResponse : class, IResponseMessage
+    {
+        if (AclResource.OfConfigs((sbyte)change.Resource.Kind, change.Resource.Name) is not { } resource) return null;
+        if (!access.Allows(AclOperation.AlterConfigs, resource)) return new ItemResult(resource.Error, null);
+
+        // The topic to which the broker will write, and the config that names it.
+        (string key, string? target) = resource.Type switch
+        {
+            AclResourceType.Topic => (ScheduleConfigs.Target, ScheduleAccess.TargetOf(TopicOf(access.Metadata, resource))?.Name),
+            AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicOf(access.Metadata, change)),
+            _ => ("", null),
+        };
+        if (string.IsNullOrEmpty(target)) return null;
+        if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
+
+        bool copiesRecords = resource.Type == AclResourceType.Group && CopiesAfter(access.Metadata, change);
+        if (!copiesRecords || access.Allows(AclOperation.Read, resource)) return null;
+        return new ItemResult(resource.Error, $"this also needs Read on the group, because of {DeadLetterConfigs.Copies}");
+    }
 
     private static TopicImage? TopicOf(MetadataImage image, AclResource topic) => image.Topics.GetValueOrDefault(topic.Name);
 
@@ -47,7 +51,7 @@ internal static class ConfigAccess
         return bool.TryParse(value, out bool isOn) && isOn;
     }
 
-    /// <summary>The topic that gets letters or copies through this change. Ending them needs no permission there.</summary>
+    /// <summary>The dead letter topic that this change sets, or starts to copy records to. Null if it does neither.</summary>
     private static string? LetterTopicOf(MetadataImage image, ConfigReplacement change)
     {
         bool copies = false;

@@ -4,7 +4,7 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Access;
 
-/// <summary>What the new topics of one request need besides Create, if the broker will move records from or to them.</summary>
+/// <summary>Checks the permissions that new topics need besides Create, if the broker will deliver records from or to them.</summary>
 internal sealed class CreationAccess(AccessControl control, MetadataImage image, Client client)
 {
     private ILookup<string?, ConfigResource> Sources => field ??= DeliveryTargets.SourcesByTarget(image);
@@ -13,11 +13,13 @@ internal sealed class CreationAccess(AccessControl control, MetadataImage image,
     public ItemResult? Refusal(NewTopic topic)
     {
         if (!control.IsUsed) return null;
-        if (topic.Configs.FirstOrDefault(config => config.Key == ScheduleConfigs.Target).Value?.Trim() is { Length: > 0 } target
-            && !control.Allows(client, AclOperation.Write, AclResourceType.Topic, target))
+        string? target = topic.Configs.FirstOrDefault(config => config.Key == ScheduleConfigs.Target).Value?.Trim();
+        if (!string.IsNullOrEmpty(target) && !control.Allows(client, AclOperation.Write, AclResourceType.Topic, target))
             return ConfigAccess.LacksWrite(ScheduleConfigs.Target, target);
 
-        if (new TargetNames(image.Security.Acls, Allows).Refusal(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
+        // An existing schedule or group may already name the new topic as its target.
+        TargetNames targetNames = new(image.Security.Acls, Allows);
+        if (targetNames.Refusal(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
 
         // The controller must not get the topic even if it exists here: it may be deleted there by now.
         return image.Topics.ContainsKey(topic.Name)

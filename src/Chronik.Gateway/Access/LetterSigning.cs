@@ -10,8 +10,7 @@ internal sealed class LetterSigning(AccessControl control, MetadataImage image, 
     {
         if (alteration.Resource.Kind != ConfigResourceKind.Group) return alteration;
         List<ConfigChange> changes = [.. alteration.Changes.Where(change => change.Key != DeadLetterConfigs.Author)];
-        string?[] values =
-            [.. changes.Where(one => Directs(one.Key)).Select(one => one.Operation == ConfigOperation.Delete ? null : one.Value)];
+        string?[] values = [.. changes.Where(change => NeedsAuthor(change.Key)).Select(NewValueOf)];
         if (values.Length > 0)
         {
             string? author = AuthorOf(values);
@@ -25,16 +24,22 @@ internal sealed class LetterSigning(AccessControl control, MetadataImage image, 
     {
         if (replacement.Resource.Kind != ConfigResourceKind.Group) return replacement;
         List<KeyValuePair<string, string?>> configs = [.. replacement.Configs.Where(config => config.Key != DeadLetterConfigs.Author)];
-        string?[] values = [.. configs.Where(config => Directs(config.Key)).Select(config => config.Value)];
+        string?[] values = [.. configs.Where(config => NeedsAuthor(config.Key)).Select(config => config.Value)];
         if (values.Length > 0 && AuthorOf(values) is { } author) configs.Add(new(DeadLetterConfigs.Author, author));
         return replacement with { Configs = configs };
     }
 
-    private static bool Directs(string key) => key is DeadLetterConfigs.Topic or DeadLetterConfigs.Copies;
+    private static string? NewValueOf(ConfigChange change) => change.Operation == ConfigOperation.Delete ? null : change.Value;
 
-    /// <summary>Removing either config ends the copies. A group without configs should then not stay listed for its author.</summary>
-    private string? AuthorOf(string?[] values) =>
-        image.Level >= DeadLetterConfigs.AuthorKey.Since && control.Limits(client) && !values.Any(string.IsNullOrEmpty)
-            ? LetterAuthor.Of(client)
-            : null;
+    private static bool NeedsAuthor(string key) => key is DeadLetterConfigs.Topic or DeadLetterConfigs.Copies;
+
+    /// <summary>The author to record for the new values; null if none is needed.</summary>
+    private string? AuthorOf(string?[] values)
+    {
+        if (image.Level < DeadLetterConfigs.AuthorKey.Since || !control.Limits(client)) return null;
+
+        // If one config is removed, no records are copied. An author would then only keep a group without configs listed.
+        bool removesConfig = values.Any(string.IsNullOrEmpty);
+        return removesConfig ? null : LetterAuthor.Of(client);
+    }
 }

@@ -126,7 +126,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     public void Deny(object item) => (_denied ??= []).Add(item);
 
     /// <summary>Whether an item was marked.</summary>
-    public bool IsDenied(object item) => _denied is not null && _denied.Exists(one => ReferenceEquals(one, item));
+    public bool IsDenied(object item) => _denied is not null && _denied.Exists(denied => ReferenceEquals(denied, item));
 
     /// <summary>Changes the answer before the client gets it.</summary>
     public void Change(Action<TResponse> change)

@@ -2,7 +2,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Gateway.Access;
 
-/// <summary>Who creates, changes or fills a schedule makes the broker write to its target, and so needs Write there.</summary>
+/// <summary>Finds a schedule's target. A client needs Write on it to create or change the schedule, or to produce to it.</summary>
 internal static class ScheduleAccess
 {
     /// <summary>Null for a topic without a schedule.</summary>

@@ -24,7 +24,12 @@ internal sealed class FatalAnswerLimit(TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_lines.TryGetValue(error, out Lines? lines)) _lines.Add(error, lines = new Lines());
+            if (!_lines.TryGetValue(error, out Lines? lines))
+            {
+                lines = new Lines();
+                _lines.Add(error, lines);
+            }
+
             if (time.GetElapsedTime(lines.Since) >= Interval) lines.Subjects.Clear();
             if (lines.Subjects.Count == 0) lines.Since = time.GetTimestamp();
             bool allows = lines.Subjects.Count < LinesMax && lines.Subjects.Add(subject);

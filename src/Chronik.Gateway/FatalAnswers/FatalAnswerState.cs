@@ -47,7 +47,8 @@ internal sealed class FatalAnswerState(IBrokerNode node)
 
     public async Task<string?> OfPartitionAsync(FatalAnswer answer)
     {
-        if (answer.Batch is not var (name, producerId) || node.Find(name) is not { View.IsLeader: true } partition) return null;
+        if (answer.Batch is not (TopicPartition name, long producerId)) return null;
+        if (node.Find(name) is not { View.IsLeader: true } partition) return null;
         IReadOnlyList<ProducerSummary> producers = await partition.DescribeProducersAsync().ConfigureAwait(false);
         if (producers.FirstOrDefault(producer => producer.ProducerId == producerId) is not { } known)
             return "the partition does not know the producer";

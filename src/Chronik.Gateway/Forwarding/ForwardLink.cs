@@ -109,7 +109,8 @@ internal sealed class ForwardLink : IDisposable
         Stream stream = _tls ?? new NetworkStream(_socket);
         string clientId = Forwarder.ClientIdOf(_services.Node.Id);
         SaslLogin steps = new(login, clientId);
-        for (byte[] size = new byte[sizeof(int)]; steps.NextRequest() is { } request;)
+        byte[] size = new byte[sizeof(int)];
+        while (steps.NextRequest() is { } request)
         {
             await stream.WriteAsync(request, cancellation).ConfigureAwait(false);
             await stream.ReadExactlyAsync(size, cancellation).ConfigureAwait(false);
@@ -133,8 +134,17 @@ internal sealed class ForwardLink : IDisposable
             foreach (ResponseChunk chunk in writer.Chunks)
             {
                 ReadOnlyMemory<byte> bytes = chunk.Records is null ? chunk.Bytes : ((MemoryRecords)chunk.Records).Memory;
-                if (_tls is not null) await _tls.WriteAsync(bytes, _closing.Token).ConfigureAwait(false);
-                else while (!bytes.IsEmpty) bytes = bytes[await _socket.SendAsync(bytes, _closing.Token).ConfigureAwait(false)..];
+                if (_tls is not null)
+                {
+                    await _tls.WriteAsync(bytes, _closing.Token).ConfigureAwait(false);
+                    continue;
+                }
+
+                while (!bytes.IsEmpty)
+                {
+                    int sent = await _socket.SendAsync(bytes, _closing.Token).ConfigureAwait(false);
+                    bytes = bytes[sent..];
+                }
             }
 
             if (call.ExpectsAnswer) continue;

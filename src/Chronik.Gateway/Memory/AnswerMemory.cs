@@ -51,12 +51,14 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
         AnswerLease? lease = null;
         lock (_lock)
         {
-            for (LinkedListNode<AnswerLease>? at = _held.First; at is not null && _heldBytes + bytes > limit - (limit / 4);)
+            long evictAbove = limit - (limit / 4);
+            LinkedListNode<AnswerLease>? node = _held.First;
+            while (node is not null && _heldBytes + bytes > evictAbove)
             {
-                LinkedListNode<AnswerLease>? next = at.Next;
-                if (time.GetElapsedTime(at.Value.Since) < grace) break;
-                if (at.Value.WaitsForClient) Evict(at.Value, ref evicted);
-                at = next;
+                LinkedListNode<AnswerLease>? next = node.Next;
+                if (time.GetElapsedTime(node.Value.Since) < grace) break;
+                if (node.Value.WaitsForClient) Evict(node.Value, ref evicted);
+                node = next;
             }
 
             if (_heldBytes + _evictedBytes + bytes <= limit)

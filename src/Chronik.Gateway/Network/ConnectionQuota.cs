@@ -60,7 +60,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (request.Response is ReadKeyResponse read)
             pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
         if (request.Response is ReadKeysResponse reads)
-            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(one => one.Batches.Length)));
+            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(part => part.Batches.Length)));
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
@@ -97,7 +97,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
             int partitions = partitionsOf(topic);
             long pause = partitions <= 0 ? 0 : _quotas.CountMutations(User, request.ClientId, partitions, isStrict);
             request.PauseMs = Math.Max(request.PauseMs, pause);
-            (isStrict && pause > 0 ? refused : allowed).Add(topic);
+            if (isStrict && pause > 0) refused.Add(topic);
+            else allowed.Add(topic);
         }
 
         return (allowed, refused);

@@ -64,7 +64,7 @@ internal sealed class KafkaConnection
         Client = Identify(context);
         if (Listener.Login is { } options) Login = new ClientLogin(this, options);
 
-        // What goes past the transport is not encrypted.
+        // Writing directly to the socket would bypass TLS.
         if (context.Features.Get<ITlsConnectionFeature>() is null) Socket = context.Features.Get<IConnectionSocketFeature>()?.Socket;
         Gate = new InFlightGate(services.Limits.MaxInFlightRequestsPerConnection, services.Limits.MaxInFlightBytesPerConnection);
         Quota = new ConnectionQuota(this);
@@ -99,8 +99,10 @@ internal sealed class KafkaConnection
 
     /// <summary>Whether secrets may be sent here: nothing on the way can read them.</summary>
     /// <remarks>Kafka's tools use the advertised address also on the broker's machine. Both ends then have the same address.</remarks>
-    public bool IsPrivate => Tls is not null || Client.Principal == InProcess.Principal
-        || Remote is IPEndPoint { Address: { } from } && (IPAddress.IsLoopback(from) || from.Equals((Local as IPEndPoint)?.Address));
+    public bool IsPrivate => Tls is not null || Client.Principal == InProcess.Principal || IsFromThisMachine;
+
+    private bool IsFromThisMachine =>
+        Remote is IPEndPoint { Address: { } from } && (IPAddress.IsLoopback(from) || from.Equals((Local as IPEndPoint)?.Address));
 
     /// <summary>Why no request of the client is served; null when they are.</summary>
     public string? Refusal { get; private set; }
@@ -151,7 +153,9 @@ internal sealed class KafkaConnection
         get
         {
             TimeSpan idle = TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastActivityMs));
-            return Volatile.Read(ref _pausedUntil) != 0 && -PauseLeft < idle ? -PauseLeft : idle;
+            if (Volatile.Read(ref _pausedUntil) == 0) return idle;
+            TimeSpan sincePause = -PauseLeft;
+            return sincePause < idle ? sincePause : idle;
         }
     }
 
@@ -275,7 +279,7 @@ internal sealed class KafkaConnection
 
         // On a listener with logins, only these tell the client's identity.
         string? name = Listener.HasLogin ? null : Tls?.ClientName;
-        string? user = name is null || Listener.Names is not { } rules ? name : rules.Map(name);
+        string? user = name is not null && Listener.Names is { } rules ? rules.Map(name) : name;
         if (user is null && name is not null) Refusal = $"no rule in ssl.principal.mapping.rules has a name for its certificate {name}";
         return new Client(user is null ? Principal.Anonymous : Principal.OfUser(user), host);
     }

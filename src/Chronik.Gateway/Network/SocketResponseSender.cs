@@ -32,9 +32,9 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private readonly Queue<Request> _queue = new();
     private List<ArraySegment<byte>>? _gathered;
     private PooledBuffer? _refill;
-    private int _part;
-    private int _partSent;
-    private SendExtent? _extent;
+    private int _part; // The index of the next part to send, in the first queued response.
+    private int _partSent; // The bytes of that part that were sent, if it is a file range.
+    private SendExtent? _extent; // How far the current send reaches.
     private volatile bool _sending;
 
     public SocketResponseSender(Socket socket, BufferPool buffers, Action progress)
@@ -146,13 +146,13 @@ internal sealed partial class SocketResponseSender : ResponseSender
         {
             int wanted = Math.Min(part.FileLength - _partSent, SendFileBytes);
             long position = part.Position + _partSent;
-            nint moved = Sendfile(part, ref position, wanted, out int errno);
-            if (moved > 0)
+            nint sent = Sendfile(part, ref position, wanted, out int errno);
+            if (sent > 0)
             {
-                _partSent += (int)moved;
-                budget -= (int)moved;
+                _partSent += (int)sent;
+                budget -= (int)sent;
             }
-            else if (moved == 0)
+            else if (sent == 0)
             {
                 throw new IOException("a segment file is shorter than its log says");
             }
@@ -185,9 +185,9 @@ internal sealed partial class SocketResponseSender : ResponseSender
             // Without these references, closing the connection meanwhile could give the descriptor to another file.
             socket.DangerousAddRef(ref socketHeld);
             part.File!.DangerousAddRef(ref fileHeld);
-            nint moved = sendfile((int)socket.DangerousGetHandle(), (int)part.File.DangerousGetHandle(), ref position, (nuint)count);
-            errno = moved < 0 ? Marshal.GetLastPInvokeError() : 0;
-            return moved;
+            nint sent = sendfile((int)socket.DangerousGetHandle(), (int)part.File.DangerousGetHandle(), ref position, (nuint)count);
+            errno = sent < 0 ? Marshal.GetLastPInvokeError() : 0;
+            return sent;
         }
         catch (ObjectDisposedException e)
         {

@@ -20,7 +20,7 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
     {
         if (response.IsSuccessStatusCode) return new(Rejected(body));
         bool isBusy = response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable;
-        TimeSpan? wanted = isBusy ? response.Headers.RetryAfter?.Delta ?? response.Headers.RetryAfter?.Date - now : null;
+        TimeSpan? wanted = isBusy ? RetryAfter(response, now) : null;
         return new($"it answered {(int)response.StatusCode}", Limited(wanted?.TotalSeconds ?? 0));
     }
 
@@ -28,8 +28,16 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
     {
         if (!response.IsSuccessStatusCode) return OfHttp(response, body, now);
         string status = Header(response, "grpc-status") ?? "none";
-        if (status == "0") return new(body is [0, _, _, _, _, ..] ? Rejected(body.AsMemory(GrpcPrefixBytes)) : null);
+        bool hasUncompressedMessage = body.Length >= GrpcPrefixBytes && body[0] == 0;
+        if (status == "0") return new(hasUncompressedMessage ? Rejected(body.AsMemory(GrpcPrefixBytes)) : null);
         return new($"it answered gRPC status {status}", Limited(RetryDelaySeconds(Header(response, "grpc-status-details-bin") ?? "")));
+    }
+
+    /// <summary>The header has either a duration or a date.</summary>
+    private static TimeSpan? RetryAfter(HttpResponseMessage response, DateTimeOffset now)
+    {
+        if (response.Headers.RetryAfter is not { } header) return null;
+        return header.Delta ?? (header.Date - now);
     }
 
     private static TimeSpan Limited(double seconds) => TimeSpan.FromSeconds(Math.Clamp(seconds, 0, PauseSecondsMax));

@@ -60,11 +60,12 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
                 log(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
             }
 
-            backoff = loaded.Problem is null ? null : Shorter(2 * backoff ?? FirstBackoff, MaxBackoff);
+            if (loaded.Problem is null) backoff = null;
+            else backoff = Shorter(backoff is { } previous ? 2 * previous : FirstBackoff, MaxBackoff);
             await Task.Delay(backoff ?? RefreshInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+        static TimeSpan Shorter(TimeSpan first, TimeSpan second) => first < second ? first : second;
     }
 
     /// <summary>All keys. Waits a few seconds for new ones if a key is not known, unless the issuer is known to fail.</summary>
@@ -86,13 +87,17 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
     }
 
-    /// <summary>An empty list withdraws all keys. But the library also makes one of an error message in JSON with status 200.</summary>
+    /// <summary>Tells an empty key set, which withdraws all keys, from an error in JSON, which the library also reads as empty.</summary>
     private static bool ListsKeys(string text) =>
         JsonElement.Parse(text).TryGetProperty("keys", out JsonElement keys) && keys.ValueKind == JsonValueKind.Array;
 
     private Task Load()
     {
-        lock (_lock) return _loading = _loading.IsCompleted ? Task.Run(LoadAsync) : _loading;
+        lock (_lock)
+        {
+            if (_loading.IsCompleted) _loading = Task.Run(LoadAsync);
+            return _loading;
+        }
     }
 
     private async Task LoadAsync()
