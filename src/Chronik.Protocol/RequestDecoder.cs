@@ -2,6 +2,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Protocol;
 
+/// <summary>Reads requests and responses whose API is known only at run time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestDecoder
 {

@@ -18,9 +18,7 @@ public sealed class ClientProperties
     {
         foreach (string line in LinesOf(text))
         {
-            int end = 0;
-            while (end < line.Length && !"=: \t\f".Contains(line[end], StringComparison.Ordinal)) end += line[end] == '\\' ? 2 : 1;
-            end = Math.Min(end, line.Length);
+            int end = KeyLength(line);
             string rest = line[end..].TrimStart(Spaces);
             if (rest.StartsWith('=') || rest.StartsWith(':')) rest = rest[1..];
             _values[Unescape(line[..end])] = Unescape(rest).Trim(); // Java keeps spaces at the end, and Kafka removes them.
@@ -68,26 +66,36 @@ public sealed class ClientProperties
         Find(key) ?? throw new FormatException($"{key} is missing"),
         Find("sasl.jaas.config") ?? throw new FormatException("sasl.jaas.config is missing, which has the user and the password"));
 
+    /// <summary>A key ends at the first separator that no backslash escapes.</summary>
+    private static int KeyLength(string line)
+    {
+        const string Separators = "=: \t\f";
+        int end = 0;
+        while (end < line.Length && !Separators.Contains(line[end], StringComparison.Ordinal))
+            end += line[end] == '\\' ? 2 : 1;
+        return Math.Min(end, line.Length);
+    }
+
     private static IEnumerable<string> LinesOf(string text)
     {
-        string open = "";
+        string logicalLine = "";
         foreach (string raw in text.Split(["\r\n", "\r", "\n"], StringSplitOptions.None))
         {
             string line = raw.TrimStart(Spaces);
-            if (open.Length == 0 && (line.Length == 0 || line[0] is '#' or '!')) continue;
-            open += line;
+            if (logicalLine.Length == 0 && (line.Length == 0 || line[0] is '#' or '!')) continue;
+            logicalLine += line;
             int slashes = line.Length - line.TrimEnd('\\').Length;
             if (slashes % 2 == 1)
             {
-                open = open[..^1];
+                logicalLine = logicalLine[..^1];
                 continue;
             }
 
-            yield return open;
-            open = "";
+            yield return logicalLine;
+            logicalLine = "";
         }
 
-        if (open.Length > 0) yield return open;
+        if (logicalLine.Length > 0) yield return logicalLine;
     }
 
     private static string Unescape(string text)

@@ -32,7 +32,7 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
 
     private const int IterationsMin = 4096;
 
-    private string? _signature; // What the server has to answer at the end.
+    private string? _serverSignature; // What the server has to answer at the end.
 
     private HashAlgorithmName Hash => credentials.Mechanism == Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
 
@@ -50,8 +50,8 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
     {
         if (credentials.Mechanism == Plain) return null;
         string text = Encoding.UTF8.GetString(answer);
-        if (text == _signature) return null;
-        if (_signature is not null) throw new ProtocolException("the broker does not know the password, so it may be a false one");
+        if (text == _serverSignature) return null;
+        if (_serverSignature is not null) throw new ProtocolException("the broker does not know the password, so it may be a false one");
         string[] parts = text.Split(',');
         bool hasAllAttributes = parts.Length >= 3
             && parts[0].StartsWith($"r={nonce}", StringComparison.Ordinal)
@@ -63,13 +63,13 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
             throw new ProtocolException("the broker's answer to the login is invalid");
         int size = Hash == HashAlgorithmName.SHA256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
         byte[] salted = Rfc2898DeriveBytes.Pbkdf2(credentials.Password, SaltOf(parts[1][2..]), iterations, Hash, size);
-        string last = $"c=biws,{parts[0]}";
-        byte[] exchanged = Encoding.UTF8.GetBytes($"{FirstBare},{text},{last}");
+        string finalWithoutProof = $"c=biws,{parts[0]}"; // "biws" is the header "n,," in Base64.
+        byte[] authMessage = Encoding.UTF8.GetBytes($"{FirstBare},{text},{finalWithoutProof}");
         byte[] proof = Hmac(salted, "Client Key"u8);
-        byte[] mask = Hmac(CryptographicOperations.HashData(Hash, proof), exchanged);
-        for (int i = 0; i < proof.Length; i++) proof[i] ^= mask[i];
-        _signature = $"v={Convert.ToBase64String(Hmac(Hmac(salted, "Server Key"u8), exchanged))}";
-        return Encoding.UTF8.GetBytes($"{last},p={Convert.ToBase64String(proof)}");
+        byte[] clientSignature = Hmac(CryptographicOperations.HashData(Hash, proof), authMessage);
+        for (int i = 0; i < proof.Length; i++) proof[i] ^= clientSignature[i];
+        _serverSignature = $"v={Convert.ToBase64String(Hmac(Hmac(salted, "Server Key"u8), authMessage))}";
+        return Encoding.UTF8.GetBytes($"{finalWithoutProof},p={Convert.ToBase64String(proof)}");
     }
 
     private static byte[] SaltOf(string text)

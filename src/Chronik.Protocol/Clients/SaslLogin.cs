@@ -5,7 +5,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Protocol.Clients;
 
-/// <summary>The steps of a login on a Kafka port: of a node on another broker, or of a client. The caller moves the bytes.</summary>
+/// <summary>The steps of a login on a Kafka port: of a node on another broker, or of a client. The caller does the I/O.</summary>
 internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
 {
     private const short Version = 1; // Of both APIs. Headers have no tags in it.

@@ -23,7 +23,9 @@ internal sealed unsafe class Decompressor : IDisposable
     /// <param name="limit">The most bytes that the whole block may expand to.</param>
     public Decompressor(CompressionType type, byte* block, int length, int limit)
     {
-        (_type, _length, _limit) = (type, length, limit);
+        _type = type;
+        _length = length;
+        _limit = limit;
         _block = block;
     }
 
@@ -50,7 +52,8 @@ internal sealed unsafe class Decompressor : IDisposable
         unread.CopyTo(_buffer);
         if (former != _buffer) Return(former);
         int count = Read(_buffer.AsSpan(unread.Length), wanted - unread.Length);
-        RequireWithinLimit(_expanded += count);
+        _expanded += count;
+        RequireWithinLimit(_expanded);
         return _buffer.AsSpan(0, unread.Length + count);
     }
 
@@ -62,7 +65,8 @@ internal sealed unsafe class Decompressor : IDisposable
         _pin.Dispose();
         Return(_copy);
         Return(_buffer);
-        (_copy, _buffer) = ([], []);
+        _copy = [];
+        _buffer = [];
     }
 
     public static byte[] Rent(int bytes) =>

@@ -4,6 +4,7 @@ using K4os.Compression.LZ4.Streams.Frames;
 
 namespace Chronik.Protocol.Compression;
 
+/// <summary>Decompresses exactly one LZ4 frame.</summary>
 internal sealed unsafe class Lz4Frame(byte* source, int length) : PullStream
 {
     private readonly ByteSpanLZ4FrameReader _reader =

@@ -1,5 +1,6 @@
 namespace Chronik.Protocol.Compression;
 
+/// <summary>The base of streams that can only be read, from start to end.</summary>
 internal abstract class PullStream : Stream
 {
     public override bool CanRead => true;

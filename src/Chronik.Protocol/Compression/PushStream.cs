@@ -1,5 +1,6 @@
 namespace Chronik.Protocol.Compression;
 
+/// <summary>The base of streams that can only be written, from start to end.</summary>
 internal abstract class PushStream : Stream
 {
     public override bool CanRead => false;

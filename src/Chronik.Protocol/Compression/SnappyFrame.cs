@@ -53,7 +53,8 @@ internal sealed unsafe class SnappyFrame : PullStream
     {
         Decompressor.Return(_block);
         _block = [];
-        _blockLength = _blockPosition = 0;
+        _blockPosition = 0;
+        _blockLength = 0;
         _position = _length;
         base.Dispose(disposing);
     }
@@ -67,12 +68,12 @@ internal sealed unsafe class SnappyFrame : PullStream
         if (claimed > _block.Length)
         {
             Decompressor.Return(_block);
-            _block = [];
+            _block = []; // If Rent throws, Dispose must not return the old array again.
             _block = Decompressor.Rent(claimed);
         }
 
         _blockPosition = 0;
-        _blockLength = 0;
+        _blockLength = 0; // If Decompress throws, no old bytes remain readable.
         _blockLength = Snappy.Decompress(block, _block);
     }
 

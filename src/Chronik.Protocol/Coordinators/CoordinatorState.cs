@@ -17,7 +17,7 @@ public abstract class CoordinatorState(Func<long> clock)
     /// <summary>The time of the input. Never goes back, even if the clock does.</summary>
     public long Now { get; private set; }
 
-    /// <summary>Nothing expires that lasts beyond this time. It is before <see cref="Now"/> while the clock may be ahead.</summary>
+    /// <summary>Expiry uses no later time than this. It is before <see cref="Now"/> while the clock may be ahead.</summary>
     internal Func<long> ExpiryLimit { get; set; } = () => long.MaxValue;
 
     public int WritesInFlight => _pending.Count;
@@ -38,7 +38,8 @@ public abstract class CoordinatorState(Func<long> clock)
         IReadOnlyList<CoordinatorRecord> records, Action<KafkaError, KafkaOffset> settled, CoordinatorTransaction? transaction = null)
     {
         Invariant.Require(records.Count > 0);
-        _pending.Enqueue(new PendingWrite(++LastWrite, [settled]));
+        LastWrite++;
+        _pending.Enqueue(new PendingWrite(LastWrite, [settled]));
         Effects.Writes.Add(new CoordinatorWrite(LastWrite, records, transaction));
     }
 
@@ -58,11 +59,11 @@ public abstract class CoordinatorState(Func<long> clock)
     public void Settle(long through, KafkaError error, KafkaOffset offset)
     {
         Invariant.Require(through <= LastWrite);
-        KafkaError told = ToClientError(error);
+        KafkaError clientError = ToClientError(error);
         while (_pending.TryPeek(out PendingWrite? write) && write.Id <= through)
         {
             _pending.Dequeue();
-            foreach (Action<KafkaError, KafkaOffset> settled in write.Settled) settled(told, offset);
+            foreach (Action<KafkaError, KafkaOffset> settled in write.Settled) settled(clientError, offset);
         }
     }
 

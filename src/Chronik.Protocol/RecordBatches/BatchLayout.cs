@@ -15,15 +15,17 @@ internal sealed class BatchLayout
 
     public BatchLayout(in RecordBatchView batch)
     {
-        (_header, _records) = (batch.Bytes[..HeaderSize].ToArray(), new (int, uint)[batch.LastOffsetDelta + 1]);
+        _header = batch.Bytes[..HeaderSize].ToArray();
+        _records = new (int, uint)[batch.LastOffsetDelta + 1];
         ReadOnlySpan<byte> payload = batch.Payload;
         int next = 0;
-        for (RecordScanner records = new(payload); records.Remaining > 0;)
+        RecordScanner records = new(payload);
+        while (records.Remaining > 0)
         {
             int start = records.Position;
             int delta = DeltasOf(records.Take(records.Varint())).Offset;
             if (delta < next || delta >= _records.Length) ProtocolException.Throw("the offsets of a batch's records are not in order");
-            while (next < delta) _records[next++].End = start;
+            while (next < delta) _records[next++].End = start; // Removed records.
             _records[next++] = (records.Position, Crc32C.Compute(payload[start..records.Position]));
         }
 

@@ -9,7 +9,7 @@ internal static class DeletionMark
 {
     public const string Name = "chronik.delete-to";
 
-    /// <summary>A key that begins after its mark must have versions left.</summary>
+    /// <summary>A key's versions continue after its mark, so larger numbers must remain.</summary>
     private const long NumberMax = 1L << 62;
 
     /// <summary>Null if the record is not a valid mark.</summary>
@@ -25,7 +25,7 @@ internal static class DeletionMark
             found = number;
         }
 
-        return found <= NumberMax ? found : null;
+        return found is <= NumberMax ? found : null;
     }
 
     /// <summary>True if the record has the header, or a near miss of it.</summary>

@@ -16,31 +16,37 @@ public static class EmptyBatch
     /// <param name="last">At most 2147483647 after <paramref name="first"/>.</param>
     /// <param name="epoch">The epoch of the removed batches.</param>
     public static void WriteHole(Span<byte> destination, KafkaOffset first, KafkaOffset last, LeaderEpoch epoch) =>
-        Write(destination, first, checked((int)(last.Value - first.Value)), epoch, 0, -1, -1, -1, -1);
+        Write(destination, new HeaderFields(
+            first, LastOffsetDelta: checked((int)(last.Value - first.Value)), epoch,
+            Attributes: 0, MaxTimestamp: -1, ProducerId: -1, ProducerEpoch: -1, BaseSequence: -1));
 
     /// <summary>Copies the batch without its records and without its transaction. Keeps the producer's id, epoch and sequence.</summary>
-    public static void WriteHeaderOf(Span<byte> destination, RecordBatchView batch) => Write(
-        destination, batch.BaseOffset, batch.LastOffsetDelta, batch.LeaderEpoch,
-        (short)(batch.Attributes
-            & ~(RecordBatchView.CodecMask | RecordBatchView.DeleteHorizonFlag | RecordBatchView.TransactionalFlag)),
-        batch.MaxTimestamp, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
+    public static void WriteHeaderOf(Span<byte> destination, RecordBatchView batch)
+    {
+        const int Cleared = RecordBatchView.CodecMask | RecordBatchView.DeleteHorizonFlag | RecordBatchView.TransactionalFlag;
+        Write(destination, new HeaderFields(
+            batch.BaseOffset, batch.LastOffsetDelta, batch.LeaderEpoch, (short)(batch.Attributes & ~Cleared),
+            batch.MaxTimestamp, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence));
+    }
 
-    private static void Write(
-        Span<byte> destination, KafkaOffset first, int lastDelta, LeaderEpoch epoch, short attributes, long maxTimestamp, long producer,
-        short producerEpoch, int sequence)
+    private static void Write(Span<byte> destination, in HeaderFields fields)
     {
         Span<byte> header = destination[..Bytes];
         header.Clear();
         BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchView.LengthAt..], Bytes - RecordBatchView.LengthOverhead);
         header[RecordBatchView.MagicAt] = (byte)RecordBatchView.CurrentMagic;
-        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatchView.AttributesAt..], attributes);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchView.LastOffsetDeltaAt..], lastDelta);
+        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatchView.AttributesAt..], fields.Attributes);
+        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchView.LastOffsetDeltaAt..], fields.LastOffsetDelta);
         BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchView.BaseTimestampAt..], -1);
-        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchView.MaxTimestampAt..], maxTimestamp);
-        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchView.ProducerIdAt..], producer);
-        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatchView.ProducerEpochAt..], producerEpoch);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchView.BaseSequenceAt..], sequence);
-        RecordBatchStamp.Place(header, first, epoch);
+        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchView.MaxTimestampAt..], fields.MaxTimestamp);
+        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchView.ProducerIdAt..], fields.ProducerId);
+        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatchView.ProducerEpochAt..], fields.ProducerEpoch);
+        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchView.BaseSequenceAt..], fields.BaseSequence);
+        RecordBatchStamp.Place(header, fields.BaseOffset, fields.LeaderEpoch);
         RecordBatchStamp.RenewCrc(header);
     }
+
+    private readonly record struct HeaderFields(
+        KafkaOffset BaseOffset, int LastOffsetDelta, LeaderEpoch LeaderEpoch, short Attributes, long MaxTimestamp, long ProducerId,
+        short ProducerEpoch, int BaseSequence);
 }

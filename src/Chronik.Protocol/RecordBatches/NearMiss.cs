@@ -15,6 +15,8 @@ internal static class NearMiss
         Span<byte> buffer = stackalloc byte[LettersMax];
         Span<byte> wanted = Letters(buffer[..Encoding.ASCII.GetBytes(right, buffer)], buffer);
         Span<byte> found = Letters(name, stackalloc byte[LettersMax]);
+
+        // Without their common start and end, only the difference remains.
         int same = found.CommonPrefixLength(wanted);
         found = found[same..];
         wanted = wanted[same..];
@@ -24,15 +26,15 @@ internal static class NearMiss
             wanted = wanted[..^1];
         }
 
-        bool areSwapped = found.Length == 2 && wanted.Length == 2 && (found[0], found[1]) == (wanted[1], wanted[0]);
+        bool areSwapped = found.Length == 2 && wanted.Length == 2 && found[0] == wanted[1] && found[1] == wanted[0];
         return areSwapped || (found.Length <= 1 && wanted.Length <= 1);
     }
 
     private static Span<byte> Letters(ReadOnlySpan<byte> name, Span<byte> into)
     {
         int length = 0;
-        foreach (byte one in name)
-            if (char.IsAsciiLetterOrDigit((char)one)) into[length++] = (byte)char.ToLowerInvariant((char)one);
+        foreach (byte letter in name)
+            if (char.IsAsciiLetterOrDigit((char)letter)) into[length++] = (byte)char.ToLowerInvariant((char)letter);
         return into[..length];
     }
 }

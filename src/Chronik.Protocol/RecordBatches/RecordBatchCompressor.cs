@@ -41,8 +41,12 @@ public static class RecordBatchCompressor
             {
                 using Stream source = Codecs.OpenRead(batch.Compression, start, payload.Length);
                 using Stream target = Codecs.OpenWrite(type, destination);
-                for (int count; (count = source.Read(chunk)) > 0 && destination.WrittenCount <= maxBytes;)
+                while (true)
+                {
+                    int count = source.Read(chunk);
+                    if (count == 0 || destination.WrittenCount > maxBytes) break;
                     target.Write(chunk.AsSpan(0, count));
+                }
             }
         }
         finally

@@ -32,20 +32,23 @@ public sealed class RecordBatchFilter
     /// <exception cref="InvalidDataException">The records cannot be decompressed.</exception>
     public ReadOnlySpan<byte> Apply(RecordBatchView batch, RecordPredicate stays)
     {
-        (int index, int left, long latest) = (0, 0, -1);
+        int index = 0;
+        int kept = 0;
+        long latest = -1;
         foreach (RecordView record in batch.BoundedRecords())
         {
             bool isKept = stays(record);
             if (index == _stays.Length) _stays.Length *= 2;
             _stays[index++] = isKept;
             if (!isKept) continue;
-            left++;
+            kept++;
             latest = Math.Max(latest, record.Timestamp);
         }
 
         ReadOnlySpan<byte> whole = batch.Bytes[..(int)batch.Size];
-        if (left == batch.RecordCount) return batch.IsTransactional ? WithoutTransaction(whole) : whole;
-        return left == 0 ? default : Build(batch, left, batch.IsLogAppendTime ? batch.MaxTimestamp : latest);
+        if (kept == batch.RecordCount) return batch.IsTransactional ? WithoutTransaction(whole) : whole;
+        if (kept == 0) return default;
+        return Build(batch, kept, batch.IsLogAppendTime ? batch.MaxTimestamp : latest);
     }
 
     private ReadOnlySpan<byte> WithoutTransaction(ReadOnlySpan<byte> batch)

@@ -4,40 +4,45 @@ using System.Text;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>
-/// Encodes copies of records with further headers, for <see cref="RecordBatchBuilder.AddEncoded"/>. All copies share one buffer.
+/// Encodes records again with other headers, for <see cref="RecordBatchBuilder.AddEncoded"/>. For each record, call a Begin method, add
+/// headers, and call <see cref="End"/>, which returns the record's range in the buffer that all records share.
 /// </summary>
 internal sealed class RecordRewriter(int capacity = 256)
 {
-    private readonly ArrayBufferWriter<byte> _copies = new(capacity);
+    private readonly ArrayBufferWriter<byte> _records = new(capacity);
     private readonly ArrayBufferWriter<byte> _headers = new();
     private int _start;
     private int _headerCount;
 
-    public ReadOnlySpan<byte> this[Range copy] => _copies.WrittenSpan[copy];
+    public ReadOnlySpan<byte> this[Range range] => _records.WrittenSpan[range];
 
-    /// <summary>A missing key has the length -1, which is this byte.</summary>
-    public static bool HasKey(ReadOnlySpan<byte> copy) => copy[0] != 1;
+    /// <summary>An encoded record begins with its key's length. For a null key that is -1, or 1 in zigzag encoding.</summary>
+    public static bool HasKey(ReadOnlySpan<byte> encoded) => encoded[0] != 1;
 
-    /// <summary>Begins a copy without headers.</summary>
+    /// <summary>Begins a record with the same key and value, and without headers.</summary>
     public void Begin(in RecordView record)
     {
-        Put(_copies, record.Key, record.IsKeyNull);
-        Put(_copies, record.Value, record.IsValueNull);
+        Put(_records, record.Key, record.IsKeyNull);
+        Put(_records, record.Value, record.IsValueNull);
     }
 
-    /// <param name="dropped">The copy lacks the headers whose names begin so.</param>
+    /// <summary>Begins a record with the same key, value and headers.</summary>
+    /// <param name="dropped">Headers whose names have this prefix are left out.</param>
     public void Begin(in RecordView record, string dropped)
     {
         Begin(record);
         foreach (RecordHeaderView header in record.Headers)
-            if (header.Key.Length < dropped.Length || !Ascii.Equals(header.Key[..dropped.Length], dropped)) AddHeader(header);
+        {
+            bool isDropped = header.Key.Length >= dropped.Length && Ascii.Equals(header.Key[..dropped.Length], dropped);
+            if (!isDropped) AddHeader(header);
+        }
     }
 
     /// <summary>Begins a record without key and value.</summary>
     public void BeginEmpty()
     {
-        Put(_copies, [], isNull: true);
-        Put(_copies, [], isNull: true);
+        Put(_records, [], isNull: true);
+        Put(_records, [], isNull: true);
     }
 
     /// <summary>Adds a header whose value is a text, followed by a number if there is one.</summary>
@@ -67,12 +72,13 @@ internal sealed class RecordRewriter(int capacity = 256)
 
     public Range End()
     {
-        RecordBatchBuilder.PutVarlong(_copies, _headerCount);
-        _copies.Write(_headers.WrittenSpan);
+        RecordBatchBuilder.PutVarlong(_records, _headerCount);
+        _records.Write(_headers.WrittenSpan);
         _headers.ResetWrittenCount();
-        Range copy = _start.._copies.WrittenCount;
-        (_start, _headerCount) = (_copies.WrittenCount, 0);
-        return copy;
+        Range range = _start.._records.WrittenCount;
+        _start = _records.WrittenCount;
+        _headerCount = 0;
+        return range;
     }
 
     private static void Put(ArrayBufferWriter<byte> target, ReadOnlySpan<byte> bytes, bool isNull)

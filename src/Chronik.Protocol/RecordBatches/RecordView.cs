@@ -58,7 +58,8 @@ public readonly ref struct RecordView
     /// <summary>The same record with other bytes. A key or a value that is null or skipped stays so.</summary>
     internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        int valueLength = IsValueNull ? -1 : IsValueSkipped ? ValueBytes : value.Length;
+        int valueLength = IsValueSkipped ? ValueBytes : value.Length;
+        if (IsValueNull) valueLength = -1;
         return new(Offset, Timestamp, IsKeyNull ? -1 : key.Length, key, valueLength, value, HeaderCount, _headers);
     }
 

@@ -13,7 +13,7 @@ internal readonly record struct WalkedRecord(long TimestampDelta, int OffsetDelt
 /// </summary>
 internal ref struct RecordWalker : IDisposable
 {
-    private readonly Decompressor? _more;
+    private readonly Decompressor? _decompressor;
     private ReadOnlySpan<byte> _window;
     private int _position;
     private long _consumedBefore;
@@ -22,10 +22,10 @@ internal ref struct RecordWalker : IDisposable
     public RecordWalker(RecordBatchView batch, int limit)
     {
         if (batch.Compression == CompressionType.None) _window = batch.Payload;
-        else _more = new Decompressor(batch.Compression, batch.Payload, limit);
+        else _decompressor = new Decompressor(batch.Compression, batch.Payload, limit);
     }
 
-    public RecordWalker(Decompressor records) => _more = records;
+    public RecordWalker(Decompressor records) => _decompressor = records;
 
     public readonly long Consumed => _consumedBefore + _position;
 
@@ -70,7 +70,7 @@ internal ref struct RecordWalker : IDisposable
         return _window.Slice(_position - count, count);
     }
 
-    public readonly void Dispose() => _more?.Dispose();
+    public readonly void Dispose() => _decompressor?.Dispose();
 
     public int Varint()
     {
@@ -115,9 +115,9 @@ internal ref struct RecordWalker : IDisposable
 
     private bool Fill(int wanted = 1)
     {
-        if (_more is null) return false;
+        if (_decompressor is null) return false;
         _consumedBefore += _position;
-        _window = _more.Next(_window[_position..], wanted);
+        _window = _decompressor.Next(_window[_position..], wanted);
         _position = 0;
         return _window.Length >= wanted;
     }

@@ -4,7 +4,11 @@ using Chronik.Model;
 
 namespace Chronik.Protocol.RecordBatches;
 
-/// <summary>What a record of a topic with schedule.target asks for.</summary>
+/// <summary>The parsed headers of a record in a topic with schedule.target: its delivery time, its id, or a cancellation.</summary>
+/// <remarks>
+/// A time or an id is "spent" if an earlier delivery has used it, and a consumer has only passed the header on. The
+/// <see cref="SpentMark"/> identifies such values, so that they do not count as new instructions.
+/// </remarks>
 internal ref struct ScheduleHeaders
 {
     public const string DeliverAt = "chronik.deliver.at";
@@ -21,7 +25,7 @@ internal ref struct ScheduleHeaders
     private ReadOnlySpan<byte> _spentTime;
     private ReadOnlySpan<byte> _spentId;
     private SpentMark? _mark;
-    private int _obeyed; // One bit for each of the names.
+    private int _present; // Bit i is set if the record has the header Names[i], and it is not spent.
 
     public long? AtMs { get; private set; }
 
@@ -64,26 +68,27 @@ internal ref struct ScheduleHeaders
             seen |= 1 << index;
         }
 
-        read._obeyed = seen;
-        return read.IsCancellation && !int.IsPow2(seen) ? new() { Flaw = "a cancellation must have no other header of schedules" } : read;
+        read._present = seen;
+        bool hasOneHeader = int.IsPow2(seen);
+        return read.IsCancellation && !hasOneHeader ? new() { Flaw = "a cancellation must have no other header of schedules" } : read;
     }
 
-    /// <summary>Only for new records. Beside the right header, a similar one is the application's own.</summary>
+    /// <summary>Checks a new record for misspelt headers. A similar name is allowed if the correct header is there, too.</summary>
     public readonly string? FindMisspelling(in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
             if (IndexOf(header.Key) >= 0) continue;
             for (int i = 0; i < Names.Length; i++)
-                if ((_obeyed & (1 << i)) == 0 && NearMiss.Of(header.Key, Names[i]))
+                if ((_present & (1 << i)) == 0 && NearMiss.Of(header.Key, Names[i]))
                     return $"a header looks like {Names[i]}, but must be spelt exactly so";
         }
 
         return null;
     }
 
-    /// <summary>Adds a record's headers to its delivered copy, with at most one time and one id.</summary>
-    public static void Copy(in RecordView record, RecordRewriter copy, bool marksSpent)
+    /// <summary>Adds a record's headers to its delivery, with at most one time and one id.</summary>
+    public static void Copy(in RecordView record, RecordRewriter delivery, bool marksSpent)
     {
         ScheduleHeaders read = Read(record);
         ReadOnlySpan<byte> time = read._time.IsEmpty ? read._spentTime : read._time;
@@ -94,14 +99,15 @@ internal ref struct ScheduleHeaders
             if (IsOfBroker(header.Key)) continue;
             if (Ascii.Equals(header.Key, DeliverAt) && !IsFirstMatch(header.Value, ref time)) continue;
             if (Ascii.Equals(header.Key, Id) && !IsFirstMatch(header.Value, ref id)) continue;
-            copy.AddHeader(header);
+            delivery.AddHeader(header);
         }
 
-        if (marksSpent && mark != default) mark.AddTo(copy);
+        if (marksSpent && mark != default) mark.AddTo(delivery);
     }
 
-    public readonly long DueMs(long appendedMs, long delayMs) => Math.Max(appendedMs, AtMs ?? appendedMs + delayMs);
+    public readonly long DueMs(long appendedMs, long delayMs) => Math.Max(appendedMs, AtMs ?? (appendedMs + delayMs));
 
+    /// <summary>Clears <paramref name="wanted"/> at a match, so that a repeated header does not match again.</summary>
     private static bool IsFirstMatch(scoped ReadOnlySpan<byte> value, ref ReadOnlySpan<byte> wanted)
     {
         if (!value.SequenceEqual(wanted)) return false;
@@ -128,6 +134,7 @@ internal ref struct ScheduleHeaders
         return true;
     }
 
+    /// <summary>Stores a header's value. Returns why it is invalid, or null.</summary>
     private string? Take(string name, ReadOnlySpan<byte> value)
     {
         IsCancellation |= name is Cancel or CancelOffset;

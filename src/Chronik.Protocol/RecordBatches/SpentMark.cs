@@ -18,7 +18,7 @@ internal readonly record struct SpentMark(ulong Time, ulong Id)
     public static ulong HashOf(ReadOnlySpan<byte> value)
     {
         ulong hash = value.IsEmpty ? 0 : 0xcbf29ce484222325;
-        foreach (byte one in value) hash = (hash ^ one) * 0x100000001b3;
+        foreach (byte octet in value) hash = (hash ^ octet) * 0x100000001b3;
         return hash;
     }
 
@@ -28,10 +28,10 @@ internal readonly record struct SpentMark(ulong Time, ulong Id)
             ? new SpentMark((ulong)(bits >> 64), (ulong)bits)
             : null;
 
-    public void AddTo(RecordRewriter copy)
+    public void AddTo(RecordRewriter delivery)
     {
         Span<byte> value = stackalloc byte[Digits];
         new UInt128(Time, Id).TryFormat(value, out _, "x32", CultureInfo.InvariantCulture);
-        copy.AddHeader(Name, value);
+        delivery.AddHeader(Name, value);
     }
 }
