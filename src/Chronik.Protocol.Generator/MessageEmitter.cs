@@ -16,8 +16,8 @@ internal static class MessageEmitter
         if (schema.IsApi)
         {
             code.Summary("The API that the message belongs to.").Line($"public static ApiKey ApiKey => ApiKey.{schema.Name};").Line();
-            string face = message.Kind == MessageKind.Request ? "IRequestMessage" : "IResponseMessage";
-            code.Line($"ApiKey {face}.ApiKey => ApiKey.{schema.Name};").Line();
+            string interfaceName = message.Kind == MessageKind.Request ? "IRequestMessage" : "IResponseMessage";
+            code.Line($"ApiKey {interfaceName}.ApiKey => ApiKey.{schema.Name};").Line();
         }
 
         if (message.Kind is MessageKind.RecordKey or MessageKind.RecordValue)
@@ -79,11 +79,15 @@ internal static class MessageEmitter
         string versions = message.Schema.Versions.Covers(field.Versions) && field.Versions.Covers(message.Schema.Versions)
             ? "In every version" : $"Versions {field.Versions}";
         string tag = field.Tag is int number ? $", tag {number}" : "";
-        string nullable = field.Nullable.IsEmpty ? ""
-            : field.Nullable.Covers(field.Versions) ? "; may be null"
-            : $"; may be null in {field.Nullable}";
+        string nullable = DescribeNullable(field);
         string initial = field.Default is null ? "" : $"; {field.Default} by default";
         return $"{versions}{tag}{nullable}{initial}.";
+    }
+
+    private static string DescribeNullable(Field field)
+    {
+        if (field.Nullable.IsEmpty) return "";
+        return field.Nullable.Covers(field.Versions) ? "; may be null" : $"; may be null in {field.Nullable}";
     }
 
     private static string About(Message message) => message.Kind switch

@@ -1,6 +1,10 @@
 namespace Chronik.Protocol.Generator;
 
 /// <summary>Generates the Read method of a message or struct.</summary>
+/// <remarks>
+/// The strings <c>flexible</c>, <c>nullable</c> and <c>condition</c> are C# conditions on the version. An empty one always holds, and
+/// "false" never does (<see cref="Names.Condition"/>).
+/// </remarks>
 internal static class ReadEmitter
 {
     public static void Emit(CodeText code, Message message, string name, List<Field> fields, VersionRange versions, bool isMessage)
@@ -113,10 +117,10 @@ internal static class ReadEmitter
             WireKind.Bytes => "ReadBytes",
             _ => "ReadRecords",
         };
-        if (field.Kind < WireKind.String) return $"reader.{method}()";
-        string sure = $"reader.{method}({flexible}, \"{field.Name}\")";
-        string maybe = $"reader.{method.Replace("Read", "ReadNullable")}({flexible}, \"{field.Name}\")";
-        return nullable switch { "" => maybe, "false" => sure, _ => $"{nullable} ? {maybe} : {sure}" };
+        if (field.HasFixedSize) return $"reader.{method}()";
+        string readRequired = $"reader.{method}({flexible}, \"{field.Name}\")";
+        string readNullable = $"reader.{method.Replace("Read", "ReadNullable")}({flexible}, \"{field.Name}\")";
+        return nullable switch { "" => readNullable, "false" => readRequired, _ => $"{nullable} ? {readNullable} : {readRequired}" };
     }
 
     private static string FlexibleArgument(Message message, Field field) =>

@@ -65,7 +65,10 @@ internal sealed class Field
 
     public List<Field> Fields { get; } = new();
 
-    public bool IsNullable => !Nullable.IsEmpty || Kind == WireKind.Records && !IsArray;
+    public bool IsNullable => !Nullable.IsEmpty || (Kind == WireKind.Records && !IsArray);
+
+    /// <summary>True if a value, or each element of an array, has a fixed size. These kinds come first in the enum.</summary>
+    public bool HasFixedSize => Kind < WireKind.String;
 
     public bool DefaultsToNull => Default == "null";
 }

@@ -17,7 +17,7 @@ internal sealed class SchemaParser
     private const int IndentWidth = 2;
 
     private readonly Schema _schema = new();
-    private readonly Stack<Open> _open = new();
+    private readonly Stack<Scope> _scopes = new();
     private readonly Dictionary<Message, Dictionary<string, StructType>> _structs = new();
     private Message? _message;
     private MessageKind _kind;
@@ -83,8 +83,8 @@ internal sealed class SchemaParser
             case "struct":
                 if (_message is null) throw new SchemaException(at, "a struct before any message");
                 StructType type = Declare(Word(words, 1, at), _schema.Versions, new List<Field>(), at);
-                _open.Clear();
-                _open.Push(new Open(0, type.Fields, _schema.Versions));
+                _scopes.Clear();
+                _scopes.Push(new Scope(0, type.Fields, _schema.Versions));
                 break;
             default:
                 throw new SchemaException(at, $"a line cannot start with '{words[0]}'");
@@ -109,8 +109,8 @@ internal sealed class SchemaParser
         _message = new Message(name, kind, _schema);
         _structs[_message] = new Dictionary<string, StructType>();
         _schema.Messages.Add(_message);
-        _open.Clear();
-        _open.Push(new Open(0, _message.Fields, _schema.Versions));
+        _scopes.Clear();
+        _scopes.Push(new Scope(0, _message.Fields, _schema.Versions));
     }
 
     private StructType Declare(string name, VersionRange versions, List<Field> fields, int at)
@@ -126,8 +126,8 @@ internal sealed class SchemaParser
     {
         if (_message is null) throw new SchemaException(at, "a field before any message");
         if (indent % IndentWidth != 0) throw new SchemaException(at, "indent by two spaces for each level");
-        while (_open.Count > 1 && _open.Peek().Indent >= indent) _open.Pop();
-        Open parent = _open.Peek();
+        while (_scopes.Count > 1 && _scopes.Peek().Indent >= indent) _scopes.Pop();
+        Scope parent = _scopes.Peek();
         if (indent != parent.Indent + IndentWidth) throw new SchemaException(at, "indented too far");
 
         string[] words = line.Split(new[] { ' ' }, 3, StringSplitOptions.RemoveEmptyEntries);
@@ -139,7 +139,7 @@ internal sealed class SchemaParser
         }
 
         parent.Fields.Add(field);
-        _open.Push(new Open(indent, field.Fields, field.Versions));
+        _scopes.Push(new Scope(indent, field.Fields, field.Versions));
     }
 
     private static void TypeOf(Field field, string type)
@@ -218,9 +218,10 @@ internal sealed class SchemaParser
         return new VersionRange(low, high);
     }
 
-    private readonly struct Open
+    /// <summary>A message, struct or field that gets the fields that are indented below it.</summary>
+    private readonly struct Scope
     {
-        public Open(int indent, List<Field> fields, VersionRange versions)
+        public Scope(int indent, List<Field> fields, VersionRange versions)
         {
             Indent = indent;
             Fields = fields;

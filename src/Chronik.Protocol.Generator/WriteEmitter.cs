@@ -1,6 +1,10 @@
 namespace Chronik.Protocol.Generator;
 
 /// <summary>Generates the Write method of a message or struct.</summary>
+/// <remarks>
+/// The strings <c>flexible</c>, <c>nullable</c> and <c>condition</c> are C# conditions on the version. An empty one always holds, and
+/// "false" never does (<see cref="Names.Condition"/>).
+/// </remarks>
 internal static class WriteEmitter
 {
     public static void Emit(CodeText code, Message message, string name, List<Field> fields, VersionRange versions, bool isMessage)
@@ -111,7 +115,7 @@ internal static class WriteEmitter
             WireKind.Bytes => "WriteBytes",
             _ => "WriteRecords",
         };
-        if (field.Kind < WireKind.String) return $"writer.{method}({source})";
+        if (field.HasFixedSize) return $"writer.{method}({source})";
         if (!field.IsNullable || field.IsArray) return $"writer.{method}({source}, {flexible})";
         string allowed = nullable == "" ? "true" : nullable;
         return $"writer.{method.Replace("Write", "WriteNullable")}({source}, {flexible}, nullable: {allowed}, \"{owner}.{field.Name}\")";
