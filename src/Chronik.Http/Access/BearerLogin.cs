@@ -14,7 +14,7 @@ internal static class BearerLogin
         byte[] message = Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
         Users users = services.UsersAt(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
         SaslStep[] steps = await Task.Run(() => Array.ConvertAll(logins, login => login.Next(message, users))).ConfigureAwait(false);
-        if (steps.Select(step => step.Identity).FirstOrDefault(one => one is not null) is { } identity)
+        if (steps.Select(step => step.Identity).FirstOrDefault(proven => proven is not null) is { } identity)
         {
             context.Features.Set(new HttpCaller(client with { Principal = identity.Principal }, services.Access, null));
             return null;

@@ -53,13 +53,13 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
                 + "use its IP address, or add the name to chronik.http-hosts";
         }
 
-        if (request.Headers.Origin.Count > 0
-            && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? origin) && origin.Authority == request.Host.Value))
+        if (request.Headers.Origin.Count > 0 && !IsSameOrigin(request))
         {
             return $"asked by a page of {request.Headers.Origin}, which is not {request.Host}";
         }
 
-        if (request.Headers["Sec-Fetch-Site"].ToString() is { Length: > 0 } site and not ("same-origin" or "none"))
+        string site = request.Headers["Sec-Fetch-Site"].ToString();
+        if (site is not ("" or "same-origin" or "none"))
         {
             return $"asked by a page of another site ({site})";
         }
@@ -70,6 +70,9 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     /// <summary>Without TLS, a browser's GET names no site. Then only its user agent tells.</summary>
     public static bool IsBrowser(HttpRequest request) =>
         NamesSite(request) || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
+
+    private static bool IsSameOrigin(HttpRequest request) =>
+        Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? origin) && origin.Authority == request.Host.Value;
 
     private static bool NamesSite(HttpRequest request) => request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
 

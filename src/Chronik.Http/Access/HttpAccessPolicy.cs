@@ -38,12 +38,12 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     /// <remarks>A listener that takes the certificate names the user, so that the same permissions apply on both ports.</remarks>
     public string? CertifiedUser(CallerOrigin caller)
     {
-        if (NameAt(http, caller) is not { } own) return null;
+        if (UserOnPort(http, caller) is not { } httpUser) return null;
         IEnumerable<ListenerSecurity> ports = Reachable(caller).Where(port => !port.Info.HasLogin && SharesAuthority(port));
-        return ports.Select(port => NameAt(port, caller)).OfType<string>().FirstOrDefault(own);
+        return ports.Select(port => UserOnPort(port, caller)).OfType<string>().FirstOrDefault(httpUser);
     }
 
-    /// <summary>True if a Kafka listener accepts the caller's proof, at whichever address. Rules for everybody mean only these.</summary>
+    /// <summary>True if a Kafka listener accepts the caller, at any address. ACLs for User:* cover only such callers.</summary>
     public bool HasKafkaIdentity(CallerOrigin caller) => DenialReason(caller with { IsLoopback = true }) is null;
 
     /// <summary>A login by OAUTHBEARER for each Kafka listener at which the caller could try one.</summary>
@@ -61,18 +61,19 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
 
         // A firewall may guard an open port beside a secured one. So callers without an identity are served only where all ports are open.
         bool isOpen = !kafkaListeners.Any(kafka => kafka.NeedsProof);
-        if (!IsPrivate(caller) && (!isOpen || reachable.All(kafka => kafka.IsEncrypted)))
-            return $"passwords and records could be read on their way: set {TlsSetting}";
+        bool needsPrivacy = !isOpen || reachable.All(kafka => kafka.IsEncrypted);
+        if (needsPrivacy && !IsPrivate(caller)) return $"passwords and records could be read on their way: set {TlsSetting}";
         if (isOpen || reachable.Any(kafka => Admits(kafka, caller))) return null;
         if (TakesPasswords && !caller.HasPassword) return "Kafka clients log in here: log in with a user and a password";
-        if (caller is { Certificate: { } name, HasPassword: false } && reachable.Any(kafka => NameAt(kafka, caller) is null))
+        if (caller is { Certificate: { } name, HasPassword: false } && reachable.Any(kafka => UserOnPort(kafka, caller) is null))
             return $"no rule in ssl.principal.mapping.rules has a name for the certificate {name}";
         return kafkaListeners.Any(kafka => kafka.Tls?.Clients == ClientCertificates.Required)
             ? $"Kafka clients need a certificate here: use one of the same ssl.truststore.location, with {TlsSetting}"
             : "Kafka clients log in here in a way that the HTTP port does not know: it takes passwords and certificates";
     }
 
-    private static string? NameAt(ListenerSecurity port, CallerOrigin caller) =>
+    /// <summary>The user for the caller's certificate on a port; null without a certificate, or if no mapping rule fits.</summary>
+    private static string? UserOnPort(ListenerSecurity port, CallerOrigin caller) =>
         caller.Certificate is { } name && port.Info.Names is { } rules ? rules.Map(name) : caller.Certificate;
 
     private static bool HasPasswords(ListenerSecurity port) =>
@@ -92,7 +93,7 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
         port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
 
     private bool IsCertified(ListenerSecurity port, CallerOrigin caller) =>
-        SharesAuthority(port) && NameAt(http, caller) is not null && NameAt(port, caller) is not null;
+        SharesAuthority(port) && UserOnPort(http, caller) is not null && UserOnPort(port, caller) is not null;
 
     private bool Admits(ListenerSecurity port, CallerOrigin caller)
     {

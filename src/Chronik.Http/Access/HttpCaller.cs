@@ -10,9 +10,9 @@ namespace Chronik.Http;
 /// <param name="ClientDenialReason">Why no Kafka port would serve this caller; null if one would.</param>
 internal sealed record HttpCaller(Client Client, AccessControl? Access, string? ClientDenialReason)
 {
-    private static readonly HttpCaller Unasked = new(new Client(Principal.Anonymous, "unknown"), null, "the caller has not logged in");
+    private static readonly HttpCaller NotLoggedIn = new(new Client(Principal.Anonymous, "unknown"), null, "the caller has not logged in");
 
-    public static HttpCaller Of(HttpContext context) => context.Features.Get<HttpCaller>() ?? Unasked;
+    public static HttpCaller Of(HttpContext context) => context.Features.Get<HttpCaller>() ?? NotLoggedIn;
 
     /// <summary>Whether the caller has a permission. The audit log gets no line for this.</summary>
     public bool May(AclOperation operation, AclResourceType type, string name) =>

@@ -19,7 +19,7 @@ namespace Chronik.Http;
 internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 {
     private const string LogIn = "log in with a user and a password";
-    private const string Unnamed = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
+    private const string NeedsOwnRule = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
 
     private const int CacheMax = 1000;
 
@@ -55,7 +55,10 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
         bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
         if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
-        if (_services is not { } services) return checksAcls || audience == HttpAudience.KafkaClients ? HttpRefusal.Starting : null;
+        bool needsReadyNode = checksAcls || audience == HttpAudience.KafkaClients;
+        if (_services is not { } services) return needsReadyNode ? HttpRefusal.Starting : null;
+
+        // The caller is the user of its certificate, unless it sends a Bearer token or a password.
         CallerOrigin origin = OriginOf(context);
         Client client = new(policy.CertifiedUser(origin) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
         bool isPrivate = policy.IsPrivate(origin);
@@ -78,8 +81,12 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 
         HttpCaller caller = new(client, services.Access, policy.DenialReason(origin));
         context.Features.Set(caller);
-        if (audience != HttpAudience.Operators && caller.ClientDenialReason is null) return null;
-        if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, origin);
+
+        // A route for both audiences first tries the caller as a Kafka client, and then as an operator.
+        bool servesClients = audience != HttpAudience.Operators;
+        bool servesOperators = audience != HttpAudience.KafkaClients;
+        if (servesClients && caller.ClientDenialReason is null) return null;
+        if (servesOperators) return RefuseOperator(context, services, caller, origin);
         bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
         if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Ask(context);
         return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
@@ -118,19 +125,19 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
         bool isUnknownUser = isAnonymous
             ? caller.ClientDenialReason is not null
-            : !policy.HasKafkaIdentity(origin) && !IsNamed(services, client, operation);
-        if (isUnknownUser && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
+            : !policy.HasKafkaIdentity(origin) && !HasOwnRule(services, client, operation);
+        if (isUnknownUser && isAudited) Audit(context, services, client, isAnonymous ? LogIn : NeedsOwnRule);
         bool isAllowed = isUnknownUser
             ? _mode == AccessMode.Log
             : services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited);
         if (isAllowed) return null;
         if (isAnonymous) return AskForLogin(context);
         string refusal = $"{client.Principal} needs the permission {operation} on the cluster";
-        return HttpRefusal.Forbidden(isUnknownUser ? $"{refusal}: {Unnamed}" : refusal);
+        return HttpRefusal.Forbidden(isUnknownUser ? $"{refusal}: {NeedsOwnRule}" : refusal);
     }
 
-    /// <summary>True for a super user, and for a user about whose operation a rule with its name decides.</summary>
-    private bool IsNamed(GatewayServices services, Client client, AclOperation operation)
+    /// <summary>True for a super user, or if the ACL that decides names this user instead of User:*.</summary>
+    private bool HasOwnRule(GatewayServices services, Client client, AclOperation operation)
     {
         AclTable acls = services.Node.Metadata.Security.Acls;
         AclDecision decision = _rules.Decide(acls, client, operation, AclResourceType.Cluster, AclRule.ClusterName);

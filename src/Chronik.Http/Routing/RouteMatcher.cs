@@ -26,7 +26,8 @@ internal sealed class RouteMatcher
     /// <param name="services">They include those of AddRoutingCore.</param>
     public RouteMatcher(IReadOnlyList<HttpRoute> routes, IServiceProvider services)
     {
-        _withoutPlaceholders = routes.Where(one => !one.Pattern.Contains('{', StringComparison.Ordinal)).ToLookup(one => one.Pattern);
+        _withoutPlaceholders = routes.Where(route => !route.Pattern.Contains('{', StringComparison.Ordinal))
+            .ToLookup(route => route.Pattern);
         _selectEndpoint = new(() => BuildPipeline(routes, services));
     }
 

@@ -26,7 +26,7 @@ internal sealed class RouteTable
     public Task RespondAsync(HttpContext context)
     {
         context.Features.Set(this);
-        Branch branch = _branches.First(one => one.Family.Owns(context.Request.Path));
+        Branch branch = _branches.First(candidate => candidate.Family.Owns(context.Request.Path));
         return branch.Family.AroundChecksAsync(context, _ => RouteAsync(branch, context));
     }
 
@@ -43,8 +43,8 @@ internal sealed class RouteTable
         RouteFamily family = branch.Family;
         HttpRequest request = context.Request;
         RouteMatch match = await branch.Matcher.MatchAsync(family.Normalize(request.Path.Value ?? "")).ConfigureAwait(false);
-        HttpRoute[] ofPath = [.. match.Routes.Where(one => one.Condition is null || one.Condition(request.Path))];
-        HttpRoute? route = Array.Find(ofPath, one => one.Method == request.Method || one.Method == HttpRoute.AnyMethod);
+        HttpRoute[] ofPath = [.. match.Routes.Where(candidate => candidate.Condition is null || candidate.Condition(request.Path))];
+        HttpRoute? route = Array.Find(ofPath, candidate => candidate.Method == request.Method || candidate.Method == HttpRoute.AnyMethod);
         if (await _guard.RefusalAsync(context, route?.Access ?? family.AccessWithoutRoute).ConfigureAwait(false) is { } refusal)
         {
             await family.RefuseAsync(context, refusal).ConfigureAwait(false);
