@@ -11,11 +11,17 @@ internal static class ConsoleRegistration
     {
         SchemaRequest request = new(content) { DemandRead = referenced => call.Permissions.Demand(AclOperation.Read, referenced) };
         RegistryChange<StoredSchema>? decided = null;
+
+        // The first decision only checks the schema. The second one is written.
         await call.ReadAsync(image => Decide(image).Answer.Id).ConfigureAwait(false);
         if (!isDry) await call.ChangeAsync(Decide, SubjectsApi.AuditLineOf).ConfigureAwait(false);
         return decided!;
 
-        RegistryChange<StoredSchema> Decide(RegistryImage image) =>
-            decided = Registration.Register(image, call.Cache, call.Resolve(image, subject, AclOperation.Write), request);
+        RegistryChange<StoredSchema> Decide(RegistryImage image)
+        {
+            string resolved = call.Resolve(image, subject, AclOperation.Write);
+            decided = Registration.Register(image, call.Cache, resolved, request);
+            return decided;
+        }
     }
 }

@@ -10,11 +10,12 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Registry;
 
-/// <summary>One request, and its ways to the registry's state.</summary>
+/// <summary>One request to the schema registry. Reads and changes the registry with the caller's permissions and quota.</summary>
+/// <remarks>Parsing and comparing schemas can take long, so users take turns at it (<see cref="WorkAsync"/>).</remarks>
 internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog audit)
 {
     /// <summary>How long a decision may at first hold up the changes of other users.</summary>
-    private static readonly TimeSpan FirstPatience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FirstTimeLimit = TimeSpan.FromMilliseconds(250);
 
     private readonly RegistryQuota _quota = http.Features.GetRequiredFeature<RegistryQuota>();
 
@@ -29,7 +30,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
 
     private string? Format => Url.Query("format") is { Length: > 0 } format ? format : null;
 
-    private bool Parses =>
+    private bool NeedsParsing =>
         HttpMethods.IsPost(http.Request.Method) || Format is not null || Url.Flag("invalidOnly") || Url.Query("key") is not null;
 
     /// <summary>The subject in the path, or the one that it is an alias of. The caller needs the permission on both.</summary>
@@ -51,7 +52,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
     /// <summary>For what producers and consumers need: it is answered from memory while _schemas has no leader.</summary>
     public async Task<JsonNode?> FindAsync(Func<RegistryImage, JsonNode?> find)
     {
-        if (!Parses) return await node.FindAsync(find, http.RequestAborted).ConfigureAwait(false);
+        if (!NeedsParsing) return await node.FindAsync(find, http.RequestAborted).ConfigureAwait(false);
 
         // A request must not wait for a leader during its turn to parse.
         RegistryImage known = await node.FindAsync(image => image, http.RequestAborted).ConfigureAwait(false);
@@ -70,17 +71,17 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
     /// <param name="describe">The line for the audit log.</param>
     public async Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, Func<T, string> describe)
     {
-        for (TimeSpan patience = FirstPatience; ; patience *= 2)
+        for (TimeSpan timeLimit = FirstTimeLimit; ; timeLimit *= 2)
         {
             try
             {
-                RegistryChange<T> change = await CommitAsync(decide, patience).ConfigureAwait(false);
+                RegistryChange<T> change = await CommitAsync(decide, timeLimit).ConfigureAwait(false);
                 if (change.Records.Count > 0) audit.Changed(HttpCaller.Of(http).Client, describe(change.Answer));
                 return change.Answer;
             }
             catch (SlowDecisionException)
             {
-                // The request remembers its comparisons. So it makes them in its user's own turns, and the next decision is quick.
+                // Compare the schemas where that holds up no other change. The request caches the results, so the next attempt is quick.
                 RegistryImage image = await CurrentAsync().ConfigureAwait(false);
                 await WorkAsync(() => decide(image)).ConfigureAwait(false);
             }
@@ -103,15 +104,17 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         if (string.Equals(Url.Query("referenceFormat"), "qualified", StringComparison.OrdinalIgnoreCase))
             content = content with { References = [.. schema.References.Select(Qualified)] };
         content.WriteTo(json);
-        return TakesNewFields ? json.Put("guid", $"{schema.Guid}").Put("deleted", namesVersion ? schema.IsDeleted : null) : json;
+        if (!TakesNewFields) return json;
+        return json.Put("guid", $"{schema.Guid}").Put("deleted", namesVersion ? schema.IsDeleted : null);
 
-        SchemaReference Qualified(SchemaReference one) => one with { Subject = SubjectName.Qualify(one.Subject, schema.Context) };
+        SchemaReference Qualified(SchemaReference reference) =>
+            reference with { Subject = SubjectName.Qualify(reference.Subject, schema.Context) };
     }
 
     private Task<RegistryImage> CurrentAsync() => node.ReadAsync(image => image, http.RequestAborted);
 
     private Task<JsonNode?> RunAsync(Func<RegistryImage, JsonNode?> work, RegistryImage image) =>
-        Parses ? WorkAsync(() => work(image)) : Task.FromResult(work(image));
+        NeedsParsing ? WorkAsync(() => work(image)) : Task.FromResult(work(image));
 
     /// <summary>Only the wait for the first turn has a time limit. The work ends when its client disconnects.</summary>
     private async Task<T> WorkAsync<T>(Func<T> work)
@@ -135,7 +138,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
     }
 
     /// <exception cref="SlowDecisionException">Nothing was written.</exception>
-    private async Task<RegistryChange<T>> CommitAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, TimeSpan patience)
+    private async Task<RegistryChange<T>> CommitAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, TimeSpan timeLimit)
     {
         RegistryChange<T>? last = null;
         long fromReserve = 0;
@@ -152,7 +155,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
             {
                 last = Checkpoint.Run(() => decide(image), () =>
                 {
-                    if (watch.Elapsed > patience) throw new SlowDecisionException();
+                    if (watch.Elapsed > timeLimit) throw new SlowDecisionException();
                 });
                 if (!HttpMethods.IsDelete(http.Request.Method)) fromReserve = node.Memory.Admit(image, last.Records, _quota.User);
                 return last;

@@ -15,7 +15,7 @@ internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
 
     private readonly Client _client = HttpCaller.Of(http).Client;
 
-    /// <summary>Whose turns the request takes. Callers without a login differ only in their addresses.</summary>
+    /// <summary>The name under which the request queues. Callers without a login differ only in their addresses.</summary>
     public string User => _client.Principal == Principal.Anonymous ? _client.Host : $"{_client.Principal}";
 
     /// <summary>Delays the request of a user who is above a quota. Refuses a large one if the pause would be too long.</summary>

@@ -40,13 +40,17 @@ internal sealed class RegistryUrl
 
     public bool IncludesDeleted => Flag("deleted") || Flag("deletedOnly");
 
-    public string SubjectPrefix => Query("subjectPrefix") switch
+    /// <summary>The parameter subjectPrefix. A context in the base address replaces the wildcard for all contexts.</summary>
+    public string SubjectPrefix
     {
-        null when _context is null => SubjectName.AnyContext,
-        { } all when _context is not null && all.StartsWith(SubjectName.AnyContext, StringComparison.Ordinal) =>
-            Qualify(all[SubjectName.AnyContext.Length..]),
-        var prefix => Qualify(prefix ?? ""),
-    };
+        get
+        {
+            string? prefix = Query("subjectPrefix");
+            if (prefix is null) return _context is null ? SubjectName.AnyContext : Qualify("");
+            bool dropsWildcard = _context is not null && prefix.StartsWith(SubjectName.AnyContext, StringComparison.Ordinal);
+            return Qualify(dropsWildcard ? prefix[SubjectName.AnyContext.Length..] : prefix);
+        }
+    }
 
     /// <summary>Clients write a context as dev, .dev or :.dev:.</summary>
     public static string ContextOf(string text)
@@ -72,8 +76,9 @@ internal sealed class RegistryUrl
     /// <summary>Whether a list has a version, by the flags deleted and deletedOnly.</summary>
     public Func<StoredSchema, bool> DeletedFilter()
     {
-        (bool showsLive, bool showsDeleted) = (!Flag("deletedOnly"), IncludesDeleted);
-        return one => one.IsDeleted ? showsDeleted : showsLive;
+        bool showsLive = !Flag("deletedOnly");
+        bool showsDeleted = IncludesDeleted;
+        return schema => schema.IsDeleted ? showsDeleted : showsLive;
     }
 
     /// <summary>The part of a list that offset and limit select.</summary>

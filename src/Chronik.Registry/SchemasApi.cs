@@ -12,13 +12,18 @@ internal static class SchemasApi
     {
         Func<StoredSchema, bool> isShown = call.Url.DeletedFilter();
         int count = call.Url.Flag("latestOnly") ? 1 : int.MaxValue;
-        IEnumerable<StoredSchema> schemas = Subjects.WithPrefix(image, call.Url.SubjectPrefix)
-            .DistinctBy(one => one.Subject).Where(call.Permissions.MayRead)
-            .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(count).OrderBy(one => one.Version));
-        if (call.Url.Query("ruleType") is { Length: > 0 } type) schemas = schemas.Where(one => HasRule(one, type));
-        if (!call.Url.Flag("invalidOnly")) return call.Url.Page(schemas, one => call.Describe(image, one, isFormatted: false), ListMax);
-        schemas = schemas.Where(one => image.ReferencedSubjects(one).All(call.Permissions.MayRead));
-        return call.Url.Page(schemas.Select(one => DescribeIfInvalid(call, image, one)).OfType<JsonObject>(), one => one, ListMax);
+        IEnumerable<StoredSchema> firstOfEachSubject =
+            Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
+        IEnumerable<StoredSchema> schemas = firstOfEachSubject
+            .Where(call.Permissions.MayRead)
+            .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(count).OrderBy(schema => schema.Version));
+        if (call.Url.Query("ruleType") is { Length: > 0 } type) schemas = schemas.Where(schema => HasRule(schema, type));
+        if (!call.Url.Flag("invalidOnly"))
+            return call.Url.Page(schemas, schema => call.Describe(image, schema, isFormatted: false), ListMax);
+
+        schemas = schemas.Where(schema => image.ReferencedSubjects(schema).All(call.Permissions.MayRead));
+        IEnumerable<JsonObject> invalid = schemas.Select(schema => DescribeIfInvalid(call, image, schema)).OfType<JsonObject>();
+        return call.Url.Page(invalid, json => json, ListMax);
     });
 
     public static Task<JsonNode?> GetAsync(RegistryCall call) => call.FindAsync(image =>
@@ -28,13 +33,15 @@ internal static class SchemasApi
     });
 
     public static Task<JsonNode?> SubjectsAsync(RegistryCall call) => call.ReadAsync(image =>
-        call.Url.Page(Uses(call, image).Where(call.Url.DeletedFilter()).DistinctBy(one => one.Subject), one => one.Subject));
+        call.Url.Page(Uses(call, image).Where(call.Url.DeletedFilter()).DistinctBy(schema => schema.Subject), schema => schema.Subject));
 
     public static Task<JsonNode?> VersionsAsync(RegistryCall call) => call.ReadAsync(image => call.Url.Page(
-        Uses(call, image).Where(call.Url.DeletedFilter()), one => new JsonObject { ["subject"] = one.Subject, ["version"] = one.Version }));
+        Uses(call, image).Where(call.Url.DeletedFilter()),
+        schema => new JsonObject { ["subject"] = schema.Subject, ["version"] = schema.Version }));
 
     public static Task<JsonNode?> IdsAsync(RegistryCall call) => call.FindAsync(image => call.Url.Page(
-        Uses(call, image).DistinctBy(one => (one.Context, one.Id)), one => new JsonObject { ["context"] = one.Context, ["id"] = one.Id }));
+        Uses(call, image).DistinctBy(schema => (schema.Context, schema.Id)),
+        schema => new JsonObject { ["context"] = schema.Context, ["id"] = schema.Id }));
 
     private static JsonObject? DescribeIfInvalid(RegistryCall call, RegistryImage image, StoredSchema schema)
     {
@@ -49,6 +56,7 @@ internal static class SchemasApi
         }
     }
 
+    /// <summary>The versions of all subjects that have the schema in the path, as far as the caller may read them.</summary>
     private static IEnumerable<StoredSchema> Uses(RegistryCall call, RegistryImage image) =>
         image.Uses(IdOf(call.Url), Find(call, image).Schema.Context).Where(call.Permissions.MayRead);
 

@@ -18,7 +18,7 @@ internal static class SettingsApi
             call.Permissions.Demand(AclOperation.Read, SubjectName.Qualify(alias, SubjectName.Parse(scope).Context));
 
         // Metadata and rules may hold secrets, so the audit log gets only their names.
-        string settings = string.Join(", ", update.ToJson().Select(one => one.Value is JsonValue ? $"{one.Key}={one.Value}" : one.Key));
+        string settings = string.Join(", ", update.ToJson().Select(AuditTextOf));
         await call.ChangeAsync(image => ConfigRules.Set(image, scope, update), _ => $"set the config of {NameOf(scope)}: {settings}")
             .ConfigureAwait(false);
         return update.ToJson(ConfigRules.RequestLevelField);
@@ -56,7 +56,8 @@ internal static class SettingsApi
     public static Task<JsonNode?> ContextsAsync(RegistryCall call) => call.ReadAsync(image =>
     {
         string prefix = RegistryUrl.ContextOf(call.Url.Query("contextPrefix") ?? "");
-        return call.Url.Page(image.Contexts.Where(one => one.StartsWith(prefix, StringComparison.Ordinal) && IsShown(one)), one => one);
+        IEnumerable<string> contexts = image.Contexts.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && IsShown(name));
+        return call.Url.Page(contexts, name => name);
 
         bool IsShown(string context) => context == SubjectName.DefaultContext
             || call.Permissions.MayRead($":{context}:") || image.InContext(context).Any(call.Permissions.MayRead);
@@ -82,6 +83,9 @@ internal static class SettingsApi
         call.Permissions.DemandSettingsChange(call.Url.Subject);
         return call.Url.Subject;
     }
+
+    private static string AuditTextOf(KeyValuePair<string, JsonNode?> setting) =>
+        setting.Value is JsonValue ? $"{setting.Key}={setting.Value}" : setting.Key;
 
     private static JsonObject ModeAnswer(string mode) => new() { ["mode"] = mode };
 

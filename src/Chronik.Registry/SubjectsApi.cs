@@ -10,8 +10,8 @@ internal static class SubjectsApi
     public static Task<JsonNode?> ListAsync(RegistryCall call) => call.ReadAsync(image =>
     {
         // A subject's first version is live, unless all are deleted.
-        IEnumerable<StoredSchema> firsts = Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(one => one.Subject);
-        return call.Url.Page(firsts.Where(call.Url.DeletedFilter()).Where(call.Permissions.MayRead), one => one.Subject);
+        IEnumerable<StoredSchema> firsts = Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
+        return call.Url.Page(firsts.Where(call.Url.DeletedFilter()).Where(call.Permissions.MayRead), schema => schema.Subject);
     });
 
     public static Task<JsonNode?> VersionsAsync(RegistryCall call) => call.ReadAsync(image =>
@@ -19,8 +19,8 @@ internal static class SubjectsApi
         string subject = call.Subject(image);
         Subjects.CheckExists(image, subject, call.Url.IncludesDeleted);
         bool marksDeleted = call.Url.Flag("deletedAsNegative");
-        IEnumerable<StoredSchema> versions = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderBy(one => one.Version);
-        return call.Url.Page(versions, one => one.IsDeleted && marksDeleted ? -one.Version : one.Version);
+        IEnumerable<StoredSchema> versions = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderBy(schema => schema.Version);
+        return call.Url.Page(versions, schema => schema.IsDeleted && marksDeleted ? -schema.Version : schema.Version);
     });
 
     /// <summary>Consumers read references by their version numbers, so those are found like ids.</summary>
@@ -35,7 +35,7 @@ internal static class SubjectsApi
     {
         StoredSchema target = VersionOf(call, image, includesDeleted: true);
         IEnumerable<StoredSchema> referrers = image.Referrers(target).Where(call.Url.DeletedFilter());
-        return call.Url.Page(referrers.Where(call.Permissions.MayRead).Select(one => one.Id).Distinct().Order(), id => id);
+        return call.Url.Page(referrers.Where(call.Permissions.MayRead).Select(schema => schema.Id).Distinct().Order(), id => id);
     });
 
     public static Task<JsonNode?> WithMetadataAsync(RegistryCall call) => call.ReadAsync(image =>
@@ -45,8 +45,8 @@ internal static class SubjectsApi
         (string Key, string Value)[] wanted = [.. call.Url.Queries("key").Zip(call.Url.Queries("value")).Distinct()];
         if (call.Url.Queries("key").Count() != call.Url.Queries("value").Count())
             throw new RegistryException(RegistryErrors.BadRequest, "Each parameter key needs one parameter value.");
-        StoredSchema? found = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderByDescending(one => one.Version)
-            .FirstOrDefault(one => wanted.All(pair => DataContract.Property(one.Content.Metadata, pair.Key) == pair.Value));
+        StoredSchema? found = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderByDescending(schema => schema.Version)
+            .FirstOrDefault(schema => wanted.All(pair => DataContract.Property(schema.Content.Metadata, pair.Key) == pair.Value));
         return call.Describe(image, found ?? throw RegistryErrors.NoSchema());
     });
 
@@ -56,7 +56,7 @@ internal static class SubjectsApi
         if (request.Id is not null) call.Permissions.DemandOnCluster();
 
         // Most producers register what exists. They need not queue behind changes.
-        JsonNode? answer = null;
+        JsonNode? answer = null; // Each call of Decide sets it.
         JsonNode? existing = await call.FindAsync(image => Decide(image).Records.Count == 0 ? answer : null).ConfigureAwait(false);
         if (existing is not null) return existing;
         await call.ChangeAsync(Decide, AuditLineOf).ConfigureAwait(false);
@@ -99,21 +99,33 @@ internal static class SubjectsApi
 
     public static async Task<JsonNode?> DeleteAsync(RegistryCall call)
     {
-        (string subject, bool isPermanent) = (call.Url.Subject, call.Url.Flag("permanent"));
+        string subject = call.Url.Subject;
+        bool isPermanent = call.Url.Flag("permanent");
         call.Permissions.Demand(AclOperation.Delete, subject);
-        int[] versions = await call.ChangeAsync(
-            image => Deletion.DeleteSubject(image, subject = call.Subject(image, AclOperation.Delete), isPermanent),
-            _ => $"{Deleted(isPermanent)} the subject {subject}").ConfigureAwait(false);
+        int[] versions = await call.ChangeAsync(Decide, _ => $"{Deleted(isPermanent)} the subject {subject}").ConfigureAwait(false);
         return new JsonArray([.. versions]);
+
+        RegistryChange<int[]> Decide(RegistryImage image)
+        {
+            subject = call.Subject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
+            return Deletion.DeleteSubject(image, subject, isPermanent);
+        }
     }
 
     public static async Task<JsonNode?> DeleteVersionAsync(RegistryCall call)
     {
-        (string subject, int version, bool isPermanent) = (call.Url.Subject, call.Url.Version!.Value, call.Url.Flag("permanent"));
+        string subject = call.Url.Subject;
+        int version = call.Url.Version!.Value;
+        bool isPermanent = call.Url.Flag("permanent");
         call.Permissions.Demand(AclOperation.Delete, subject);
-        return await call.ChangeAsync(
-            image => Deletion.DeleteVersion(image, subject = call.Subject(image, AclOperation.Delete), version, isPermanent),
-            deleted => $"{Deleted(isPermanent)} version {deleted} of the subject {subject}").ConfigureAwait(false);
+        return await call.ChangeAsync(Decide, deleted => $"{Deleted(isPermanent)} version {deleted} of the subject {subject}")
+            .ConfigureAwait(false);
+
+        RegistryChange<int> Decide(RegistryImage image)
+        {
+            subject = call.Subject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
+            return Deletion.DeleteVersion(image, subject, version, isPermanent);
+        }
     }
 
     private static string Deleted(bool isPermanent) => isPermanent ? "permanently deleted" : "soft-deleted";
