@@ -1,8 +1,9 @@
 using System.Text;
+using static Chronik.Schemas.ProtoDescriptorTags;
 
 namespace Chronik.Schemas;
 
-/// <summary>Writes a FileDescriptorProto. The field numbers are those of google/protobuf/descriptor.proto.</summary>
+/// <summary>Writes a FileDescriptorProto.</summary>
 internal static class ProtoDescriptorWriter
 {
     /// <summary>A schema has no file name, but a descriptor needs one. Confluent's registry uses the same.</summary>
@@ -10,25 +11,26 @@ internal static class ProtoDescriptorWriter
 
     public static byte[] Write(ProtoFile file, ProtoNames names)
     {
-        ProtoWriter writer = new ProtoWriter().Text(1, FileName).Text(2, file.Name == "" ? null : file.Name);
+        ProtoWriter writer = new ProtoWriter().Text(FileTag.Name, FileName).Text(FileTag.Package, file.Name == "" ? null : file.Name);
         foreach ((int index, ProtoImport import) in file.Imports.Index())
         {
-            writer.Text(3, import.Path);
-            if (import.Modifier is not null) writer.Number(import.Modifier == "public" ? 10 : 11, index);
+            writer.Text(FileTag.Dependency, import.Path);
+            if (import.Modifier is not null)
+                writer.Number(import.Modifier == "public" ? FileTag.PublicDependency : FileTag.WeakDependency, index);
         }
 
         return writer
-            .Messages(4, file.Messages.Select(Message))
-            .Messages(5, file.Enums.Select(Enum))
-            .Messages(6, file.Services.Select(service => Service(service, names)))
-            .Messages(7, file.Extensions.Select(Field))
-            .Bytes(8, file.EncodedOptions)
-            .Text(12, file.IsProto3 ? "proto3" : null)
+            .Messages(FileTag.MessageType, file.Messages.Select(Message))
+            .Messages(FileTag.EnumType, file.Enums.Select(Enum))
+            .Messages(FileTag.Service, file.Services.Select(service => Service(service, names)))
+            .Messages(FileTag.Extension, file.Extensions.Select(Field))
+            .Bytes(FileTag.Options, file.EncodedOptions)
+            .Text(FileTag.Syntax, file.IsProto3 ? "proto3" : null)
             .ToArray();
     }
 
     private static ProtoWriter Named(ProtoNode node, int options) =>
-        new ProtoWriter().Text(1, node.Name).Bytes(options, node.EncodedOptions);
+        new ProtoWriter().Text(DeclarationTag.Name, node.Name).Bytes(options, node.EncodedOptions);
 
     private static string? Qualified(ProtoNode? type) => type is null ? null : $".{type.FullName}";
 
@@ -46,32 +48,39 @@ internal static class ProtoDescriptorWriter
             oneofs.Add(new ProtoOneof { Name = name, Fields = { field } });
         }
 
-        Dictionary<ProtoField, int?> indexes =
-            oneofs.SelectMany((oneof, i) => oneof.Fields.Select(field => (field, (int?)i))).ToDictionary();
-        ProtoWriter writer = Named(message, options: 7)
-            .Messages(2, message.Fields.Select(field => Field(field).Number(9, indexes.GetValueOrDefault(field))))
-            .Messages(3, message.Messages.Select(Message))
-            .Messages(4, message.Enums.Select(Enum))
-            .Messages(5, message.ExtensionRanges.Select(FieldRange))
-            .Messages(6, message.Extensions.Select(Field))
-            .Messages(8, oneofs.Select(oneof => Named(oneof, options: 2)))
-            .Messages(9, message.Reserved.Ranges.Select(FieldRange));
-        foreach (string name in message.Reserved.Names) writer.Text(10, name);
+        Dictionary<ProtoField, int?> indexes = [];
+        foreach ((int index, ProtoOneof oneof) in oneofs.Index())
+        {
+            foreach (ProtoField field in oneof.Fields) indexes.Add(field, index);
+        }
+
+        ProtoWriter writer = Named(message, MessageTag.Options)
+            .Messages(MessageTag.Field, message.Fields.Select(field =>
+                Field(field).Number(FieldTag.OneofIndex, indexes.GetValueOrDefault(field))))
+            .Messages(MessageTag.NestedType, message.Messages.Select(Message))
+            .Messages(MessageTag.EnumType, message.Enums.Select(Enum))
+            .Messages(MessageTag.ExtensionRange, message.ExtensionRanges.Select(FieldRange))
+            .Messages(MessageTag.Extension, message.Extensions.Select(Field))
+            .Messages(MessageTag.OneofDecl, oneofs.Select(oneof => Named(oneof, OneofTag.Options)))
+            .Messages(MessageTag.ReservedRange, message.Reserved.Ranges.Select(FieldRange));
+        foreach (string name in message.Reserved.Names) writer.Text(MessageTag.ReservedName, name);
         return writer;
     }
 
-    private static ProtoWriter FieldRange(ProtoRange range) =>
-        new ProtoWriter().Number(1, range.First).Number(2, range.Last + 1).Bytes(3, range.EncodedOptions);
+    private static ProtoWriter FieldRange(ProtoRange range) => new ProtoWriter()
+        .Number(RangeTag.Start, range.First)
+        .Number(RangeTag.End, range.Last + 1)
+        .Bytes(RangeTag.Options, range.EncodedOptions);
 
-    private static ProtoWriter Field(ProtoField field) => Named(field, options: 8)
-        .Text(2, Qualified(field.Extendee))
-        .Number(3, field.Number)
-        .Number(4, (int)(field.Label == ProtoLabel.None ? ProtoLabel.Optional : field.Label))
-        .Number(5, (int)field.Type)
-        .Text(6, Qualified(field.NamedType))
-        .Text(7, Default(field))
-        .Text(10, field.JsonName)
-        .Flag(17, IsProto3Optional(field));
+    private static ProtoWriter Field(ProtoField field) => Named(field, FieldTag.Options)
+        .Text(FieldTag.Extendee, Qualified(field.Extendee))
+        .Number(FieldTag.Number, field.Number)
+        .Number(FieldTag.Label, (int)(field.Label == ProtoLabel.None ? ProtoLabel.Optional : field.Label))
+        .Number(FieldTag.Type, (int)field.Type)
+        .Text(FieldTag.TypeName, Qualified(field.NamedType))
+        .Text(FieldTag.DefaultValue, Default(field))
+        .Text(FieldTag.JsonName, field.JsonName)
+        .Flag(FieldTag.Proto3Optional, IsProto3Optional(field));
 
     private static string? Default(ProtoField field)
     {
@@ -81,19 +90,21 @@ internal static class ProtoDescriptorWriter
 
     private static ProtoWriter Enum(ProtoEnum type)
     {
-        ProtoWriter writer = Named(type, options: 3)
-            .Messages(2, type.Values.Select(value => Named(value, options: 3).Number(2, value.Number)))
-            .Messages(4, type.Reserved.Ranges.Select(range => new ProtoWriter().Number(1, range.First).Number(2, range.Last)));
-        foreach (string name in type.Reserved.Names) writer.Text(5, name);
+        ProtoWriter writer = Named(type, EnumTag.Options)
+            .Messages(EnumTag.Value, type.Values.Select(value =>
+                Named(value, EnumValueTag.Options).Number(EnumValueTag.Number, value.Number)))
+            .Messages(EnumTag.ReservedRange, type.Reserved.Ranges.Select(range =>
+                new ProtoWriter().Number(RangeTag.Start, range.First).Number(RangeTag.End, range.Last)));
+        foreach (string name in type.Reserved.Names) writer.Text(EnumTag.ReservedName, name);
         return writer;
     }
 
     private static ProtoWriter Service(ProtoService service, ProtoNames names) =>
-        Named(service, options: 3).Messages(2, service.Methods.Select(method => Method(method, names)));
+        Named(service, ServiceTag.Options).Messages(ServiceTag.Method, service.Methods.Select(method => Method(method, names)));
 
-    private static ProtoWriter Method(ProtoMethod method, ProtoNames names) => Named(method, options: 4)
-        .Text(2, Qualified(names.Message(method.Input.TypeName, method)))
-        .Text(3, Qualified(names.Message(method.Output.TypeName, method)))
-        .Flag(5, method.Input.IsStream)
-        .Flag(6, method.Output.IsStream);
+    private static ProtoWriter Method(ProtoMethod method, ProtoNames names) => Named(method, MethodTag.Options)
+        .Text(MethodTag.InputType, Qualified(names.Message(method.Input.TypeName, method)))
+        .Text(MethodTag.OutputType, Qualified(names.Message(method.Output.TypeName, method)))
+        .Flag(MethodTag.ClientStreaming, method.Input.IsStream)
+        .Flag(MethodTag.ServerStreaming, method.Output.IsStream);
 }
