@@ -1,5 +1,6 @@
 namespace Chronik.Schemas;
 
+/// <summary>Parses a schema with the parser for its type.</summary>
 internal static class SchemaParser
 {
     /// <exception cref="SchemaException">The schema is invalid.</exception>

@@ -1,6 +1,10 @@
 namespace Chronik.Schemas;
 
 /// <summary>Applies Avro's rules of schema resolution. As in Java's library, namespaces and logical types do not count.</summary>
+/// <remarks>
+/// A check has the form <c>fits || Report(...)</c>, and Report returns false. Count and <c>&amp;</c> take the place of All and
+/// <c>&amp;&amp;</c> where the comparison must go on after the first problem, to report the others.
+/// </remarks>
 internal sealed class AvroComparer(Comparison comparison)
 {
     private readonly Dictionary<(AvroType Reader, AvroType Writer, bool IsTrial), bool> _verdicts = [];
@@ -28,6 +32,9 @@ internal sealed class AvroComparer(Comparison comparison)
         or (AvroKind.Int or AvroKind.Long or AvroKind.Float, AvroKind.Double)
         or (AvroKind.String, AvroKind.Bytes)
         or (AvroKind.Bytes, AvroKind.String);
+
+    private static IEnumerable<string> NamesOf(AvroType branch) =>
+        branch.Attributes.Aliases.Append(branch.IsNamed ? branch.SimpleName : "");
 
     private bool CanReadAt(string step, AvroType reader, AvroType writer)
     {
@@ -81,9 +88,10 @@ internal sealed class AvroComparer(Comparison comparison)
         if (!_branchesByName.TryGetValue(reader, out ILookup<string, AvroType>? byName))
         {
             Spend(reader.Branches.Values.Sum(branch => branch.Attributes.Aliases.Length));
-            byName = _branchesByName[reader] = reader.Branches.Values
-                .SelectMany(branch => branch.Attributes.Aliases.Append(branch.IsNamed ? branch.SimpleName : ""), ValueTuple.Create)
-                .ToLookup(each => each.Item2, each => each.Item1);
+            byName = reader.Branches.Values
+                .SelectMany(NamesOf, (branch, name) => (Name: name, Branch: branch))
+                .ToLookup(entry => entry.Name, entry => entry.Branch);
+            _branchesByName[reader] = byName;
         }
 
         AvroType[] found = [.. writer.IsNamed ? byName[writer.SimpleName].Union(byName[writer.Name]) : byName[""]];

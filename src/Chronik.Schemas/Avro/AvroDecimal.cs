@@ -35,25 +35,27 @@ internal sealed record AvroDecimal(int Precision, int Scale)
         byte[] bytes = value.ToByteArray(isBigEndian: true);
         if (size is null) return bytes;
         if (size < bytes.Length || size > BytesMax) return null;
-        return [.. Enumerable.Repeat(value.Sign < 0 ? byte.MaxValue : byte.MinValue, size.Value - bytes.Length), .. bytes];
+        byte signExtension = value.Sign < 0 ? byte.MaxValue : byte.MinValue;
+        return [.. Enumerable.Repeat(signExtension, size.Value - bytes.Length), .. bytes];
     }
 
     private static int Number(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt32(out int number) ? number : -1;
 
+    /// <summary>The number times 10^Scale; null if that is no integer of at most Precision digits.</summary>
     private BigInteger? Unscaled(string text)
     {
         bool isNegative = text.StartsWith('-');
         string[] parts = text[(isNegative ? 1 : 0)..].Split(['e', 'E'], 2);
         int exponent = 0;
         if (parts is [_, string power] && !int.TryParse(power, CultureInfo.InvariantCulture, out exponent)) return null;
-        string[] halves = parts[0].Split('.', 2);
-        string digits = string.Concat(halves);
+        string[] wholeAndFraction = parts[0].Split('.', 2);
+        string digits = string.Concat(wholeAndFraction);
         if (digits == "" || !digits.All(char.IsAsciiDigit)) return null;
         string significant = digits.Trim('0');
         if (significant == "") return BigInteger.Zero;
-        long zeros = (long)exponent + Scale + halves[0].Length - digits.TrimEnd('0').Length;
-        if (zeros < 0 || significant.Length + zeros > Precision) return null;
-        BigInteger value = BigInteger.Parse(significant, CultureInfo.InvariantCulture) * BigInteger.Pow(10, (int)zeros);
+        long trailingZeros = (long)exponent + Scale + wholeAndFraction[0].Length - digits.TrimEnd('0').Length;
+        if (trailingZeros < 0 || significant.Length + trailingZeros > Precision) return null;
+        BigInteger value = BigInteger.Parse(significant, CultureInfo.InvariantCulture) * BigInteger.Pow(10, (int)trailingZeros);
         return isNegative ? -value : value;
     }
 }

@@ -29,16 +29,17 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         if (root.Kind == AvroKind.Bytes) ReadBytes(root, _reader.Remaining);
         else ReadValue(root, 0);
         if (_reader.Remaining > 0) _reader.Fail($"The data goes on after the value; bytes left over: {_reader.Remaining:N0}.");
-        Output(0);
+        ReserveOutput(0);
         return _reader.HasFailed ? $"{root.SimpleName}{_path}: {_reader.Problem}" : null;
     }
 
     private void ReadValue(AvroType type, int depth)
     {
         if (depth > SchemaLimits.Depth) _reader.Fail(AvroText.TooDeep("The data"));
-        Output(0);
+        ReserveOutput(0);
         if (_reader.HasFailed) return;
-        if (++_values % ValuesPerCheckpoint == 0) Checkpoint.Pass();
+        _values++;
+        if (_values % ValuesPerCheckpoint == 0) Checkpoint.Pass();
         int before = _reader.Remaining;
         switch (type)
         {
@@ -56,7 +57,9 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
                 break;
         }
 
-        if (_reader.Remaining == before && --_emptyValuesLeft < 0)
+        if (_reader.Remaining != before) return;
+        _emptyValuesLeft--;
+        if (_emptyValuesLeft < 0)
             _reader.Fail($"Values of zero bytes exceed the limit of {EmptyValuesFree:N0}, plus {EmptyValuesPerByte} per byte of data.");
     }
 
@@ -84,7 +87,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
                 break;
             case AvroKind.String:
                 ReadOnlySpan<byte> text = _reader.ReadString();
-                Output(text.Length)?.WriteStringValue(text);
+                ReserveOutput(text.Length)?.WriteStringValue(text);
                 break;
             case AvroKind.Enum:
                 string[] symbols = ((AvroEnum)type).Symbols;
@@ -101,7 +104,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         ReadOnlySpan<byte> bytes = _reader.Take(length);
         if (type.Decimal is not null && length > AvroDecimal.BytesMax)
             _reader.Fail($"The decimal exceeds the limit of {AvroDecimal.BytesMax} bytes.");
-        if (Output(bytes.Length) is not Utf8JsonWriter output) return;
+        if (ReserveOutput(bytes.Length) is not Utf8JsonWriter output) return;
         if (type.Decimal is not null) JsonElement.Parse(type.Decimal.Format(bytes)).WriteTo(output);
         else if (type.IsUuid) output.WriteStringValue(new Guid(bytes, bigEndian: true));
         else output.WriteStringValue(Encoding.Latin1.GetString(bytes));
@@ -135,7 +138,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
             for (; count > 0; count--, index++)
             {
                 ReadOnlySpan<byte> key = isMap ? _reader.ReadString() : default;
-                if (isMap) Output(key.Length)?.WritePropertyName(key);
+                if (isMap) ReserveOutput(key.Length)?.WritePropertyName(key);
                 ReadValue(type.Items, depth + 1);
                 if (!_reader.HasFailed) continue;
                 _path = key.IsEmpty ? $"[{index}]{_path}" : $".{AvroText.Show(Encoding.UTF8.GetString(key))}{_path}";
@@ -175,7 +178,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
     }
 
     /// <summary>Checks that the JSON has room for more bytes. Returns the writer, or null if there is none or reading has failed.</summary>
-    private Utf8JsonWriter? Output(int bytes)
+    private Utf8JsonWriter? ReserveOutput(int bytes)
     {
         if (json is null) return null;
         if (json.BytesCommitted + json.BytesPending - _jsonStart + bytes > SchemaLimits.DecodedBytes)

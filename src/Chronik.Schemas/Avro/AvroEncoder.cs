@@ -21,7 +21,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         using MemoryStream bytes = new();
         using BinaryWriter output = new(bytes);
         AvroEncoder encoder = new(output, StepsFree + (long)AvroText.Length(value));
-        if (encoder.Write(root, value, 0) is Misfit misfit) throw new SchemaException(root.SimpleName + misfit.Describe());
+        if (encoder.Write(root, value, 0) is Mismatch mismatch) throw new SchemaException(root.SimpleName + mismatch.Describe());
         if (root.Kind != AvroKind.Bytes) return bytes.ToArray();
 
         // Confluent's serializers write bytes at the top level without a length.
@@ -29,14 +29,14 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         return reader.Take(reader.ReadLong()).ToArray();
     }
 
-    private static Misfit WrongValue(AvroType type, JsonElement value) =>
+    private static Mismatch WrongValue(AvroType type, JsonElement value) =>
         new(0, () => $": Expected {AvroScalars.Expected(type)}, but found {AvroText.Show(value)}.");
 
-    private Misfit? Write(AvroType type, JsonElement value, int depth)
+    private Mismatch? Write(AvroType type, JsonElement value, int depth)
     {
         if (depth > SchemaLimits.Depth) throw new SchemaException(AvroText.TooDeep("The value with its defaults"));
         Spend(value.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? 0 : AvroText.Length(value));
-        Misfit? misfit = (type, value.ValueKind) switch
+        Mismatch? mismatch = (type, value.ValueKind) switch
         {
             (AvroUnion union, _) => WriteUnion(union, value, depth),
             (AvroRecord record, JsonValueKind.Object) => WriteRecord(record, value, depth + 1),
@@ -44,88 +44,90 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
             (AvroCollection { Kind: AvroKind.Array } array, JsonValueKind.Array) => WriteArray(array.Items, value, depth + 1),
             _ => AvroScalars.TryWrite(output, type, value, _openDefaults > 0) ? null : WrongValue(type, value),
         };
-        if (output.BaseStream.Length <= SchemaLimits.DecodedBytes) return misfit;
+        if (output.BaseStream.Length <= SchemaLimits.DecodedBytes) return mismatch;
         throw new SchemaException($"As Avro, the value exceeds the limit of {SchemaLimits.DecodedBytes:N0} bytes.");
     }
 
-    private Misfit? WriteRecord(AvroRecord record, JsonElement value, int depth)
+    private Mismatch? WriteRecord(AvroRecord record, JsonElement value, int depth)
     {
         Dictionary<string, JsonElement> given = [];
         foreach (JsonProperty property in value.EnumerateObject())
         {
             string name = NameOf(property);
             if (_openDefaults == 0 && !record.Fields.ContainsKey(name))
-                return new Misfit(0, () => $": The {record} has no such field. It has: {AvroText.List(record.Fields.Keys)}.").At(name);
-            if (!given.TryAdd(name, property.Value)) return new Misfit(1, () => ": The field is given twice.").At(name);
+                return new Mismatch(0, () => $": The {record} has no such field. It has: {AvroText.List(record.Fields.Keys)}.").At(name);
+            if (!given.TryAdd(name, property.Value)) return new Mismatch(1, () => ": The field is given twice.").At(name);
         }
 
         foreach ((string name, AvroField field) in record.Fields)
         {
-            Misfit? misfit = given.TryGetValue(name, out JsonElement item) ? Write(field.Type, item, depth) : WriteDefault(field, depth);
-            if (misfit is not null) return misfit.At(name, progress: 2);
+            Mismatch? mismatch = given.TryGetValue(name, out JsonElement item)
+                ? Write(field.Type, item, depth)
+                : WriteDefault(field, depth);
+            if (mismatch is not null) return mismatch.At(name, progress: 2);
         }
 
         return null;
     }
 
-    private Misfit? WriteDefault(AvroField field, int depth)
+    private Mismatch? WriteDefault(AvroField field, int depth)
     {
-        if (field.Default is not JsonElement value) return new Misfit(0, () => ": The field is missing, and has no default.");
+        if (field.Default is not JsonElement value) return new Mismatch(0, () => ": The field is missing, and has no default.");
         _openDefaults++;
-        Misfit? misfit = Write(field.Type, value, depth);
+        Mismatch? mismatch = Write(field.Type, value, depth);
         _openDefaults--;
-        return misfit is null ? null : new Misfit(0, () => ": The field is missing, and its default does not fit its type.");
+        return mismatch is null ? null : new Mismatch(0, () => ": The field is missing, and its default does not fit its type.");
     }
 
-    private Misfit? WriteMap(AvroType items, JsonElement value, int depth)
+    private Mismatch? WriteMap(AvroType items, JsonElement value, int depth)
     {
         if (value.GetPropertyCount() > 0) AvroScalars.WriteLong(output, value.GetPropertyCount());
         foreach (JsonProperty property in value.EnumerateObject())
         {
             string key = NameOf(property);
             AvroScalars.WriteBytes(output, Encoding.UTF8.GetBytes(key));
-            if (Write(items, property.Value, depth) is Misfit misfit) return misfit.At(key);
+            if (Write(items, property.Value, depth) is Mismatch mismatch) return mismatch.At(key);
         }
 
         AvroScalars.WriteLong(output, 0);
         return null;
     }
 
-    private Misfit? WriteArray(AvroType items, JsonElement value, int depth)
+    private Mismatch? WriteArray(AvroType items, JsonElement value, int depth)
     {
         if (value.GetArrayLength() > 0) AvroScalars.WriteLong(output, value.GetArrayLength());
         foreach ((int index, JsonElement item) in value.EnumerateArray().Index())
         {
-            if (Write(items, item, depth) is Misfit misfit) return misfit.At(index);
+            if (Write(items, item, depth) is Mismatch mismatch) return mismatch.At(index);
         }
 
         AvroScalars.WriteLong(output, 0);
         return null;
     }
 
-    private Misfit? WriteUnion(AvroUnion union, JsonElement value, int depth)
+    private Mismatch? WriteUnion(AvroUnion union, JsonElement value, int depth)
     {
         long start = output.BaseStream.Length;
-        Misfit? best = null;
+        Mismatch? best = null;
         foreach ((AvroType branch, JsonElement content, int progress) in Attempts(union, value))
         {
             AvroScalars.WriteLong(output, union.Branches.IndexOf(branch.Name));
-            if (Write(branch, content, depth) is not Misfit misfit) return null;
+            if (Write(branch, content, depth) is not Mismatch mismatch) return null;
             output.BaseStream.SetLength(start);
-            int reached = misfit.Progress + progress;
-            if (reached > (best?.Progress ?? 0)) best = misfit with { Progress = reached };
+            int reached = mismatch.Progress + progress;
+            if (reached > (best?.Progress ?? 0)) best = mismatch with { Progress = reached };
         }
 
         return best ?? WrongValue(union, value);
     }
 
     /// <summary>First the branch that a wrapper names, then those that are decoded to this kind of JSON, then the others.</summary>
-    private IEnumerable<(AvroType Branch, JsonElement Content, int Progress)> Attempts(AvroUnion union, JsonElement value)
+    private IEnumerable<Attempt> Attempts(AvroUnion union, JsonElement value)
     {
         if (_openDefaults > 0)
         {
             // A default has no wrapper, and belongs to the first branch that takes it.
-            foreach (AvroType branch in union.Branches.Values) yield return (branch, value, 0);
+            foreach (AvroType branch in union.Branches.Values) yield return new(branch, value, 0);
             yield break;
         }
 
@@ -133,11 +135,11 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         if (kind == JsonValueKind.Object && value.GetPropertyCount() == 1)
         {
             JsonProperty wrapper = value.EnumerateObject().First();
-            if (union.Branches.TryGetValue(NameOf(wrapper), out AvroType? named)) yield return (named, wrapper.Value, 2);
+            if (union.Branches.TryGetValue(NameOf(wrapper), out AvroType? named)) yield return new(named, wrapper.Value, 2);
         }
 
-        foreach (AvroType branch in union.ByJsonKind[kind]) yield return (branch, value, 1);
-        foreach (AvroType branch in union.Branches.Values.Where(each => each.JsonKind != kind)) yield return (branch, value, 0);
+        foreach (AvroType branch in union.ByJsonKind[kind]) yield return new(branch, value, 1);
+        foreach (AvroType branch in union.Branches.Values.Where(each => each.JsonKind != kind)) yield return new(branch, value, 0);
     }
 
     private string NameOf(JsonProperty property)
@@ -155,12 +157,17 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
             + "Name the branches of unions, as in {\"string\":\"a\"}, and rely on fewer defaults.");
     }
 
-    /// <param name="Progress">How far the value fitted. A union reports the branch that came furthest.</param>
-    /// <param name="Describe">Gives the path and the problem. Most misfits in unions are never shown.</param>
-    private sealed record Misfit(int Progress, Func<string> Describe)
-    {
-        public Misfit At(string name, int progress = 1) => new(Progress + progress, () => $".{AvroText.Show(name)}{Describe()}");
+    /// <summary>A branch of a union to try, with the value for it.</summary>
+    /// <param name="Progress">Added to that of a mismatch, so that a likelier branch is reported.</param>
+    private readonly record struct Attempt(AvroType Branch, JsonElement Content, int Progress);
 
-        public Misfit At(int index) => new(Progress + 1, () => $"[{index}]{Describe()}");
+    /// <summary>Why a value does not fit a type.</summary>
+    /// <param name="Progress">How far the value fitted. A union reports the branch that came furthest.</param>
+    /// <param name="Describe">Gives the path and the problem. Most mismatches in unions are never shown.</param>
+    private sealed record Mismatch(int Progress, Func<string> Describe)
+    {
+        public Mismatch At(string name, int progress = 1) => new(Progress + progress, () => $".{AvroText.Show(name)}{Describe()}");
+
+        public Mismatch At(int index) => new(Progress + 1, () => $"[{index}]{Describe()}");
     }
 }

@@ -76,7 +76,8 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
     {
         string word = TakeText(json, "type");
         if (word is "record" or "error" or "enum" or "fixed") return ParseNamed(word, json, space, depth);
-        AvroType? items = word is "array" or "map" ? Parse(Take(json, word == "map" ? "values" : "items"), space, depth + 1) : null;
+        string itemsKey = word == "map" ? "values" : "items";
+        AvroType? items = word is "array" or "map" ? Parse(Take(json, itemsKey), space, depth + 1) : null;
         DropReserved(json);
         AvroAttributes attributes = Attributes(json, null, []);
         if (items is not null) return new AvroCollection(word == "map" ? AvroKind.Map : AvroKind.Array, items) { Attributes = attributes };

@@ -41,8 +41,11 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         else Quote(Shorten(type.Name, space));
     }
 
-    private bool NeedsDefinition(AvroType type) =>
-        type.IsNamed ? mayDefine(type) && _printed.Add(type.Name) : type is AvroCollection || type.Attributes.Properties is not [];
+    private bool NeedsDefinition(AvroType type)
+    {
+        if (type.IsNamed) return mayDefine(type) && _printed.Add(type.Name); // Only at its first use.
+        return type is AvroCollection || type.Attributes.Properties.Length > 0;
+    }
 
     private void Define(AvroType type, string outerSpace, int depth)
     {
@@ -109,10 +112,13 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
     }
 
     /// <summary>Libraries read a number as a long if they can, and otherwise as a double.</summary>
-    private static string Unified(JsonElement number) => JsonSchemaNumber.Parse(
-        !number.TryGetInt64(out _) && number.TryGetDouble(out double real) && double.IsFinite(real)
-            ? real.ToString(CultureInfo.InvariantCulture)
-            : number.GetRawText()).ToString();
+    private static string Unified(JsonElement number)
+    {
+        string text = number.GetRawText();
+        if (!number.TryGetInt64(out _) && number.TryGetDouble(out double real) && double.IsFinite(real))
+            text = real.ToString(CultureInfo.InvariantCulture);
+        return JsonSchemaNumber.Parse(text).ToString();
+    }
 
     private void Write(KeyValuePair<string, JsonElement> property)
     {

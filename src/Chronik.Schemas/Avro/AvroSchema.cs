@@ -51,9 +51,11 @@ internal sealed class AvroSchema : ParsedSchema
     public override IEnumerable<string> Flaws()
     {
         AvroDefaults defaults = new();
-        return _defined.OfType<AvroRecord>().SelectMany(record => record.Fields.Values
-            .Where(field => field.Default is not null && !defaults.IsUsable(field))
-            .Select(field => $"{record.Name}.{field.Name}: The default, {AvroText.Show(field.Default!.Value)}, is no {field.Type}."));
+        return
+            from record in _defined.OfType<AvroRecord>()
+            from field in record.Fields.Values
+            where field.Default is not null && !defaults.IsUsable(field)
+            select $"{record.Name}.{field.Name}: The default, {AvroText.Show(field.Default!.Value)}, is no {field.Type}.";
     }
 
     public override IReadOnlyList<Incompatibility> ProblemsReading(ParsedSchema writer, Comparison comparison) => writer is AvroSchema other

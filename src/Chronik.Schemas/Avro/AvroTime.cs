@@ -33,7 +33,12 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     public string? Format(long value)
     {
         (long seconds, long fraction) = pattern == Date ? (value * TimeSpan.SecondsPerDay, 0) : Math.DivRem(value, _perSecond);
-        if (fraction < 0) (seconds, fraction) = (seconds - 1, fraction + _perSecond);
+        if (fraction < 0)
+        {
+            seconds--;
+            fraction += _perSecond;
+        }
+
         if (pattern == Clock && seconds is < 0 or >= TimeSpan.SecondsPerDay) return null;
         if (seconds < DateTimeOffset.MinValue.ToUnixTimeSeconds() || seconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds()) return null;
         string whole = DateTimeOffset.FromUnixTimeSeconds(seconds).ToString(pattern, CultureInfo.InvariantCulture);
@@ -72,7 +77,9 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
         if (DateTimeOffset.TryParseExact(text, "R", CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset http))
             return http.ToString($"{Timestamp}Z", CultureInfo.InvariantCulture);
         if (Printed().Match(text) is not { Success: true, Groups: var parts }) return text;
-        string offset = parts["hours"].Success ? $"{parts["hours"]}:{OrZero("minutes")}" : parts["utc"].Success ? "Z" : "";
+        string offset = "";
+        if (parts["hours"].Success) offset = $"{parts["hours"]}:{OrZero("minutes")}";
+        else if (parts["utc"].Success) offset = "Z";
         return $"{parts["date"]}T{parts["clock"]}:{OrZero("seconds")}.{OrZero("fraction")}{offset}";
 
         string OrZero(string name) => parts[name].Success ? parts[name].Value : "00";
@@ -85,7 +92,12 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     private long? ParseSeconds(string text)
     {
         string format = zone == "" ? pattern : $"{pattern}K";
-        if (pattern == Clock) (text, format) = ($"1970-01-01T{text}", Timestamp);
+        if (pattern == Clock)
+        {
+            text = $"1970-01-01T{text}";
+            format = Timestamp;
+        }
+
         CultureInfo culture = CultureInfo.InvariantCulture;
         bool isTime = DateTimeOffset.TryParseExact(text, format, culture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time);
         return isTime ? time.ToUnixTimeSeconds() : null;

@@ -1,6 +1,6 @@
 namespace Chronik.Schemas;
 
-/// <summary>The places where long work on schemas lets its caller pause or end it. Neither changes a result.</summary>
+/// <summary>Lets a caller pause or cancel long work on schemas: the work calls <see cref="Pass"/>, which runs the caller's hook.</summary>
 internal static class Checkpoint
 {
     // The work is synchronous and deeply recursive. A parameter would have to pass through every parser and every rule.

@@ -10,6 +10,7 @@ internal sealed record Incompatibility(string Rule, string Path, string Problem,
     public override string ToString() => $"{Path}: {Problem} {Advice} ({Rule})";
 }
 
+/// <summary>The direction and the policy of a compatibility check.</summary>
 /// <param name="IsReaderNew">True for a backward check, in which the new schema reads old data.</param>
 /// <param name="IsLenient">For JSON Schema: open objects may gain optional properties, and closed ones may lose them.</param>
 internal readonly record struct Comparison(bool IsReaderNew, bool IsLenient = false)

@@ -7,16 +7,24 @@ namespace Chronik.Schemas;
 /// <summary>A JSON Schema of draft 4, 6, 7 (the default), 2019-09 or 2020-12. Its data is JSON text.</summary>
 internal sealed class JsonSchema : ParsedSchema
 {
-    private JsonSchema(string canonical, JsonSchemaDocument document) => (Canonical, Document) = (canonical, document);
+    private JsonSchema(string canonical, JsonSchemaDocument document)
+    {
+        Canonical = canonical;
+        Document = document;
+    }
 
     public override SchemaType Type => SchemaType.Json;
 
     public override string Canonical { get; }
 
-    public override IEnumerable<string> TopLevelFields =>
-        JsonElement.Parse(Canonical, new JsonDocumentOptions { MaxDepth = int.MaxValue }) is { ValueKind: JsonValueKind.Object } root
-            ? root.ObjectField("properties").Select(one => one.Name)
-            : [];
+    public override IEnumerable<string> TopLevelFields
+    {
+        get
+        {
+            JsonElement root = JsonElement.Parse(Canonical, new JsonDocumentOptions { MaxDepth = int.MaxValue });
+            return root.ValueKind == JsonValueKind.Object ? root.ObjectField("properties").Select(property => property.Name) : [];
+        }
+    }
 
     public override string Normalized => field ??= Reprint(Canonical, isSorted: true);
 

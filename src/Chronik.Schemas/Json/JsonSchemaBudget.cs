@@ -23,7 +23,8 @@ internal sealed class JsonSchemaBudget(string work, long steps)
 
     public void Spend(long count)
     {
-        Check(_steps += count, steps, "steps");
+        _steps += count;
+        Check(_steps, steps, "steps");
         if (_steps < _nextCheckpoint) return;
         _nextCheckpoint = _steps + StepsPerCheckpoint;
         Checkpoint.Pass();
@@ -31,7 +32,11 @@ internal sealed class JsonSchemaBudget(string work, long steps)
 
     public void SpendOnText(int length) => Spend(1 + (length / CharactersPerStep));
 
-    public void Enter() => Check(++_depth, MaxDepth, "schemas inside each other, counting each $ref");
+    public void Enter()
+    {
+        _depth++;
+        Check(_depth, MaxDepth, "schemas inside each other, counting each $ref");
+    }
 
     public void Leave() => _depth--;
 

@@ -5,16 +5,16 @@ namespace Chronik.Schemas;
 /// <summary>The compatibility rules for a pair in which one side, or each, is an allOf, an anyOf or a oneOf.</summary>
 internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, JsonSchemaShape reader, JsonSchemaShape writer)
 {
-    private readonly JsonSchemaShape[] _read = Parts(reader, comparer.Budget);
-    private readonly JsonSchemaShape[] _written = Parts(writer, comparer.Budget);
+    private readonly JsonSchemaShape[] _readerParts = Parts(reader, comparer.Budget);
+    private readonly JsonSchemaShape[] _writerParts = Parts(writer, comparer.Budget);
 
     public IEnumerable<JsonSchemaFinding> Findings()
     {
-        if (_read.Length == 1 && _written.Length == 1) return [new JsonSchemaPair(_read[0], _written[0])];
+        if (_readerParts.Length == 1 && _writerParts.Length == 1) return [new JsonSchemaPair(_readerParts[0], _writerParts[0])];
         if (reader.Combinator is null || writer.Combinator is null) return OneSided();
         if (reader.Combinator != writer.Combinator && !IsWiderCombinator()) return [Conflict("COMBINED_TYPE_CHANGED")];
-        if (_read.Length > _written.Length && reader.Combinator == "allOf") return [Conflict("PRODUCT_TYPE_EXTENDED")];
-        if (_read.Length < _written.Length && writer.Combinator != "allOf") return [Conflict("SUM_TYPE_NARROWED")];
+        if (_readerParts.Length > _writerParts.Length && reader.Combinator == "allOf") return [Conflict("PRODUCT_TYPE_EXTENDED")];
+        if (_readerParts.Length < _writerParts.Length && writer.Combinator != "allOf") return [Conflict("SUM_TYPE_NARROWED")];
         return Partners();
     }
 
@@ -27,14 +27,15 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
         return [.. parts.DistinctBy(part => (part.Kind, part.Node.Resource, part.Node.Fingerprint))];
     }
 
-    private bool IsWiderCombinator() => (reader.Combinator, _read.Length, writer.Combinator, _written.Length)
-        is ("anyOf", _, _, _) or ("oneOf", _, _, 1) or (_, 1, "allOf", _);
+    private bool IsWiderCombinator() => reader.Combinator == "anyOf"
+        || (reader.Combinator == "oneOf" && _writerParts.Length == 1)
+        || (writer.Combinator == "allOf" && _readerParts.Length == 1);
 
     private IEnumerable<JsonSchemaFinding> OneSided()
     {
         JsonSchemaPair[] pairs = [];
-        if (reader.Combinator is "anyOf" or "oneOf") pairs = [.. _read.Select(part => new JsonSchemaPair(part, writer))];
-        if (writer.Combinator is "allOf") pairs = [.. _written.Select(part => new JsonSchemaPair(reader, part))];
+        if (reader.Combinator is "anyOf" or "oneOf") pairs = [.. _readerParts.Select(part => new JsonSchemaPair(part, writer))];
+        if (writer.Combinator is "allOf") pairs = [.. _writerParts.Select(part => new JsonSchemaPair(reader, part))];
         if (pairs.Any(pair => comparer.Reads(pair.Reader, pair.Writer))) yield break;
         foreach (JsonSchemaConflict conflict in JsonSchemaValueRules.OtherType(reader, writer))
         {
@@ -46,8 +47,8 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
     /// <summary>Each part of the side with fewer parts needs a compatible partner of its own.</summary>
     private IEnumerable<JsonSchemaFinding> Partners()
     {
-        int fewer = Math.Min(_read.Length, _written.Length);
-        JsonSchemaMatching matching = new(Math.Max(_read.Length, _written.Length), Fits, comparer.Budget);
+        int fewer = Math.Min(_readerParts.Length, _writerParts.Length);
+        JsonSchemaMatching matching = new(Math.Max(_readerParts.Length, _writerParts.Length), Fits, comparer.Budget);
         for (int part = 0; part < fewer; part++)
         {
             if (matching.TryAdd(part)) continue;
@@ -62,8 +63,9 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
 
     private static bool IsAlike(JsonSchemaPair pair) => pair.Reader.Family == pair.Writer.Family;
 
-    private JsonSchemaPair Pair(int part, int partner) =>
-        _read.Length < _written.Length ? new(_read[part], _written[partner]) : new(_read[partner], _written[part]);
+    private JsonSchemaPair Pair(int part, int partner) => _readerParts.Length < _writerParts.Length
+        ? new(_readerParts[part], _writerParts[partner])
+        : new(_readerParts[partner], _writerParts[part]);
 
     private bool Fits(int part, int partner)
     {
@@ -72,5 +74,5 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
     }
 
     private JsonSchemaConflict Conflict(string rule) =>
-        new(rule, $"has {reader} (parts: {_read.Length})", $"has {writer} (parts: {_written.Length})", Keep("the combination"));
+        new(rule, $"has {reader} (parts: {_readerParts.Length})", $"has {writer} (parts: {_writerParts.Length})", Keep("the combination"));
 }

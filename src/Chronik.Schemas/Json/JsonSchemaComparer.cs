@@ -33,7 +33,8 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
 
         // The pairs that passed in the meantime may have relied on this one.
         while (_assumed.Count > earlier) _verdicts.Remove(_assumed.Pop());
-        return _verdicts[(reader, writer)] = false;
+        _verdicts[(reader, writer)] = false;
+        return false;
     }
 
     private bool Passes(JsonSchemaFinding finding) => finding is JsonSchemaPair pair
@@ -59,7 +60,8 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
     private IEnumerable<JsonSchemaFinding> Findings(JsonSchemaShape reader, JsonSchemaShape writer)
     {
         if (reader.Kind == "true" || writer.Kind == "false") return [];
-        if ((reader.Combinator ?? writer.Combinator) is not null) return new JsonSchemaCombinatorRules(this, reader, writer).Findings();
+        if (reader.Combinator is not null || writer.Combinator is not null)
+            return new JsonSchemaCombinatorRules(this, reader, writer).Findings();
         if (reader.Family != writer.Family) return JsonSchemaValueRules.OtherType(reader, writer);
         JsonSchemaValueRules values = new(Budget, reader.Node, writer.Node);
         JsonSchemaMemberRules members = new(this);

@@ -27,8 +27,13 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
         ReadValues();
         if (ObjectKeywords.Any(Has)) node.Object = ReadObject();
         if (ArrayKeywords.Any(Has)) node.Array = ReadArray();
-        (node.AllOf, node.AnyOf, node.OneOf) = (Schemas("allOf"), Schemas("anyOf"), Schemas("oneOf"));
-        (node.Not, node.If, node.Then, node.Else) = (Schema("not"), Schema("if"), Schema("then"), Schema("else"));
+        node.AllOf = Schemas("allOf");
+        node.AnyOf = Schemas("anyOf");
+        node.OneOf = Schemas("oneOf");
+        node.Not = Schema("not");
+        node.If = Schema("if");
+        node.Then = Schema("then");
+        node.Else = Schema("else");
     }
 
     private static JsonSchemaDraft FirstDraftWith(string keyword) => keyword switch
@@ -46,7 +51,11 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
 
     private bool Has(string keyword) => json.ContainsKey(keyword) && node.Resource.Draft >= FirstDraftWith(keyword);
 
-    private JsonNode? Get(string keyword) => Has(keyword) ? json[keyword] ?? throw json.Invalid($"{keyword} is null.") : null;
+    private JsonNode? Get(string keyword)
+    {
+        if (!Has(keyword)) return null;
+        return json[keyword] ?? throw json.Invalid($"{keyword} is null.");
+    }
 
     private JsonSchemaNode Load(JsonNode schema) => loader.Read(schema, node.Resource);
 

@@ -10,7 +10,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
     private const int MaxSubschemas = 25_000;
     private static readonly Uri DefaultAddress = new("schema://registry/");
 
-    private readonly Queue<(JsonSchemaNode Node, JsonNode Ref, bool IsDynamic)> _links = [];
+    private readonly Queue<PendingLink> _links = [];
     private readonly Dictionary<string, JsonSchemaPattern> _patterns = [];
     private Dictionary<string, JsonSchemaResource>? _indirect;
     private bool _isLinking;
@@ -24,7 +24,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         loader.Read(json, new JsonSchemaResource(document, json, DefaultAddress, DraftOf(json) ?? JsonSchemaDraft.Draft7));
         foreach (ResolvedReference reference in references) loader.Add(reference);
         loader.Link();
-        document.Subschemas = Math.Min(MaxSubschemas, document.Nodes.Count + document.References.Sum(one => one.Subschemas));
+        document.Subschemas = Math.Min(MaxSubschemas, document.Nodes.Count + document.References.Sum(other => other.Subschemas));
         return document;
     }
 
@@ -34,19 +34,26 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         Checkpoint.Pass();
         if (document.Nodes.Count == MaxSubschemas)
             throw new SchemaException($"The schema exceeds the limit of {MaxSubschemas:N0} subschemas.");
-        if (json.IsBoolean()) return document.Nodes[json] = new JsonSchemaNode(json, resource) { Verdict = json.AsBoolean() };
+        if (json.IsBoolean())
+        {
+            node = new JsonSchemaNode(json, resource) { Verdict = json.AsBoolean() };
+            document.Nodes[json] = node;
+            return node;
+        }
+
         if (json is not JsonObject keywords) throw json.Invalid("A schema must be an object, true or false.");
 
-        // What only a pointer reaches has no names of its own. It may also lie in another document, which must not change.
-        node = document.Nodes[json] = _isLinking ? new JsonSchemaNode(json, resource) : Identify(keywords, resource);
-        if (keywords["$ref"] is { } link) _links.Enqueue((node, link, false));
+        // A subschema that only a JSON pointer reaches gets no $id or anchor: it may be in another document, which must not change.
+        node = _isLinking ? new JsonSchemaNode(json, resource) : Identify(keywords, resource);
+        document.Nodes[json] = node;
+        if (keywords["$ref"] is { } link) _links.Enqueue(new(node, link, IsDynamic: false));
         JsonNode? dynamicLink = node.Resource.Draft switch
         {
             JsonSchemaDraft.Draft2019 => keywords["$recursiveRef"],
             JsonSchemaDraft.Draft2020 => keywords["$dynamicRef"],
             _ => null,
         };
-        if (dynamicLink is not null) _links.Enqueue((node, dynamicLink, true));
+        if (dynamicLink is not null) _links.Enqueue(new(node, dynamicLink, IsDynamic: true));
         new JsonSchemaKeywords(this, keywords, node).Read();
         return node;
     }
@@ -58,7 +65,9 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
             throw place.Invalid($"The pattern exceeds the limit of {JsonSchemaPattern.MaxLength:N0} characters.");
         try
         {
-            return _patterns[text] = new JsonSchemaPattern(text);
+            JsonSchemaPattern pattern = new(text);
+            _patterns[text] = pattern;
+            return pattern;
         }
         catch (ArgumentException)
         {
@@ -109,7 +118,12 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         if (json["id"] is JsonValue old && old.ToString() is ['#', .. string oldAnchor]) resource.Anchors.TryAdd(oldAnchor, node);
         if (resource.Draft < JsonSchemaDraft.Draft2019) return node;
         if (json["$anchor"]?.AsText() is { } anchor) resource.Anchors[anchor] = node;
-        if (json["$dynamicAnchor"]?.AsText() is { } name) resource.Anchors[name] = resource.DynamicAnchors[name] = node;
+        if (json["$dynamicAnchor"]?.AsText() is { } name)
+        {
+            resource.DynamicAnchors[name] = node;
+            resource.Anchors[name] = node;
+        }
+
         if (json == resource.Json && json["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True) resource.DynamicAnchors[""] = node;
         return node;
     }
@@ -127,7 +141,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
     private void Link()
     {
         _isLinking = true;
-        while (_links.TryDequeue(out (JsonSchemaNode Node, JsonNode Ref, bool IsDynamic) link))
+        while (_links.TryDequeue(out PendingLink link))
         {
             (string address, string fragment) = Split(link.Ref.AsText());
             JsonSchemaResource? found = FindResource(link.Node.Resource, address);
@@ -159,7 +173,9 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
     {
         if (address == "") return from;
         string absolute = Absolute(from, address).AbsoluteUri;
-        return Find(from.Document.Resources) ?? Find(_indirect ??= IndirectResources());
+        if (Find(from.Document.Resources) is { } direct) return direct;
+        _indirect ??= IndirectResources();
+        return Find(_indirect);
 
         JsonSchemaResource? Find(Dictionary<string, JsonSchemaResource> resources) =>
             resources.GetValueOrDefault(absolute) ?? resources.GetValueOrDefault(address);
@@ -196,4 +212,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         JsonArray items when int.TryParse(step, out int index) => items.ElementAtOrDefault(index),
         _ => null,
     };
+
+    /// <summary>A $ref that is resolved once all subschemas are known.</summary>
+    private readonly record struct PendingLink(JsonSchemaNode Node, JsonNode Ref, bool IsDynamic);
 }

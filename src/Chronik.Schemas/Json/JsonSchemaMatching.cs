@@ -10,25 +10,26 @@ internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits
 
     public IEnumerable<int> Free() => Candidates().Where(partner => _owners[partner] is null);
 
+    /// <summary>Finds a partner for a part, breadth first. A part that would lose its partner looks for another one.</summary>
     public bool TryAdd(int part)
     {
         HashSet<int> reached = [];
-        Queue<(int Part, Move? Cause)> seekers = new([(part, null)]);
-        while (seekers.TryDequeue(out (int Part, Move? Cause) seeker))
+        Queue<(int Part, Pairing? Cause)> seekers = new([(part, null)]);
+        while (seekers.TryDequeue(out (int Part, Pairing? Cause) seeker))
         {
             foreach (int partner in Candidates())
             {
                 budget.Spend(1);
                 if (reached.Contains(partner) || !fits(seeker.Part, partner)) continue;
                 reached.Add(partner);
-                Move move = new(seeker.Part, partner, seeker.Cause);
+                Pairing pairing = new(seeker.Part, partner, seeker.Cause);
                 if (_owners[partner] is { } owner)
                 {
-                    seekers.Enqueue((owner, move));
+                    seekers.Enqueue((owner, pairing));
                     continue;
                 }
 
-                for (Move? next = move; next is not null; next = next.Cause) _owners[next.Partner] = next.Part;
+                for (Pairing? next = pairing; next is not null; next = next.Cause) _owners[next.Partner] = next.Part;
                 _start = partner + 1;
                 return true;
             }
@@ -39,6 +40,7 @@ internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits
 
     private IEnumerable<int> Candidates() => Enumerable.Range(_start, _owners.Length).Select(index => index % _owners.Length);
 
-    /// <param name="Cause">The move that takes this part's present partner.</param>
-    private sealed record Move(int Part, int Partner, Move? Cause);
+    /// <summary>One edge of an augmenting path.</summary>
+    /// <param name="Cause">The pairing that takes this part's present partner.</param>
+    private sealed record Pairing(int Part, int Partner, Pairing? Cause);
 }

@@ -47,12 +47,15 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
     private IEnumerable<JsonSchemaFinding> Property(string name, JsonSchemaObject reader, JsonSchemaObject writer)
     {
         comparer.Budget.SpendOnText(name.Length);
-        (Slot read, Slot written) = (Find(reader, name), Find(writer, name));
+        Slot read = Find(reader, name);
+        Slot written = Find(writer, name);
         bool isRequired = read.Presence == Presence.Listed && reader.Required.Contains(name);
-        string? rule = !isRequired || read.Schema!.HasDefault ? null : written.Presence switch
+        bool needsValue = isRequired && !read.Schema!.HasDefault;
+        string? rule = written.Presence switch
         {
+            _ when !needsValue => null,
             Presence.Listed => writer.Required.Contains(name) ? null : "REQUIRED_ATTRIBUTE_ADDED",
-            Presence.Open => AllowsAll(read.Schema) ? null : "REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
+            Presence.Open => AllowsAll(read.Schema!) ? null : "REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
             _ => "REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL",
         };
         string advice = comparer.IsReaderNew ? "Make it optional, or give it a default." : "Keep it as a required property.";
@@ -120,7 +123,8 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         if (reader is null or { Verdict: true } || writer is { Verdict: false }) return [];
         bool isObject = members == "Properties";
         if (reader.Verdict is null && writer is { Verdict: null }) return [new JsonSchemaPair(reader, writer, isObject ? ".*" : "[*]")];
-        (string change, string verb) = reader.Verdict is null ? ("NARROWED", "restricts") : ("REMOVED", "forbids");
+        string change = reader.Verdict is null ? "NARROWED" : "REMOVED";
+        string verb = reader.Verdict is null ? "restricts" : "forbids";
         string rule = $"{kind}_{members}_{change}".ToUpperInvariant();
         string words = $"{kind} {members.ToLowerInvariant()}";
         return [new JsonSchemaConflict(rule, $"{verb} {words}", "does not", Keep($"the rule for {words}")) { PassesIfLenient = isObject }];

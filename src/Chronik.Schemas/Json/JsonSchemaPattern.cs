@@ -19,8 +19,13 @@ internal sealed class JsonSchemaPattern
 
     public bool IsMatch(string text, JsonSchemaBudget budget)
     {
-        WeakReference<PatternProgram?> known = _program ??= new(null);
-        if (!known.TryGetTarget(out PatternProgram? program)) known.SetTarget(program = Compile());
+        _program ??= new(null);
+        if (!_program.TryGetTarget(out PatternProgram? program))
+        {
+            program = Compile();
+            _program.SetTarget(program);
+        }
+
         return budget.Matcher.IsMatch(program, text);
     }
 

@@ -64,7 +64,7 @@ internal sealed record JsonSchemaShape(JsonSchemaNode Node, string Kind)
         if (node.AnyOf is not null) yield return "anyOf";
         if (node.OneOf is not null) yield return "oneOf";
         if (node.Not is not null) yield return "not";
-        if ((node.If ?? node.Then ?? node.Else) is not null) yield return "if";
+        if (node.If is not null || node.Then is not null || node.Else is not null) yield return "if";
 
         bool Lacks(string type) => node.Types?.Contains(type) != true;
 

@@ -17,7 +17,7 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
         budget.Spend(1);
         budget.Enter();
         _scope.Add(node.Resource);
-        bool isTracking = evaluated is not null || (node.Object?.Unevaluated ?? node.Array?.Unevaluated) is not null;
+        bool isTracking = evaluated is not null || node.Object?.Unevaluated is not null || node.Array?.Unevaluated is not null;
         HashSet<int>? own = isTracking ? [] : null;
         JsonSchemaViolation? violation = _assertions.Check(node, value)
             ?? CheckSubschemas(node, value, own)
@@ -38,11 +38,17 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
     private JsonSchemaViolation? CheckSubschemas(JsonSchemaNode node, JsonElement value, HashSet<int>? evaluated)
     {
         JsonSchemaViolation? violation = Apply(node.Ref, value, evaluated) ?? Apply(DynamicTarget(node), value, evaluated);
-        for (int i = 0; violation is null && i < node.AllOf?.Length; i++) violation = Check(node.AllOf[i], value, evaluated);
+        foreach (JsonSchemaNode part in node.AllOf ?? [])
+        {
+            if (violation is not null) break;
+            violation = Check(part, value, evaluated);
+        }
+
         if (violation is not null) return violation;
         if (node.Not is not null && Check(node.Not, value) is null) return new("The value fits the schema that \"not\" forbids.");
         if (node.If is null) return null;
-        return Apply(Check(node.If, value, evaluated) is null ? node.Then : node.Else, value, evaluated);
+        bool fitsIf = Check(node.If, value, evaluated) is null;
+        return Apply(fitsIf ? node.Then : node.Else, value, evaluated);
     }
 
     private JsonSchemaNode? DynamicTarget(JsonSchemaNode node)

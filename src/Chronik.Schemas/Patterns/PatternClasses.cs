@@ -46,8 +46,12 @@ internal static class PatternClasses
 
     public static Func<int, bool> Not(Func<int, bool> accepts) => code => !accepts(code);
 
-    public static Func<int, bool> InAnyCase(Func<int, bool> accepts) => code => accepts(code)
-        || (Rune.TryCreate(code, out Rune one) && (accepts(Rune.ToLowerInvariant(one).Value) || accepts(Rune.ToUpperInvariant(one).Value)));
+    public static Func<int, bool> InAnyCase(Func<int, bool> accepts) => code =>
+    {
+        if (accepts(code)) return true;
+        if (!Rune.TryCreate(code, out Rune rune)) return false;
+        return accepts(Rune.ToLowerInvariant(rune).Value) || accepts(Rune.ToUpperInvariant(rune).Value);
+    };
 
     /// <summary>A binary search keeps a step short, however large the class is.</summary>
     public static Func<int, bool> Ranges(List<(int First, int Last)> ranges)
@@ -64,10 +68,12 @@ internal static class PatternClasses
         return code =>
         {
             int index = sorted.AsSpan().BinarySearch(code);
-            return (index < 0 ? ~index : index + 1) % 2 == 1;
+            int edgesPassed = index < 0 ? ~index : index + 1;
+            return edgesPassed % 2 == 1; // The edges alternate: a range starts, a range ends.
         };
     }
 
+    /// <summary>Each two characters are the first and the last of a range.</summary>
     private static Func<int, bool> Ranges(string pairs) => Ranges([.. pairs.Chunk(2).Select(pair => ((int)pair[0], (int)pair[1]))]);
 
     private static Func<int, bool> OfUnicode(string name) => name switch
@@ -89,7 +95,12 @@ internal static class PatternClasses
 
     private static Func<int, bool> OfCategory(string name)
     {
-        int mask = Categories.Index().Where(one => one.Item.StartsWith(name, StringComparison.Ordinal)).Sum(one => 1 << one.Index);
+        int mask = 0;
+        for (int i = 0; i < Categories.Length; i++)
+        {
+            if (Categories[i].StartsWith(name, StringComparison.Ordinal)) mask |= 1 << i;
+        }
+
         if (mask == 0) throw new ArgumentException("No category has this name.", nameof(name));
         return code => (mask & (1 << (int)CharUnicodeInfo.GetUnicodeCategory(code))) != 0;
     }

@@ -3,32 +3,35 @@ using static Chronik.Schemas.PatternNode;
 
 namespace Chronik.Schemas;
 
-/// <summary>Matches patterns by backtracking, and counts each move. .NET's engines can be stopped only by a clock. One thread.</summary>
+/// <summary>Matches patterns by backtracking, within a budget. .NET's engines can be stopped only by a clock. Not thread-safe.</summary>
 /// <remarks>When a match gets long, the matcher notes which step it has tried at which position. Most patterns then stay linear.</remarks>
 internal sealed class PatternMatcher(JsonSchemaBudget budget)
 {
-    private const int MovesPerStep = 8;
+    private const int OperationsPerStep = 8;
     private const int MaxOpenChoices = 1 << 20;
     private const int MaxTriedBits = 1 << 26;
 
     /// <summary>The register with the index of the newest capture. Backtracking restores it, and so frees the later ones.</summary>
     private const int NewestCapture = 0;
 
-    private readonly List<Way> _ways = [];
+    private readonly List<Frame> _stack = [];
     private readonly List<Captured> _captures = [];
     private int[] _registers = [];
     private string _text = "";
     private BitArray? _tried;
     private long _triedBits;
-    private long _moves;
+    private long _operations;
 
     public bool IsMatch(PatternProgram program, string text)
     {
-        (_text, _tried, _moves, _triedBits) = (text, null, 0, program.Rows * (text.Length + 1L));
+        _text = text;
+        _tried = null;
+        _operations = 0;
+        _triedBits = program.Rows * (text.Length + 1L);
         budget.SpendOnText(program.Registers);
         if (_registers.Length < program.Registers) _registers = new int[program.Registers];
         Array.Fill(_registers, -1, 0, program.Registers);
-        _ways.Clear();
+        _stack.Clear();
         for (int start = 0; Match(program.First, start) < 0; Read(ref start, 1))
         {
             if (start == text.Length || program.First.Node is Anchor { Kind: 'A' }) return false;
@@ -40,7 +43,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     /// <summary>Returns where the first match ends, or -1.</summary>
     private int Match(PatternStep? step, int at)
     {
-        int floor = _ways.Count;
+        int floor = _stack.Count;
         while (step is { Code: not PatternCode.Done })
         {
             Count();
@@ -49,9 +52,9 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
         // The other ways through this part are given up. The registers must still be restored if a later part fails.
         int kept = floor;
-        for (int i = floor; i < _ways.Count; i++)
-            if (_ways[i].Step is null) _ways[kept++] = _ways[i];
-        _ways.RemoveRange(kept, _ways.Count - kept);
+        for (int i = floor; i < _stack.Count; i++)
+            if (_stack[i].Step is null) _stack[kept++] = _stack[i];
+        _stack.RemoveRange(kept, _stack.Count - kept);
         return step is null ? -1 : at;
     }
 
@@ -68,19 +71,34 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         PatternCode.Mark => Store(step, at),
         PatternCode.Capture => Capture(step, Math.Min(_registers[step.Register], at), Math.Max(_registers[step.Register], at)),
         PatternCode.Balance => Balance(step, at),
-        PatternCode.Condition => (step.Test is null ? _registers[step.Register + 1] : Match(step.Test, at)) < 0 ? step.Other : step.Next,
+        PatternCode.Condition => ConditionHolds(step, at) ? step.Next : step.Other,
         PatternCode.Reference => TakeGroup(step, ref at) ? step.Next : null,
-        PatternCode.Look => (Match(step.Other, at) < 0) == ((Look)step.Node!).IsNegative ? step.Next : null,
-        PatternCode.Atomic => (at = Match(step.Other, at)) < 0 ? null : step.Next,
+        PatternCode.Look => LookHolds(step, (Look)step.Node!, at) ? step.Next : null,
+        PatternCode.Atomic => TakeAtomic(step, ref at) ? step.Next : null,
         _ => IsAt(((Anchor)step.Node!).Kind, at) ? step.Next : null,
     };
 
+    private bool ConditionHolds(PatternStep step, int at) =>
+        step.Test is null ? _registers[step.Register + 1] >= 0 : Match(step.Test, at) >= 0;
+
+    private bool LookHolds(PatternStep step, Look look, int at)
+    {
+        bool matches = Match(step.Other, at) >= 0;
+        return matches != look.IsNegative;
+    }
+
+    private bool TakeAtomic(PatternStep step, ref int at)
+    {
+        at = Match(step.Other, at);
+        return at >= 0;
+    }
+
     private PatternStep? Backtrack(int floor, ref int at)
     {
-        while (_ways.Count > floor)
+        while (_stack.Count > floor)
         {
-            (PatternStep? step, int first, int last) = _ways[^1];
-            _ways.RemoveAt(_ways.Count - 1);
+            (PatternStep? step, int first, int last) = _stack[^1];
+            _stack.RemoveAt(_stack.Count - 1);
             if (step is null)
             {
                 _registers[first] = last;
@@ -88,7 +106,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
             }
 
             at = first;
-            KeepShorter(step, first, last);
+            PushShorterRun(step, first, last);
             return step;
         }
 
@@ -107,15 +125,15 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
             at = next;
         }
 
-        KeepShorter(step.Next, at, shortest);
+        PushShorterRun(step.Next, at, shortest);
         return step.Next;
     }
 
-    private void KeepShorter(PatternStep? step, int at, int shortest)
+    private void PushShorterRun(PatternStep? step, int at, int shortest)
     {
         if (at == shortest) return;
         Read(ref at, Math.Sign(shortest - at));
-        Keep(new Way(step, at, shortest));
+        Push(new Frame(step, at, shortest));
     }
 
     private PatternStep? Loop(PatternStep step, Repeat repeat, int at)
@@ -134,7 +152,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
     private PatternStep? Fork(PatternStep? first, PatternStep? second, int at)
     {
-        if (MayStart(second!, at)) Keep(new Way(second, at, at));
+        if (MayStart(second!, at)) Push(new Frame(second, at, at));
         return first;
     }
 
@@ -150,7 +168,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
     private void Set(int register, int value)
     {
-        Keep(new Way(null, register, _registers[register]));
+        Push(new Frame(null, register, _registers[register]));
         _registers[register] = value;
     }
 
@@ -174,17 +192,17 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         return Capture(step, Math.Min(firstEnd, lastStart), Math.Max(firstEnd, lastStart));
     }
 
-    private void Keep(Way way)
+    private void Push(Frame frame)
     {
-        if (_ways.Count == MaxOpenChoices)
+        if (_stack.Count == MaxOpenChoices)
             throw new SchemaException($"A pattern exceeds the limit of {MaxOpenChoices:N0} open choices in one text. Simplify it.");
-        _ways.Add(way);
+        _stack.Add(frame);
     }
 
     private bool WasTried(PatternStep step, int at)
     {
-        // The table is made only when the moves have paid for it.
-        if (_triedBits > MaxTriedBits || _moves < 64 + (2L * _text.Length) + (_triedBits / 256)) return false;
+        // The table is made only when the match has already cost more than the table will.
+        if (_triedBits > MaxTriedBits || _operations < 64 + (2L * _text.Length) + (_triedBits / 256)) return false;
         if (step.Rows is not (int first, PatternCount[] counts)) return false;
         int row = 0;
         foreach ((int register, int values) in counts) row = (row * values) + Math.Min(_registers[register], values - 1);
@@ -233,11 +251,14 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
     private void Count()
     {
-        if (++_moves % MovesPerStep == 0) budget.Spend(1);
+        if (++_operations % OperationsPerStep == 0) budget.Spend(1);
     }
 
-    /// <summary>A step to try at each position from First to Last. Without a step: a register, and the value that it gets back.</summary>
-    private readonly record struct Way(PatternStep? Step, int First, int Last);
+    /// <summary>
+    /// An entry of the backtracking stack: a step to try at each position from First to Last. Without a step, it restores the register
+    /// First to the value Last.
+    /// </summary>
+    private readonly record struct Frame(PatternStep? Step, int First, int Last);
 
     /// <param name="Previous">The index of the group's capture before this one; -1 for none.</param>
     private readonly record struct Captured(int Start, int End, int Previous);

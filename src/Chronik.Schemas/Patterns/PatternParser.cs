@@ -110,7 +110,8 @@ internal sealed class PatternParser(string text)
 
     private void ReadOptions()
     {
-        for (bool isOn = true; Rest is not [':' or ')', ..];)
+        bool isOn = true;
+        while (Rest is not [':' or ')', ..])
         {
             int letter = Next();
             if (letter is '+' or '-') isOn = letter == '+';
@@ -206,7 +207,8 @@ internal sealed class PatternParser(string text)
         while (IsQuoted() || !Take("]"))
         {
             if (Member(named) is not int first) continue;
-            int? last = !IsQuoted() && Rest is ['-', not ']', ..] && Take("-") ? Member(named) : first;
+            bool isRange = !IsQuoted() && Rest is ['-', not ']', ..] && Take("-");
+            int? last = isRange ? Member(named) : first;
 
             // A range of second halves after one first half, as in [\uD83D\uDE00-\uDE4F].
             if (first > char.MaxValue && last is >= 0xDC00 and <= 0xDFFF) last = (first & ~0x3FF) | (last & 0x3FF);
@@ -216,7 +218,7 @@ internal sealed class PatternParser(string text)
         }
 
         Func<int, bool> accepts = Cased(PatternClasses.Ranges(ranges));
-        accepts = named.Values.Aggregate(accepts, (others, one) => code => one(code) || others(code));
+        accepts = named.Values.Aggregate(accepts, (others, member) => code => member(code) || others(code));
         return new Character(isNegative ? PatternClasses.Not(accepts) : accepts);
     }
 
@@ -280,7 +282,13 @@ internal sealed class PatternParser(string text)
         return char.IsSurrogatePair(text, _at) ? char.ConvertToUtf32(text[_at++], text[_at++]) : text[_at++];
     }
 
-    private string Exactly(int length) => length <= Rest.Length ? text[_at..(_at += length)] : throw Invalid();
+    private string Exactly(int length)
+    {
+        if (length > Rest.Length) throw Invalid();
+        int start = _at;
+        _at += length;
+        return text[start.._at];
+    }
 
     private string Until(char end) => Rest.IndexOf(end) is > 0 and int length ? Exactly(length + 1)[..^1] : throw Invalid();
 

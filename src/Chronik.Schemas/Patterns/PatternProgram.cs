@@ -95,11 +95,9 @@ internal sealed class PatternProgram
 
     private PatternStep Compile(PatternNode node, PatternStep next, Place place) => node switch
     {
-        _ when AsCharacter(node) is { } one => new(PatternCode.Character, node, next) { Accepts = one, Direction = place.Direction },
-        Sequence { Parts: var parts } =>
-            (place.Direction > 0 ? Enumerable.Reverse(parts) : parts).Aggregate(next, (after, part) => Compile(part, after, place)),
-        Choice { Parts: var parts } => Enumerable.Reverse(parts).Select(part => Compile(part, next, place))
-            .Aggregate((later, first) => new(PatternCode.Fork, node, first) { Other = later, Rows = NewRows(place) }),
+        _ when AsCharacter(node) is { } test => new(PatternCode.Character, node, next) { Accepts = test, Direction = place.Direction },
+        Sequence sequence => CompileSequence(sequence, next, place),
+        Choice choice => CompileChoice(choice, next, place),
         Repeat repeat => CompileRepeat(repeat, next, place),
         Capture capture when !_parser.HasReferences => Compile(capture.Body, next, place),
         Capture capture => CompileGroup(capture, new(PatternCode.Capture, node, next) { Register = 2 * capture.Group }, place),
@@ -112,6 +110,26 @@ internal sealed class PatternProgram
         Atomic atomic => new(PatternCode.Atomic, node, next) { Other = Compile(atomic.Body, Done, place with { Counts = null }) },
         _ => new(PatternCode.Anchor, node, next),
     };
+
+    /// <summary>Each step needs its successor, so the part that is matched last is compiled first.</summary>
+    private PatternStep CompileSequence(Sequence sequence, PatternStep next, Place place)
+    {
+        IEnumerable<PatternNode> lastFirst = place.Direction > 0 ? Enumerable.Reverse(sequence.Parts) : sequence.Parts;
+        foreach (PatternNode part in lastFirst) next = Compile(part, next, place);
+        return next;
+    }
+
+    private PatternStep CompileChoice(Choice choice, PatternStep next, Place place)
+    {
+        PatternStep later = Compile(choice.Parts[^1], next, place);
+        for (int i = choice.Parts.Count - 2; i >= 0; i--)
+        {
+            PatternStep first = Compile(choice.Parts[i], next, place);
+            later = new(PatternCode.Fork, choice, first) { Other = later, Rows = NewRows(place) };
+        }
+
+        return later;
+    }
 
     private int RegisterOf(string group) =>
         _parser.Groups.TryGetValue(group, out int number) ? 2 * number : throw new ArgumentException("A reference names no group.");
@@ -139,7 +157,8 @@ internal sealed class PatternProgram
         {
             PatternStep fork = new(PatternCode.Fork, repeat, null) { Rows = NewRows(place) };
             PatternStep body = Compile(repeat.Body, isOptional ? next : fork, place);
-            (fork.Next, fork.Other) = repeat.IsLazy ? (next, body) : (body, next);
+            fork.Next = repeat.IsLazy ? next : body;
+            fork.Other = repeat.IsLazy ? body : next;
             return repeat.Min == 0 ? fork : body;
         }
 
@@ -158,7 +177,7 @@ internal sealed class PatternProgram
         Character character => character.Accepts,
         Capture capture when !_parser.HasReferences => AsCharacter(capture.Body),
         Choice { Parts: { Count: <= 8 } parts } when parts.TrueForAll(part => part is Character) =>
-            parts.Select(part => ((Character)part).Accepts).Aggregate((one, other) => code => one(code) || other(code)),
+            parts.Select(part => ((Character)part).Accepts).Aggregate((test, other) => code => test(code) || other(code)),
         _ => null,
     };
 
@@ -171,6 +190,7 @@ internal sealed class PatternProgram
         return (Rows - place.Rows, place.Counts);
     }
 
+    /// <summary>The surroundings of a node: the direction of reading, and the counted loops around it.</summary>
     private readonly record struct Place(int Direction, PatternCount[]? Counts, int Rows = 1)
     {
         public Place Inside(PatternCount loop)

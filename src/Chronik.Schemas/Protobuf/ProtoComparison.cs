@@ -24,8 +24,8 @@ internal sealed class ProtoComparison(Comparison comparison)
             Messages(pair.Reader, pair.Writer);
             if (pair is not (ProtoMessage reader, ProtoMessage writer)) continue;
             Fields(reader, writer);
-            foreach (ProtoOneof oneof in reader.Oneofs) JoinedFields(oneof, writer);
-            foreach (ProtoOneof oneof in writer.Oneofs) LostChoices(reader, oneof);
+            foreach (ProtoOneof oneof in reader.Oneofs) CheckJoinedFields(oneof, writer);
+            foreach (ProtoOneof oneof in writer.Oneofs) CheckLostChoices(reader, oneof);
         }
 
         return _problems;
@@ -102,20 +102,20 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private static string Describe(ProtoField field) => field.IsMap ? "a map" : field.NamedType?.FullName ?? field.TypeName;
 
-    private void JoinedFields(ProtoOneof oneof, ProtoMessage writer)
+    private void CheckJoinedFields(ProtoOneof oneof, ProtoMessage writer)
     {
         IEnumerable<ProtoField> written =
             oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
         ProtoField[] independent = [.. written.DistinctBy(field => (ProtoNode?)field.Oneof ?? field)];
-        if (independent is not [ProtoField one, ProtoField other, ..]) return;
+        if (independent is not [ProtoField first, ProtoField second, ..]) return;
         string rule =
             independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
         string problem =
-            $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
+            $"Data of {comparison.Writer} can have both '{first.Name}' and '{second.Name}', but {comparison.Reader} keeps only one.";
         Report(rule, oneof, problem, "Leave the fields where they were.");
     }
 
-    private void LostChoices(ProtoMessage reader, ProtoOneof oneof)
+    private void CheckLostChoices(ProtoMessage reader, ProtoOneof oneof)
     {
         ProtoOneof? match = reader.Members.GetValueOrDefault(oneof.Name) as ProtoOneof;
         if (match is null && !oneof.Fields.Exists(field => reader.ByNumber.ContainsKey(field.Number))) return;

@@ -28,7 +28,12 @@ internal sealed class ProtoData
             {
                 Check(reader.ReadTag(out int number, out ProtoWire wire));
                 Check(reader.ReadValue(number, wire, 0, out ulong bits, out Range content));
-                if (!_fields.TryGetValue(number, out List<ProtoValue>? values)) _fields[number] = values = new(1);
+                if (!_fields.TryGetValue(number, out List<ProtoValue>? values))
+                {
+                    values = new(1);
+                    _fields[number] = values;
+                }
+
                 values.Add(new ProtoValue(bits, part.Bytes[content], wire, position++));
             }
         }

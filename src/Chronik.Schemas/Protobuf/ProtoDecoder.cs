@@ -56,7 +56,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
         foreach (ProtoField field in data.Numbers.Order().Select(number => names.Value.Extension(type, number)).OfType<ProtoField>())
         {
             // Validation takes an extension for an unknown field, because another file may use the number for another type.
-            if (data.All(field.Number).Any(one => ProtoValidator.Value(field, one.Wire, one.Bytes.Span, _depth) is not null)) continue;
+            if (data.All(field.Number).Any(item => ProtoValidator.Value(field, item.Wire, item.Bytes.Span, _depth) is not null)) continue;
             json.WritePropertyName($"[{field.FullName}]");
             Field(field, data);
         }

@@ -74,7 +74,8 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
             _path.Push($".{ProtoLimits.Excerpt(property.Name)}");
             ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name) ?? Extension(type, property.Name)
                 ?? throw new SchemaException($"{type.Name} has no such field.");
-            bool holdsNull = !field.IsRepeated && field is { Message.JsonForm: ProtoJsonForm.Value } or { Enum.IsNullValue: true };
+            bool hasNullValue = field.Message?.JsonForm == ProtoJsonForm.Value || field.Enum is { IsNullValue: true };
+            bool holdsNull = !field.IsRepeated && hasNullValue;
             if (holdsNull || property.Value.ValueKind != JsonValueKind.Null)
             {
                 ProtoNode slot = (ProtoNode?)field.Oneof ?? field;
@@ -90,10 +91,12 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         throw new SchemaException("The required field is missing.");
     }
 
-    private ProtoField? Extension(ProtoMessage type, string key) =>
-        key is ['[', .. string name, ']'] && names.Value.Find(name, null, isExtension: true) is ProtoField field && field.Extendee == type
-            ? field
-            : null;
+    private ProtoField? Extension(ProtoMessage type, string key)
+    {
+        if (key is not ['[', .. string name, ']']) return null;
+        ProtoField? field = names.Value.Find(name, null, isExtension: true) as ProtoField;
+        return field?.Extendee == type ? field : null;
+    }
 
     private ProtoWriter Field(ProtoWriter writer, ProtoField field, JsonElement json)
     {
@@ -120,7 +123,8 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
     private ProtoWriter Map(ProtoWriter writer, ProtoField field, JsonElement json)
     {
         if (json.ValueKind != JsonValueKind.Object) throw Expected("an object", json);
-        (ProtoField key, ProtoField value) = (field.Message!.Fields[0], field.Message.Fields[1]);
+        ProtoField key = field.Message!.Fields[0];
+        ProtoField value = field.Message.Fields[1];
         foreach (JsonProperty entry in json.EnumerateObject())
         {
             _path.Push($".{ProtoLimits.Excerpt(entry.Name)}");

@@ -10,6 +10,7 @@ internal enum ProtoType
 /// <summary>The labels of fields, numbered as in descriptors.</summary>
 internal enum ProtoLabel { None, Optional, Required, Repeated }
 
+/// <summary>A field of a message, or an extension.</summary>
 internal sealed class ProtoField : ProtoNumbered
 {
     public const int MaxNumber = (1 << 29) - 1;
@@ -49,7 +50,8 @@ internal sealed class ProtoField : ProtoNumbered
     public bool IsNumeric => Wire is not (ProtoWire.Bytes or ProtoWire.Group);
 
     /// <summary>Whether a missing value differs from the default value.</summary>
-    public bool HasPresence => !IsRepeated && (Label != ProtoLabel.None || (Message ?? Extendee) is not null || Oneof is not null);
+    public bool HasPresence =>
+        !IsRepeated && (Label != ProtoLabel.None || Message is not null || Extendee is not null || Oneof is not null);
 
     public string MapEntryName => CamelCase($"_{Name}_entry");
 

@@ -43,15 +43,11 @@ internal static class ProtoJsonForms
     public static ProtoMessage? Packed(string url, ProtoNames names) => names.Find(url[(url.LastIndexOf('/') + 1)..], null) as ProtoMessage;
 
     /// <summary>The string for a message; null if its type or its value has none.</summary>
-    public static string? Format(ProtoJsonForm form, ProtoData data) => (form, (long)data[1].Bits, (int)data[2].Bits) switch
+    public static string? Format(ProtoJsonForm form, ProtoData data) => form switch
     {
-        (ProtoJsonForm.Timestamp, >= MinTimestamp and <= MaxTimestamp and long seconds, >= 0 and < Second and int nanos) =>
-            $"{DateTimeOffset.FromUnixTimeSeconds(seconds):s}{Fraction(nanos)}Z",
-        (ProtoJsonForm.Duration, >= 0 and <= MaxDuration and long seconds, >= 0 and < Second and int nanos) =>
-            $"{seconds}{Fraction(nanos)}s",
-        (ProtoJsonForm.Duration, <= 0 and >= -MaxDuration and long seconds, <= 0 and > -Second and int nanos) =>
-            $"-{-seconds}{Fraction(-nanos)}s",
-        (ProtoJsonForm.FieldMask, _, _) => FormatPaths([.. data.All(1).Select(path => path.Text)]),
+        ProtoJsonForm.Timestamp => FormatTimestamp(seconds: (long)data[1].Bits, nanos: (int)data[2].Bits),
+        ProtoJsonForm.Duration => FormatDuration(seconds: (long)data[1].Bits, nanos: (int)data[2].Bits),
+        ProtoJsonForm.FieldMask => FormatPaths([.. data.All(1).Select(path => path.Text)]),
         _ => null,
     };
 
@@ -84,6 +80,20 @@ internal static class ProtoJsonForms
         int scale = text.SkipWhile(letter => letter != '.').Skip(1).TakeWhile(char.IsAsciiDigit).Count();
         byte[]? unscaled = new AvroDecimal(AvroDecimal.PrecisionMax, scale).Parse(text, size: null);
         return unscaled is null ? null : new ProtoWriter().Bytes(1, unscaled).Number(3, scale == 0 ? null : scale);
+    }
+
+    private static string? FormatTimestamp(long seconds, int nanos)
+    {
+        if (seconds is < MinTimestamp or > MaxTimestamp || nanos is < 0 or >= Second) return null;
+        return $"{DateTimeOffset.FromUnixTimeSeconds(seconds):s}{Fraction(nanos)}Z";
+    }
+
+    private static string? FormatDuration(long seconds, int nanos)
+    {
+        if (seconds is < -MaxDuration or > MaxDuration || nanos is <= -Second or >= Second) return null;
+        if (seconds >= 0 && nanos >= 0) return $"{seconds}{Fraction(nanos)}s";
+        if (seconds <= 0 && nanos <= 0) return $"-{-seconds}{Fraction(-nanos)}s";
+        return null; // The signs differ.
     }
 
     private static string? FormatPaths(string[] paths)

@@ -1,5 +1,6 @@
 namespace Chronik.Schemas;
 
+/// <summary>Limits the nesting and the names of Protobuf schemas and data.</summary>
 internal static class ProtoLimits
 {
     /// <summary>Characters of a full name. Each use of a type repeats its full name in a descriptor.</summary>

@@ -10,6 +10,8 @@ internal static class ProtoLinker
     {
         ProtoFile? unnamed = NotImported(file, references);
         if (file.Name != "" && !file.Name.Split('.').All(ProtoTokens.IsName)) throw file.Invalid("The name of the package is invalid.");
+
+        // Resolves each import, and drops those that repeat a path.
         file.Imports.RemoveAll(import => !file.Imported.TryAdd(import.Path, Imported(import.Path)));
         Declare(file, file, file.Name.Length);
         ProtoNames names = new(file);
@@ -71,7 +73,8 @@ internal static class ProtoLinker
         if (field.Number is < 1 or > ProtoField.MaxNumber) throw field.Invalid($"The number must be from 1 to {ProtoField.MaxNumber}.");
         if (field.Number is >= 19_000 and <= 19_999) throw field.Invalid("Protobuf keeps the numbers 19000 to 19999 for itself.");
         if (field is { Oneof: not null, Label: not ProtoLabel.None }) throw field.Invalid("A field in a oneof cannot have a label.");
-        if (isProto3 && field is { Label: ProtoLabel.Required } or { Default: not null } or { Type: ProtoType.Group })
+        bool needsProto2 = field.Label == ProtoLabel.Required || field.Default is not null || field.Type == ProtoType.Group;
+        if (isProto3 && needsProto2)
             throw field.Invalid("Only proto2 has required fields, default values and groups.");
         if (!isProto3 && field is { Oneof: null, Label: ProtoLabel.None })
             throw field.Invalid("In proto2, a field is optional, required or repeated. Add a label, or start with syntax = \"proto3\";");

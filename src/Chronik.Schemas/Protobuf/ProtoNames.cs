@@ -28,13 +28,15 @@ internal sealed class ProtoNames
     public ProtoNode? Find(string name, ProtoNode? user, bool isExtension = false)
     {
         string[] parts = name.TrimStart('.').Split('.');
-        for (ProtoNode? scope = user is null || name.StartsWith('.') ? _top : user; scope is not null; scope = scope.Parent)
+        ProtoNode innermost = user is null || name.StartsWith('.') ? _top : user;
+        for (ProtoNode? scope = innermost; scope is not null; scope = scope.Parent)
         {
             if (scope is ProtoFile) scope = _package;
             ProtoNode? found = Member(scope, parts[0]);
             if (parts.Length > 1 && found is not (ProtoScope or ProtoEnum)) continue;
             found = parts.Skip(1).Aggregate(found, Member);
-            if (isExtension ? found is ProtoField { ExtendeeName: not null } : found is ProtoMessage or ProtoEnum) return found;
+            bool isWanted = isExtension ? found is ProtoField { ExtendeeName: not null } : found is ProtoMessage or ProtoEnum;
+            if (isWanted) return found;
             if (parts.Length > 1) break;
         }
 

@@ -67,7 +67,8 @@ internal sealed class ProtoOptions(ProtoNames names)
         List<ProtoOption> options = [];
         foreach (int number in data.Numbers.Order())
         {
-            if ((type.ByNumber.GetValueOrDefault(number) ?? names.Extension(type, number)) is not { } field) continue;
+            ProtoField? field = type.ByNumber.GetValueOrDefault(number) ?? names.Extension(type, number);
+            if (field is null) continue;
             if (!data.All(number).All(value => field.Accepts(value.Wire))) throw Mismatch(node, field);
             string name = field.Type == ProtoType.Group && depth > 1 ? field.Message!.Name : field.Name;
             if (field.Extendee is not null) name = $"({names.Spell(field, node.Parent ?? node)})";

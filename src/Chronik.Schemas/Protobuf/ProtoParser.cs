@@ -21,13 +21,13 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         if (tokens.Take("syntax"))
         {
             tokens.Expect("=");
-            _file.IsProto3 = IsProto3(Ended(tokens.Text()));
+            _file.IsProto3 = IsProto3(ThenSemicolon(tokens.Text()));
         }
 
         while (tokens.Next is not null)
         {
             if (tokens.Take(";") || _options.TakeStatement(_file) || TakeDeclaration(_file)) continue;
-            if (_file.Name == "" && tokens.Take("package")) _file.Name = Ended(tokens.DottedName());
+            if (_file.Name == "" && tokens.Take("package")) _file.Name = ThenSemicolon(tokens.DottedName());
             else if (tokens.Take("import")) Import();
             else if (tokens.Take("service")) Service();
             else throw tokens.Expected("a message, an enum or another declaration");
@@ -36,7 +36,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         return _file;
     }
 
-    private T Ended<T>(T value)
+    private T ThenSemicolon<T>(T value)
     {
         tokens.Expect(";");
         return value;
@@ -45,7 +45,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     private void Import()
     {
         string? modifier = Array.Find(["public", "weak"], tokens.Take);
-        ProtoImport import = new(Ended(tokens.Text()), modifier);
+        ProtoImport import = new(ThenSemicolon(tokens.Text()), modifier);
         _file.Imports.Add(import);
     }
 
@@ -112,8 +112,10 @@ internal sealed class ProtoParser(ProtoTokens tokens)
             else field.Options.Add(option);
         }
 
-        if (field.TypeName != "group") return Ended(field);
-        (field.Type, field.TypeName, field.Name) = (ProtoType.Group, field.Name, field.Name.ToLowerInvariant());
+        if (field.TypeName != "group") return ThenSemicolon(field);
+        field.Type = ProtoType.Group;
+        field.TypeName = field.Name;
+        field.Name = field.Name.ToLowerInvariant();
         Message(scope, new ProtoMessage { Name = field.TypeName });
         return field;
     }
@@ -131,7 +133,8 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         tokens.Expect(">");
         field.Name = tokens.Name();
         field.Label = ProtoLabel.Repeated;
-        field.TypeName = entry.Name = field.MapEntryName;
+        entry.Name = field.MapEntryName;
+        field.TypeName = entry.Name;
         scope.Messages.Add(entry);
     }
 
@@ -150,7 +153,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     {
         List<ProtoRange> ranges = [Range(ProtoField.MaxNumber)];
         while (tokens.Take(",")) ranges.Add(Range(ProtoField.MaxNumber));
-        ranges[0].Options = Ended(_options.InBrackets());
+        ranges[0].Options = ThenSemicolon(_options.InBrackets());
         if (ranges is [{ Options.Count: > 0 }, _, ..]) throw tokens.Invalid("Give each range with options a statement of its own.");
         message.ExtensionRanges.AddRange(ranges);
     }
@@ -176,7 +179,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     private ProtoEnumValue EnumValue(string name)
     {
         tokens.Expect("=");
-        return Ended(new ProtoEnumValue { Name = name, Number = tokens.Integer(), Options = _options.InBrackets() });
+        return ThenSemicolon(new ProtoEnumValue { Name = name, Number = tokens.Integer(), Options = _options.InBrackets() });
     }
 
     private void Service()

@@ -7,8 +7,14 @@ internal static class ProtoPaths
     public static (ProtoMessage? Usual, ProtoMessage? Other) Meanings(ProtoFile file, ReadOnlySpan<int> path)
     {
         if (path.IsEmpty) return (SkippingMaps(file, 0), null);
-        (ProtoScope? counting, ProtoScope? skipping) = (file, file);
-        foreach (int index in path) (counting, skipping) = (CountingMaps(counting, index), SkippingMaps(skipping, index));
+        ProtoScope? counting = file;
+        ProtoScope? skipping = file;
+        foreach (int index in path)
+        {
+            counting = CountingMaps(counting, index);
+            skipping = SkippingMaps(skipping, index);
+        }
+
         counting ??= skipping;
         return ((ProtoMessage?)counting, skipping == counting ? null : (ProtoMessage?)skipping);
     }
@@ -34,7 +40,9 @@ internal static class ProtoPaths
         if (scope is null) return null;
         foreach (ProtoMessage message in scope.Messages)
         {
-            if (!message.IsMapEntry && index-- == 0) return message;
+            if (message.IsMapEntry) continue;
+            if (index == 0) return message;
+            index--;
         }
 
         return null;

@@ -66,14 +66,20 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
     private Queue<ProtoMessage> Pending(ProtoScope scope)
     {
         int last = normalize ? -1 : scope.Messages.FindLastIndex(message => message.Owner is null);
-        _inline.UnionWith(scope.Messages.Where((message, index) => message.Owner is not null && !(message.IsSpelledOut && index < last)));
+        foreach ((int index, ProtoMessage message) in scope.Messages.Index())
+        {
+            bool shiftsAnother = message.IsSpelledOut && index < last;
+            if (message.Owner is not null && !shiftsAnother) _inline.Add(message);
+        }
+
         return new Queue<ProtoMessage>(scope.Messages);
     }
 
     /// <summary>Prints the messages whose index is lower than that of the map entries and groups which these fields declare.</summary>
     private void MessagesBefore(IEnumerable<ProtoField> fields, Queue<ProtoMessage> pending)
     {
-        for (int left = fields.Count(IsInline); left > 0;)
+        int left = fields.Count(IsInline);
+        while (left > 0)
         {
             ProtoMessage next = pending.Dequeue();
             if (_inline.Contains(next)) left--;

@@ -27,7 +27,8 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string Canonical { get; }
 
-    public override IEnumerable<string> TopLevelFields => _records.Messages.SelectMany(one => one.ByNumber.Values).Select(one => one.Name);
+    public override IEnumerable<string> TopLevelFields =>
+        _records.Messages.SelectMany(message => message.ByNumber.Values).Select(member => member.Name);
 
     public override string Normalized => field ??= Normalize();
 
@@ -72,7 +73,12 @@ internal sealed class ProtobufSchema : ParsedSchema
             ?? all.Find(message => message.LocalName == name)
             ?? all.Find(message => message.Name == name);
         Stack<int> path = [];
-        for (; found?.Parent is ProtoScope parent; found = parent as ProtoMessage) path.Push(parent.Messages.IndexOf(found));
+        while (found?.Parent is ProtoScope parent)
+        {
+            path.Push(parent.Messages.IndexOf(found));
+            found = parent as ProtoMessage;
+        }
+
         return path.Count == 0 ? null : [.. path];
     }
 
@@ -80,14 +86,19 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
     {
-        if (ProtoPaths.Meanings(_records, message) is not ({ } usual, var other)) return NoMessage(message);
-        string? problem = ProtoValidator.Validate(usual, data);
-        return problem is not null && other is not null && ProtoValidator.Validate(other, data) is null ? null : problem;
+        (ProtoMessage? usual, ProtoMessage? other) = ProtoPaths.Meanings(_records, message);
+        if (usual is null) return NoMessage(message);
+        if (ProtoValidator.Validate(usual, data) is not { } problem) return null;
+        bool fitsOther = other is not null && ProtoValidator.Validate(other, data) is null;
+        return fitsOther ? null : problem;
     }
 
-    public override string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => Fitting(data, message) is [var shown, var other]
-        ? $"{shown.LocalName} is shown, but the sender may have meant {other.LocalName}: clients count messages after a map differently."
-        : null;
+    public override string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
+    {
+        if (Fitting(data, message) is not [var shown, var other]) return null;
+        return $"{shown.LocalName} is shown, but the sender may have meant {other.LocalName}: "
+            + "clients count messages after a map differently.";
+    }
 
     public override void Decode(ReadOnlySpan<byte> data, ReadOnlySpan<int> message, Utf8JsonWriter json)
     {
@@ -124,7 +135,9 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     private ProtoNames Names()
     {
-        if (!_names.TryGetTarget(out ProtoNames? names)) _names.SetTarget(names = new ProtoNames(_file));
+        if (_names.TryGetTarget(out ProtoNames? names)) return names;
+        names = new ProtoNames(_file);
+        _names.SetTarget(names);
         return names;
     }
 

@@ -13,7 +13,10 @@ internal sealed class Candidate
 
     public Candidate(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request)
     {
-        (Image, Cache, Subject, Request) = (image, cache, subject, request);
+        Image = image;
+        Cache = cache;
+        Subject = subject;
+        Request = request;
         Config = ConfigRules.InEffect(image, subject);
         _normalizes = request.Normalizes || Config.Normalizes;
         _context = SubjectName.Parse(subject).Context;
@@ -34,7 +37,7 @@ internal sealed class Candidate
         {
             // Another registry may have stored this text. Its producers must still get their id.
             _whyUnparsed = error as RegistryException ?? RegistryErrors.Invalid(error.Message);
-            if (!image.Versions(subject).Any(one => one.Text == given.Text)) throw _whyUnparsed;
+            if (!image.Versions(subject).Any(stored => stored.Text == given.Text)) throw _whyUnparsed;
         }
 
         given = given with { Text = _parsed is null ? given.Text : TextOf(_parsed), References = [.. Pinned(given.References)] };
@@ -68,9 +71,9 @@ internal sealed class Candidate
         if (exact is not null && IsWanted(exact)) return exact;
 
         // A subject may have several spellings of one schema. Each keeps its own id.
-        return versions.Where(IsWanted).MinBy(one => (one.IsDeleted, !HasCanonicalText(one)));
+        return versions.Where(IsWanted).MinBy(stored => (stored.IsDeleted, !HasCanonicalText(stored)));
 
-        bool IsWanted(StoredSchema one) => HasNumbers(one) && Matches(one, hash);
+        bool IsWanted(StoredSchema stored) => HasRequestedIdAndVersion(stored) && Matches(stored, hash);
     }
 
     /// <summary>True if a version is this schema, even if another registry has printed its text.</summary>
@@ -88,12 +91,16 @@ internal sealed class Candidate
     private static string? WithVersion(SchemaContent content, string? version) =>
         DataContract.WithProperty(content.Metadata, VersionProperty, version);
 
-    private bool HasNumbers(StoredSchema stored) => (Request.Id ?? stored.Id) == stored.Id && Request.Version switch
+    private bool HasRequestedIdAndVersion(StoredSchema stored)
     {
-        0 => true,
-        StoredSchema.LatestVersion => ReferenceEquals(stored, Image.Latest(Subject)),
-        _ => Request.Version == stored.Version,
-    };
+        if (Request.Id is { } id && id != stored.Id) return false;
+        return Request.Version switch
+        {
+            0 => true,
+            StoredSchema.LatestVersion => ReferenceEquals(stored, Image.Latest(Subject)),
+            _ => Request.Version == stored.Version,
+        };
+    }
 
     private bool Matches(StoredSchema stored, Lazy<int> hash)
     {
@@ -129,12 +136,18 @@ internal sealed class Candidate
     private string TextOf(ParsedSchema schema) => _normalizes ? schema.Normalized : schema.Canonical;
 
     /// <summary>An id must keep its meaning, so the latest version becomes a number.</summary>
-    private IEnumerable<SchemaReference> Pinned(IEnumerable<SchemaReference> references) =>
-        (_normalizes ? references.Distinct().OrderBy(one => one.Name, StringComparer.Ordinal) : references).Select(one =>
-            one with { Version = Image.Version(SubjectName.Qualify(one.Subject, _context), one.Version)?.Version ?? one.Version });
+    private IEnumerable<SchemaReference> Pinned(IEnumerable<SchemaReference> references)
+    {
+        if (_normalizes) references = references.Distinct().OrderBy(reference => reference.Name, StringComparer.Ordinal);
+        return references.Select(reference =>
+        {
+            StoredSchema? target = Image.Version(SubjectName.Qualify(reference.Subject, _context), reference.Version);
+            return reference with { Version = target?.Version ?? reference.Version };
+        });
+    }
 
     private IEnumerable<SchemaReference> Qualified(IEnumerable<SchemaReference> references) =>
-        Pinned(references).Select(one => one with { Subject = SubjectName.Qualify(one.Subject, _context) });
+        Pinned(references).Select(reference => reference with { Subject = SubjectName.Qualify(reference.Subject, _context) });
 
     /// <summary>A request without a text changes only the metadata or the rules.</summary>
     private SchemaContent WithTextOf(SchemaContent? latest) => latest is not null && (Request.HasMetadata || Request.HasRuleSet)

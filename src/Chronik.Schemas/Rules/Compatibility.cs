@@ -14,7 +14,7 @@ internal static class Compatibility
         {
             null => image.LiveVersions(subject),
             StoredSchema.LatestVersion => image.LiveVersions(subject).Take(1),
-            int number => image.Version(subject, number) is { IsDeleted: false } one ? [one] : throw RegistryErrors.NoVersion(number),
+            int number => image.Version(subject, number) is { IsDeleted: false } stored ? [stored] : throw RegistryErrors.NoVersion(number),
         };
         Candidate candidate = new(image, cache, subject, request);
         return NewFlaw(candidate) is { } flaw ? [flaw] : Problems(candidate, versions);
@@ -61,12 +61,12 @@ internal static class Compatibility
         if (candidate.Config.Group is { } group)
         {
             string? own = DataContract.Property(candidate.Content.Metadata, group);
-            versions = versions.Where(one => DataContract.Property(one.Content.Metadata, group) == own);
+            versions = versions.Where(stored => DataContract.Property(stored.Content.Metadata, group) == own);
         }
 
         if (!level.EndsWith("_TRANSITIVE", StringComparison.Ordinal)) versions = versions.Take(1);
         HashSet<SchemaContent> passed = candidate.Request.Passed.For(candidate);
-        foreach (StoredSchema old in versions.Where(one => !passed.Contains(one.Content)))
+        foreach (StoredSchema old in versions.Where(stored => !passed.Contains(stored.Content)))
         {
             if (ProblemsWith(candidate, old, level) is [_, ..] problems) return problems;
             passed.Add(old.Content);
@@ -77,9 +77,9 @@ internal static class Compatibility
 
     private static string[] ProblemsWith(Candidate candidate, StoredSchema old, string level)
     {
-        const string WayOut = "Use another subject, or the compatibility level NONE.";
+        const string Advice = "Use another subject, or the compatibility level NONE.";
         if (old.Type != candidate.Content.Type)
-            return [$"Version {old.Version} has the schema type {old.Content.TypeName}, not {candidate.Content.TypeName}. {WayOut}"];
+            return [$"Version {old.Version} has the schema type {old.Content.TypeName}, not {candidate.Content.TypeName}. {Advice}"];
         bool isLenient = candidate.Config.Policy == "LENIENT";
         try
         {
@@ -93,7 +93,7 @@ internal static class Compatibility
         }
         catch (SchemaException error)
         {
-            throw RegistryErrors.Invalid($"it cannot be compared with version {old.Version}: {error.Message} {WayOut}");
+            throw RegistryErrors.Invalid($"it cannot be compared with version {old.Version}: {error.Message} {Advice}");
         }
     }
 }

@@ -11,13 +11,21 @@ internal static class ConfigRules
     /// <summary>A scope and those from which it inherits config and mode, the nearest first.</summary>
     public static IEnumerable<string> ScopesOf(string scope)
     {
-        string[] scopes = [scope, (SubjectName.Parse(scope) with { Name = "" }).ToString(), $":{SubjectName.GlobalContext}:", ""];
+        string context = (SubjectName.Parse(scope) with { Name = "" }).ToString();
+        string[] scopes = [scope, context, $":{SubjectName.GlobalContext}:", ""];
         return scopes.Distinct();
     }
 
-    public static RegistryConfig InEffect(RegistryImage image, string scope) => ScopesOf(scope)
-        .Select(image.Configs.GetValueOrDefault).OfType<RegistryConfig>().Reverse()
-        .Aggregate(RegistryConfig.Default, (wider, nearer) => nearer.Over(wider));
+    public static RegistryConfig InEffect(RegistryImage image, string scope)
+    {
+        RegistryConfig merged = RegistryConfig.Default;
+        foreach (string source in ScopesOf(scope).Reverse())
+        {
+            if (image.Configs.TryGetValue(source, out RegistryConfig? config)) merged = config.Over(merged);
+        }
+
+        return merged;
+    }
 
     public static RegistryConfig Get(RegistryImage image, string scope, bool inherits)
     {

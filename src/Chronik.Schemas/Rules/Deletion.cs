@@ -30,9 +30,9 @@ internal static class Deletion
         if (!isLive && !isPermanent) throw new RegistryException(RegistryErrors.SubjectSoftDeleted, $"Subject '{subject}' {AlreadySoft}");
         StoredSchema[] targets = [.. isPermanent ? image.Versions(subject) : image.LiveVersions(subject)];
         foreach (StoredSchema target in targets)
-            CheckUnused(target, image.Referrers(target).Where(one => one.Subject != subject), isPermanent);
+            CheckUnused(target, image.Referrers(target).Where(stored => stored.Subject != subject), isPermanent);
         if (isLive && isPermanent) throw new RegistryException(RegistryErrors.SubjectNotSoftDeleted, $"Subject '{subject}' {SoftFirst}");
-        int[] versions = [.. targets.Select(one => one.Version).Order()];
+        int[] versions = [.. targets.Select(stored => stored.Version).Order()];
         if (isPermanent) return Remove(image, targets).Answer(versions);
 
         // Compaction keeps only the last of these records, so it must also cover what earlier ones have deleted.
@@ -54,7 +54,7 @@ internal static class Deletion
     /// <summary>The id of a soft-deleted schema is still readable, so what it refers to must not be removed.</summary>
     private static void CheckUnused(StoredSchema target, IEnumerable<StoredSchema> referrers, bool isPermanent)
     {
-        if (referrers.FirstOrDefault(one => isPermanent || !one.IsDeleted) is not { } referrer) return;
+        if (referrers.FirstOrDefault(stored => isPermanent || !stored.IsDeleted) is not { } referrer) return;
         throw new RegistryException(
             RegistryErrors.Referenced,
             $"The schema with the id {referrer.Id} has a reference to version {target.Version} of '{target.Subject}'. "
@@ -63,13 +63,15 @@ internal static class Deletion
 
     private static ChangeWriter Remove(RegistryImage image, StoredSchema[] versions)
     {
-        (string subject, string context) = (versions[0].Subject, versions[0].Context);
+        string subject = versions[0].Subject;
+        string context = versions[0].Context;
         ChangeWriter change = new(image);
 
         // Clients cache ids for ever, and compaction will drop the records that show which ones were given.
         change.PutHighestId(context);
         foreach (StoredSchema version in versions) change.Remove(version);
-        if (image.Versions(subject).Skip(versions.Length).Any() || SubjectName.Parse(subject).Name is "") return change;
+        bool keepsVersions = image.Versions(subject).Skip(versions.Length).Any();
+        if (keepsVersions || SubjectName.Parse(subject).Name is "") return change;
         if (image.Configs.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Config, subject));
         if (image.Modes.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Mode, subject));
         return change;

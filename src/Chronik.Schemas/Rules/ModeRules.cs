@@ -36,7 +36,7 @@ internal static class ModeRules
         SubjectName name = SubjectName.Parse(scope);
         IEnumerable<StoredSchema> versions = name.Name is "" ? image.InContext(name.Context) : image.Versions(scope);
         bool startsImport = mode == Import && InEffect(image, scope) != Import;
-        if (startsImport && !isForced && versions.Any(one => !one.IsDeleted))
+        if (startsImport && !isForced && versions.Any(version => !version.IsDeleted))
             throw new RegistryException(RegistryErrors.NotPermitted, $"{NameOf(scope)} has schemas. To import anyway, add force=true.");
         JsonObject value = new JsonObject().Put("subject", scope is "" ? null : scope).Put("mode", mode);
         return new ChangeWriter(image).Put(new RecordKey(RecordKey.Mode, scope), value).Answer(mode);
@@ -48,10 +48,10 @@ internal static class ModeRules
     {
         SubjectName name = SubjectName.Parse(scope);
         string[] scopes = image.Modes.ContainsKey(scope) ? [scope] : [];
-        if (isRecursive && name.Name is "") scopes = [.. image.Modes.Keys.Where(one => SubjectName.Parse(one).Context == name.Context)];
+        if (isRecursive && name.Name is "") scopes = [.. image.Modes.Keys.Where(key => SubjectName.Parse(key).Context == name.Context)];
         if (scopes.Length == 0 && scope is not "") throw RegistryErrors.NoSubject(scope);
         ChangeWriter change = new(image);
-        foreach (string one in scopes) change.Remove(new RecordKey(RecordKey.Mode, one));
+        foreach (string key in scopes) change.Remove(new RecordKey(RecordKey.Mode, key));
         return change.Answer(InEffect(image, scope));
     }
 

@@ -1,6 +1,9 @@
 namespace Chronik.Schemas;
 
-/// <summary>The versions that one request is compatible with. A request is decided again after each change that comes first.</summary>
+/// <summary>
+/// Caches the versions that a request has been found compatible with. If another change is written first, the request is decided again,
+/// and need not repeat these comparisons.
+/// </summary>
 internal sealed class PassedComparisons
 {
     private readonly HashSet<SchemaContent> _versions = new(ReferenceEqualityComparer.Instance);

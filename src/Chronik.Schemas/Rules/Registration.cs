@@ -47,7 +47,8 @@ internal static class Registration
 
     private static StoredSchema Add(Candidate candidate, StoredSchema? deleted)
     {
-        (RegistryImage image, string subject) = (candidate.Image, candidate.Subject);
+        RegistryImage image = candidate.Image;
+        string subject = candidate.Subject;
         string context = SubjectName.Parse(subject).Context;
         foreach (SchemaReference reference in candidate.Content.References)
         {
@@ -63,11 +64,13 @@ internal static class Registration
 
         SchemaContent content = candidate.ContentAt(version);
         Guid guid = content.ComputeGuid();
-        bool returns = deleted is not null && (deleted.Content.Metadata, deleted.Content.RuleSet) == (content.Metadata, content.RuleSet);
-        returns &= deleted?.References.Count == content.References.Count; // The references of another spelling may be deleted.
-        StoredSchema? same = returns
+        bool revivesDeleted = deleted is not null
+            && deleted.Content.Metadata == content.Metadata
+            && deleted.Content.RuleSet == content.RuleSet
+            && deleted.References.Count == content.References.Count; // The references of another spelling may be deleted.
+        StoredSchema? same = revivesDeleted
             ? deleted
-            : image.Uses(new SchemaId(0, guid)).FirstOrDefault(one => one.Context == context && one.Content == content);
+            : image.Uses(new SchemaId(0, guid)).FirstOrDefault(stored => stored.Context == context && stored.Content == content);
         return same is null
             ? new StoredSchema(subject, version, Next(image.HighestId(context), "id"), guid, content)
             : same with { Subject = subject, Version = version, IsDeleted = false };
@@ -75,7 +78,9 @@ internal static class Registration
 
     private static StoredSchema Import(Candidate candidate, int id)
     {
-        (RegistryImage image, string subject, SchemaRequest request) = (candidate.Image, candidate.Subject, candidate.Request);
+        RegistryImage image = candidate.Image;
+        string subject = candidate.Subject;
+        SchemaRequest request = candidate.Request;
         int version = request.Version > 0 ? request.Version : Next(image.HighestVersion(subject), "version");
         if (image.Version(subject, version) is { } taken && taken.Id != id)
             throw NotPermitted($"Version {version} of '{subject}' already has the id {taken.Id}. Delete it permanently first.");

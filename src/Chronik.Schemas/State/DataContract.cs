@@ -17,9 +17,9 @@ internal static class DataContract
         JsonElement[] all = [.. layers.OfType<JsonElement>()];
         if (all.Length == 0) return null;
         return Print(new JsonObject()
-            .Put("tags", Map(all.SelectMany(one => one.ObjectField("tags")), tags => Set(tags.AsArray("tags"), "tags")))
-            .Put("properties", Map(all.SelectMany(one => one.ObjectField("properties")), value => value.AsText("properties")))
-            .Put("sensitive", Set(all.SelectMany(one => one.ArrayField("sensitive")), "sensitive")));
+            .Put("tags", Map(all.SelectMany(layer => layer.ObjectField("tags")), tags => Set(tags.AsArray("tags"), "tags")))
+            .Put("properties", Map(all.SelectMany(layer => layer.ObjectField("properties")), value => value.AsText("properties")))
+            .Put("sensitive", Set(all.SelectMany(layer => layer.ArrayField("sensitive")), "sensitive")));
     }
 
     /// <summary>Merges rule sets. A later rule replaces an earlier one of the same name.</summary>
@@ -30,11 +30,11 @@ internal static class DataContract
         JsonObject merged = [];
         foreach (string list in RuleLists)
         {
-            IEnumerable<JsonElement> lastFirst = all.SelectMany(one => one.ArrayField(list)).Reverse();
+            IEnumerable<JsonElement> lastFirst = all.SelectMany(layer => layer.ArrayField(list)).Reverse();
             merged.Put(list, new JsonArray([.. lastFirst.DistinctBy(rule => rule.TextField("name")).Reverse().Select(Rule)]));
         }
 
-        return Print(merged.Put("enableAt", all.Select(one => one.TextField("enableAt")).LastOrDefault(value => value is not null)));
+        return Print(merged.Put("enableAt", all.Select(layer => layer.TextField("enableAt")).LastOrDefault(value => value is not null)));
     }
 
     public static JsonElement? Parse(string? json)
@@ -56,7 +56,8 @@ internal static class DataContract
     /// <summary>What metadata or a rule set adds to a GUID: all values, and the keys that users have chosen.</summary>
     public static string HashedText(JsonElement json, bool isTop = true) => json.ValueKind switch
     {
-        JsonValueKind.Object => string.Concat(json.EnumerateObject().Select(one => (isTop ? "" : one.Name) + HashedText(one.Value, false))),
+        JsonValueKind.Object => string.Concat(
+            json.EnumerateObject().Select(field => (isTop ? "" : field.Name) + HashedText(field.Value, isTop: false))),
         JsonValueKind.Array => string.Concat(json.EnumerateArray().Select(item => HashedText(item))),
         JsonValueKind.String => json.GetString()!,
         JsonValueKind.True => "\u0001",
@@ -76,9 +77,18 @@ internal static class DataContract
         .Put("onFailure", rule.TextField("onFailure"))
         .Put("disabled", rule.FlagField("disabled") ?? false);
 
-    private static JsonObject Map(IEnumerable<JsonProperty> fields, Func<JsonElement, JsonNode> read) => new(fields
-        .Reverse().DistinctBy(one => one.Name).Where(one => one.Value.ValueKind != JsonValueKind.Null)
-        .OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => KeyValuePair.Create(one.Name, (JsonNode?)read(one.Value))));
+    /// <summary>An object with sorted fields. Of two fields with one name the last wins, and a null removes the field.</summary>
+    private static JsonObject Map(IEnumerable<JsonProperty> fields, Func<JsonElement, JsonNode> read)
+    {
+        IEnumerable<JsonProperty> winners = fields.Reverse().DistinctBy(field => field.Name);
+        JsonObject map = [];
+        foreach (JsonProperty field in winners.OrderBy(field => field.Name, StringComparer.Ordinal))
+        {
+            if (field.Value.ValueKind != JsonValueKind.Null) map.Add(field.Name, read(field.Value));
+        }
+
+        return map;
+    }
 
     private static JsonArray Set(IEnumerable<JsonElement> items, string name) =>
         new([.. items.Select(item => item.AsText(name)).Distinct().Order(StringComparer.Ordinal)]);

@@ -37,10 +37,12 @@ internal static class JsonFields
 
     public static string? TextField(this JsonElement json, string name) => json.Field(name)?.AsText(name);
 
-    public static string AsText(this JsonElement value, string name) =>
-        value.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.Null ? throw Wrong($"'{name}'", "a string")
-        : value.ValueKind == JsonValueKind.String ? value.GetString()!
-        : value.GetRawText();
+    public static string AsText(this JsonElement value, string name) => value.ValueKind switch
+    {
+        JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.Null => throw Wrong($"'{name}'", "a string"),
+        JsonValueKind.String => value.GetString()!,
+        _ => value.GetRawText(),
+    };
 
     public static int? NumberField(this JsonElement json, string name)
     {

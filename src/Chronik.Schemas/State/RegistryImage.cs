@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Chronik.Schemas;
 
-/// <summary>What the records of _schemas add up to. Immutable: only <see cref="Apply"/> changes a copy, before anybody sees it.</summary>
+/// <summary>The registry's state, built from the records of _schemas. Immutable: <see cref="Apply"/> returns a new image.</summary>
 internal sealed class RegistryImage
 {
     private readonly SchemaIndex<int> _byContext;
@@ -14,7 +14,7 @@ internal sealed class RegistryImage
     private ImmutableDictionary<string, string> _modes;
     private ImmutableDictionary<string, int> _highestIds;
     private ImmutableDictionary<string, int> _skippedIds; // The part of SkippedIds that a context's highest id includes.
-    private ImmutableDictionary<SchemaContent, int> _sharers; // How many versions share each text in memory.
+    private ImmutableDictionary<SchemaContent, int> _useCounts; // How many versions share each text in memory.
     private ImmutableHashSet<string> _declaredContexts;
     private ImmutableDictionary<RecordKey, byte[][]> _spellings; // Only of keys that were seen in another spelling than ours.
 
@@ -30,7 +30,7 @@ internal sealed class RegistryImage
         _skippedIds = source?._skippedIds ?? [];
         SkippedIds = source?.SkippedIds ?? 0;
         _declaredContexts = source?._declaredContexts ?? [SubjectName.DefaultContext];
-        _sharers = source?._sharers ?? ImmutableDictionary.Create<SchemaContent, int>(ReferenceEqualityComparer.Instance);
+        _useCounts = source?._useCounts ?? ImmutableDictionary.Create<SchemaContent, int>(ReferenceEqualityComparer.Instance);
         Bytes = source?.Bytes ?? 0;
         _spellings = source?._spellings ?? [];
     }
@@ -110,15 +110,15 @@ internal sealed class RegistryImage
 
     /// <summary>The live versions, then the soft-deleted ones; each newest first.</summary>
     public IEnumerable<StoredSchema> Versions(string subject) =>
-        _byContext.From(ContextOf(subject), 0, subject).TakeWhile(one => one.Subject == subject);
+        _byContext.From(ContextOf(subject), 0, subject).TakeWhile(stored => stored.Subject == subject);
 
-    public IEnumerable<StoredSchema> LiveVersions(string subject) => Versions(subject).TakeWhile(one => !one.IsDeleted);
+    public IEnumerable<StoredSchema> LiveVersions(string subject) => Versions(subject).TakeWhile(stored => !stored.IsDeleted);
 
     /// <summary>The <see cref="Versions"/> of all subjects whose names start with a prefix, by subject.</summary>
     public IEnumerable<StoredSchema> InContext(string context, string prefix = "")
     {
         string start = new SubjectName(context, prefix).ToString();
-        return _byContext.From(context, 0, start).TakeWhile(one => one.Subject.StartsWith(start, StringComparison.Ordinal));
+        return _byContext.From(context, 0, start).TakeWhile(stored => stored.Subject.StartsWith(start, StringComparison.Ordinal));
     }
 
     /// <summary>The versions that refer to one, soft-deleted ones included.</summary>
@@ -145,7 +145,7 @@ internal sealed class RegistryImage
 
     /// <summary>A parsed schema shows parts of these subjects, so its user must be allowed to read them all.</summary>
     public IEnumerable<string> ReferencedSubjects(StoredSchema schema) =>
-        Referenced(schema.Context, schema.Content).Select(one => one.Subject);
+        Referenced(schema.Context, schema.Content).Select(target => target.Subject);
 
     public RegistryImage Skipping(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
 
@@ -222,7 +222,7 @@ internal sealed class RegistryImage
     {
         SubjectName name = SubjectName.Parse(subject);
         IEnumerable<StoredSchema> versions = name.Name is "" ? InContext(name.Context) : Versions(subject);
-        foreach (StoredSchema deleted in versions.Where(one => one.IsDeleted).ToArray()) Replace(deleted, null);
+        foreach (StoredSchema deleted in versions.Where(stored => stored.IsDeleted).ToArray()) Replace(deleted, null);
     }
 
     private void RaiseHighestId(string context, int id)
@@ -250,10 +250,12 @@ internal sealed class RegistryImage
 
     private void Count(StoredSchema schema, int change)
     {
-        int before = _sharers.GetValueOrDefault(schema.Content);
+        int before = _useCounts.GetValueOrDefault(schema.Content);
         int after = before + change;
-        _sharers = after == 0 ? _sharers.Remove(schema.Content) : _sharers.SetItem(schema.Content, after);
-        Bytes += change * (SchemaMemory.Of(schema) + (before == 0 || after == 0 ? SchemaMemory.Of(schema.Content) : 0));
+        _useCounts = after == 0 ? _useCounts.Remove(schema.Content) : _useCounts.SetItem(schema.Content, after);
+        bool isOnlyUser = before == 0 || after == 0;
+        long contentBytes = isOnlyUser ? SchemaMemory.Of(schema.Content) : 0;
+        Bytes += change * (SchemaMemory.Of(schema) + contentBytes);
     }
 
     private void RememberSpelling(RecordKey key, SchemaRecord record)

@@ -71,8 +71,9 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
         if (entry.Bytes > capacity) return entry;
         if (old is not null) Remove(content);
         if (old is not null || Bytes + entry.Bytes > capacity) Shrink(Math.Min(capacity - entry.Bytes, capacity - (capacity / 4)));
-        if (!HasReferences(entry)) return entry;
-        entry.AddedAt = ++_added;
+        if (!AreReferencesCached(entry)) return entry;
+        _added++;
+        entry.AddedAt = _added;
         _entries[content] = entry;
         _kept.Add(entry.Schema);
         Bytes += entry.Bytes;
@@ -83,15 +84,15 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     private void Shrink(long bytes)
     {
         KeyValuePair<SchemaContent, Entry>[] all = _entries.ToArray();
-        foreach ((SchemaContent content, _) in all.OrderByDescending(one => one.Value.Bytes * (1 + _added - one.Value.UsedAt)))
+        foreach ((SchemaContent content, _) in all.OrderByDescending(pair => pair.Value.Bytes * (1 + _added - pair.Value.UsedAt)))
             if (Bytes > bytes) Remove(content);
 
         // An entry would keep its removed references in memory, uncounted. References are older than their users, so one pass finds all.
-        foreach ((SchemaContent content, Entry entry) in all.OrderBy(one => one.Value.AddedAt))
-            if (!HasReferences(entry)) Remove(content);
+        foreach ((SchemaContent content, Entry entry) in all.OrderBy(pair => pair.Value.AddedAt))
+            if (!AreReferencesCached(entry)) Remove(content);
     }
 
-    private bool HasReferences(Entry entry) => entry.References.All(reference => _kept.Contains(reference.Schema));
+    private bool AreReferencesCached(Entry entry) => entry.References.All(reference => _kept.Contains(reference.Schema));
 
     private void Remove(SchemaContent content)
     {
@@ -154,7 +155,8 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
             if (_bytes > ReferencedBytes)
                 throw new SchemaException($"All references exceed the limit of {ReferencedBytes} bytes, with {ItemBytes} for each item.");
             (ResolvedReference[] references, int height) = Resolve(target.Context, target.Content, depth + 1);
-            return _seen[target] = (cache.ParseStored(target.Content, references), height);
+            _seen[target] = (cache.ParseStored(target.Content, references), height);
+            return _seen[target];
         }
     }
 }

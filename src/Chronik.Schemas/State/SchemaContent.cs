@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 
 namespace Chronik.Schemas;
 
+/// <summary>A version of a subject that a schema uses under a name.</summary>
 /// <param name="Subject">Without a context, it is in that of the schema that refers to it.</param>
 internal sealed record SchemaReference(string Name, string Subject, int Version);
 
@@ -67,6 +68,6 @@ internal sealed record SchemaContent(
             ? new SchemaReference(name, subject, version)
             : throw RegistryErrors.Invalid("each reference needs a name, a subject and a version.");
 
-    private static JsonObject WriteReference(SchemaReference one) =>
-        new() { ["name"] = one.Name, ["subject"] = one.Subject, ["version"] = one.Version };
+    private static JsonObject WriteReference(SchemaReference reference) =>
+        new() { ["name"] = reference.Name, ["subject"] = reference.Subject, ["version"] = reference.Version };
 }

@@ -19,7 +19,8 @@ internal sealed class SchemaIndex<TKey>
     public void Set(string scope, TKey key, StoredSchema schema, bool isPresent)
     {
         Entry entry = new(scope, key, schema.Subject, schema.IsDeleted, schema.Version, schema);
-        _ = isPresent ? _entries.Add(entry) : _entries.Remove(entry);
+        if (isPresent) _entries.Add(entry);
+        else _entries.Remove(entry);
     }
 
     /// <summary>The newest version that is not above a limit. Allocates nothing.</summary>

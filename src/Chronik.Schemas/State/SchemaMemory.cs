@@ -12,23 +12,32 @@ internal sealed class SchemaMemory(long limit)
     /// <summary>The objects of one version or setting, and its entries in the indexes.</summary>
     private const int EntryBytes = 600;
 
+    private const int ReferenceBytes = 200;
+    private const int SmallConfigBytes = 1_000;
+
     private readonly Dictionary<string, long> _shares = [];
 
     private long ReserveFrom => limit - (limit / 5);
 
     private long Share => limit / 50;
 
+    /// <summary>Estimates the bytes of an entry in memory, as the other overloads do.</summary>
     public static long Of(string name) => EntryBytes + (4L * name.Length);
 
-    public static long Of(StoredSchema version) =>
-        Of(version.Subject) + version.References.Sum(one => 200 + (2L * (one.Name.Length + one.Subject.Length + version.Subject.Length)));
+    public static long Of(StoredSchema version) => Of(version.Subject) + version.References.Sum(reference =>
+        ReferenceBytes + (2L * (reference.Name.Length + reference.Subject.Length + version.Subject.Length)));
 
     public static long Of(SchemaContent content) =>
         2L * (content.Text.Length + (content.Metadata?.Length ?? 0) + (content.RuleSet?.Length ?? 0));
 
     /// <summary>Small configs all count the same, so that a full registry can still change a compatibility level.</summary>
-    public static long Of(string scope, RegistryConfig? config) =>
-        config?.Fields.GetRawText() is { } text ? Of(scope) + Math.Max(1_000, (3L * text.Length) + (24L * SchemaLimits.ItemsOf(text))) : 0;
+    public static long Of(string scope, RegistryConfig? config)
+    {
+        if (config is null) return 0;
+        string text = config.Fields.GetRawText();
+        long parsedBytes = (3L * text.Length) + (24L * SchemaLimits.ItemsOf(text));
+        return Of(scope) + Math.Max(SmallConfigBytes, parsedBytes);
+    }
 
     /// <summary>Returns the bytes that a change takes from the reserve. Pass them to <see cref="Count"/> once it is written.</summary>
     /// <exception cref="RegistryException">The change does not fit.</exception>

@@ -77,7 +77,9 @@ internal readonly ref struct SchemaPrefix
     public bool TryOpen(ParsedSchema schema, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
     {
         bool isOpen = TryReadPath(schema.Type, message, out messageLength, out data);
-        if (_isInHeader || _afterId is [< LowestProtobufTag, ..] || (isOpen && schema.HasMessage(message[..messageLength]))) return isOpen;
+        bool cannotStartMessage = _afterId is [< LowestProtobufTag, ..];
+        if (_isInHeader || cannotStartMessage) return isOpen;
+        if (isOpen && schema.HasMessage(message[..messageLength])) return true;
 
         // KafkaJS writes the first message without a path.
         messageLength = 0;
