@@ -196,7 +196,7 @@ public sealed class ChronikHost : IAsyncDisposable
     {
         // A single broker may have no listener for other brokers. Metadata for such a listener would name no leader.
         Listener listener =
-            _options.Kafka.FirstOrDefault(one => one.Info.Name == _options.Gateway.InterBrokerListener) ?? _options.Kafka[0];
+            _options.Kafka.FirstOrDefault(kafka => kafka.Info.Name == _options.Gateway.InterBrokerListener) ?? _options.Kafka[0];
         connection.Features.Set(InProcess.Feature);
         connection.Features.Set(new ListenerInfo(listener.Info.Name, ListenerProtocol.Plaintext));
         return _clients.ServeAsync(connection);
@@ -217,7 +217,7 @@ public sealed class ChronikHost : IAsyncDisposable
     {
         get
         {
-            Listener? listener = _options.Kafka.FirstOrDefault(one => one.Info.Name == _options.Gateway.InterBrokerListener);
+            Listener? listener = _options.Kafka.FirstOrDefault(kafka => kafka.Info.Name == _options.Gateway.InterBrokerListener);
             return listener?.Tls is { } settings ? new TlsClient(_ports.Certificates.Of(listener)!, settings) : null;
         }
     }
@@ -317,17 +317,17 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>
     /// The host that other brokers send clients to. A broker that listens on all addresses advertises the one where other nodes reach it.
     /// </summary>
-    private string HostFor(IPAddress listens, ActorSystem system)
+    private string HostFor(IPAddress bound, ActorSystem system)
     {
         string? akka = _options.Cluster is null ? null : ((ExtendedActorSystem)system).Provider.DefaultAddress.Host;
-        if (akka is null) return listens.ToString();
-        if (listens.Equals(IPAddress.Any) || listens.Equals(IPAddress.IPv6Any)) return akka;
-        bool isNear = akka == "localhost" || (IPAddress.TryParse(akka, out IPAddress? address) && IPAddress.IsLoopback(address));
-        if (IPAddress.IsLoopback(listens) && !isNear)
+        if (akka is null) return bound.ToString();
+        if (bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any)) return akka;
+        bool isAkkaLoopback = akka == "localhost" || (IPAddress.TryParse(akka, out IPAddress? address) && IPAddress.IsLoopback(address));
+        if (IPAddress.IsLoopback(bound) && !isAkkaLoopback)
             _log.Say(
                 LogLevel.Warning,
-                $"chronik.kafka.listeners = {listens}: only clients on this machine reach this broker, but others send all clients to it");
-        return listens.ToString();
+                $"chronik.kafka.listeners = {bound}: only clients on this machine reach this broker, but others send all clients to it");
+        return bound.ToString();
     }
 
     private void Serve()
@@ -355,17 +355,7 @@ public sealed class ChronikHost : IAsyncDisposable
                 .. _parts.Users.SelectMany(user => FirstAdmin.CredentialsOf(user.Key, user.Value)),
             ],
             NewestLevel = NewestLevel,
-            ObjectStore = _options.ObjectStore is { } remote
-                ? new ObjectStoreOptions(_objectStore = StoreLocation.Open(remote.Location))
-                {
-                    UploadInterval = remote.UploadInterval,
-                    CacheBytes = remote.CacheBytes,
-                    KeepDeleted = remote.KeepDeleted,
-                    Transfers = remote.Transfers,
-                    TransferBytes = remote.TransferBytes,
-                    FlushTimeout = remote.FlushTimeout,
-                }
-                : null,
+            ObjectStore = OpenObjectStore(),
             Cluster = _options.Cluster is { } cluster
                 ? new ClusterOptions
                 {
@@ -389,6 +379,21 @@ public sealed class ChronikHost : IAsyncDisposable
         _ = StopWhenLeftAsync(_node);
     }
 
+    private ObjectStoreOptions? OpenObjectStore()
+    {
+        if (_options.ObjectStore is not { } settings) return null;
+        _objectStore = StoreLocation.Open(settings.Location);
+        return new ObjectStoreOptions(_objectStore)
+        {
+            UploadInterval = settings.UploadInterval,
+            CacheBytes = settings.CacheBytes,
+            KeepDeleted = settings.KeepDeleted,
+            Transfers = settings.Transfers,
+            TransferBytes = settings.TransferBytes,
+            FlushTimeout = settings.FlushTimeout,
+        };
+    }
+
     private NodeConsole StartConsole(ChronikNode node) => new(new ConsoleHost
     {
         Node = node,
@@ -397,7 +402,11 @@ public sealed class ChronikHost : IAsyncDisposable
         Access = _options.Gateway.Access,
         SearchLimits = _options.Searches,
         HasTls = _options.Http.Tls is not null,
-        Endpoints = [.. _endpoints.All.Select(one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning))],
+        Endpoints =
+        [
+            .. _endpoints.All.Select(endpoint =>
+                new EntranceRow(endpoint.Name, endpoint.Port.Text, endpoint.IsEncrypted, endpoint.Admits, endpoint.Warning)),
+        ],
         Certificates = Certificates,
         Problem = () => ReadinessProblem ?? ServingProblem,
         Connect = ConnectConsole,
@@ -438,7 +447,7 @@ public sealed class ChronikHost : IAsyncDisposable
             {
                 // A host that is stopping would never dispose the metrics.
                 if (_stopping is null && _parts.HasMetrics)
-                    _metrics = new NodeMetrics(this, node, _storage!, services, _options, _buffers, system, provider);
+                    _metrics = new NodeMetrics(new MeasuredParts(this, node, _storage!, services, _buffers), _options, system, provider);
             }
         }
         catch (Exception e)

@@ -65,11 +65,11 @@ internal static class CommandLine
         if (!args.Contains(BrokerCommand.Check)) return options;
         text = Summary(options, given["--config"].Select(file => UserPath.Full(file)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
-        text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(one => $"warning: {one}")]);
+        text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(line => $"warning: {line}")]);
         if (SuperUsers.WhyNoneEver(options, new HostParts()) is { } lockedOut)
             text += $"{Environment.NewLine}warning: the start would fail: {lockedOut}";
         NodeEndpoints endpoints = new(options);
-        text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(one => $"warning: {one}")]);
+        text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(line => $"warning: {line}")]);
         return null;
     }
 

@@ -13,7 +13,7 @@ internal sealed record GaugeFamily(string Name, string Unit, IReadOnlyList<strin
     public void Write(IBufferWriter<byte> target, IEnumerable<(string Labels, long? Value)> series)
     {
         bool isFirst = true;
-        foreach ((string labels, long? value) in series.Where(one => one.Value is not null))
+        foreach ((string labels, long? value) in series.Where(entry => entry.Value is not null))
         {
             if (isFirst) Encoding.UTF8.GetBytes($"# HELP {Name} {Help}\n# TYPE {Name} gauge\n", target);
             isFirst = false;

@@ -40,14 +40,16 @@ internal static class GroupSeries
     /// <param name="sees">Whether the caller may see a group or a topic.</param>
     public static void Write(IBufferWriter<byte> target, IEnumerable<GroupLag> lags, Func<AclResourceType, string, bool> sees)
     {
-        ILookup<bool, GroupLag> seen =
+        ILookup<bool, GroupLag> byVisibility =
             lags.ToLookup(lag => sees(AclResourceType.Group, lag.Group) && sees(AclResourceType.Topic, lag.Topic));
         (string Labels, GroupLag Lag)[] shown =
-            [.. seen[true].Take(PairsMax).Select(lag => ($"group=\"{LabelOf(lag.Group)}\",topic=\"{lag.Topic}\"", lag))];
-        Records.Write(target, shown.Select(one => (one.Labels, one.Lag.Records)));
-        Age.Write(target, shown.Select(one => (one.Labels, one.Lag.AgeMs / 1000)));
-        Stalled.Write(target, shown.Select(one => (one.Labels, one.Lag.StalledMs / 1000)));
-        Omitted.Write(target, [("reason=\"limit\"", seen[true].Count() - shown.Length), ("reason=\"acl\"", seen[false].Count())]);
+            [.. byVisibility[true].Take(PairsMax).Select(lag => ($"group=\"{LabelOf(lag.Group)}\",topic=\"{lag.Topic}\"", lag))];
+        Records.Write(target, shown.Select(series => (series.Labels, series.Lag.Records)));
+        Age.Write(target, shown.Select(series => (series.Labels, series.Lag.AgeMs / 1000)));
+        Stalled.Write(target, shown.Select(series => (series.Labels, series.Lag.StalledMs / 1000)));
+        int overLimit = byVisibility[true].Count() - shown.Length;
+        int forbidden = byVisibility[false].Count();
+        Omitted.Write(target, [("reason=\"limit\"", overLimit), ("reason=\"acl\"", forbidden)]);
     }
 
     /// <summary>Clients choose any text as a group's name. Names of topics need no such care.</summary>

@@ -18,6 +18,9 @@ using OpenTelemetry.Metrics;
 
 namespace Chronik.Server;
 
+/// <summary>The parts of a node that <see cref="NodeMetrics"/> observes.</summary>
+internal sealed record MeasuredParts(ChronikHost Host, ChronikNode Node, NodeStorage Storage, GatewayServices Gateway, BufferPool Buffers);
+
 /// <summary>Serves /metrics. Collects the meters of all parts, and adds the meter <c>Chronik.Node</c> for the node as a whole.</summary>
 internal sealed class NodeMetrics : IDisposable
 {
@@ -40,10 +43,9 @@ internal sealed class NodeMetrics : IDisposable
     private readonly Histogram<double> _dispatcherDelay;
     private readonly ICancelable _probe;
 
-    public NodeMetrics(
-        ChronikHost host, ChronikNode node, NodeStorage storage, GatewayServices gateway, ChronikOptions options, BufferPool buffers,
-        ActorSystem system, IServiceProvider services)
+    public NodeMetrics(MeasuredParts parts, ChronikOptions options, ActorSystem system, IServiceProvider services)
     {
+        (ChronikHost host, ChronikNode node, NodeStorage storage, GatewayServices gateway, BufferPool buffers) = parts;
         _node = node;
         ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Chronik.Metrics");
         _groups = new GroupLags(
@@ -73,8 +75,7 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(
-            "chronik.certificate.expiry.days", () => host.Certificates.GroupBy(certificate => certificate.File).Select(same =>
-                new Measurement<double>(Math.Round(same.Min(one => one.DaysLeft), 2), new KeyValuePair<string, object?>("file", same.Key))),
+            "chronik.certificate.expiry.days", () => MeasureCertificates(host),
             "{day}", "Days until a port's certificate, or an authority that its connections depend on, expires. Negative after that.");
         ObserveAccounts(
         [
@@ -108,10 +109,10 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>Writes the metrics of partitions, groups and topics, then those of the meters.</summary>
     public async Task ScrapeAsync(HttpContext context)
     {
-        ArrayBufferWriter<byte> own = new();
-        _partitions.Write(own, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
-        GroupSeries.Write(own, _groups.Latest(), HttpCaller.Of(context).Sees);
-        if (_node.Controller == _node.Id) RiskSeries.Write(own, new TopicRisks(_node.Metadata, _node.Settings).All());
+        ArrayBufferWriter<byte> series = new();
+        _partitions.Write(series, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
+        GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
+        if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
 
         // Always the same plain format. The exporter would otherwise compress its part, or choose a format with other names and values.
         context.Request.Headers.Accept = "text/plain; version=0.0.4";
@@ -129,8 +130,8 @@ internal sealed class NodeMetrics : IDisposable
         }
 
         if (context.Response.StatusCode != StatusCodes.Status200OK) return;
-        context.Response.ContentLength = own.WrittenCount + measured.Length;
-        await body.WriteAsync(own.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
+        context.Response.ContentLength = series.WrittenCount + measured.Length;
+        await body.WriteAsync(series.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
         await body.WriteAsync(measured.GetBuffer().AsMemory(0, (int)measured.Length), context.RequestAborted).ConfigureAwait(false);
     }
 
@@ -140,6 +141,13 @@ internal sealed class NodeMetrics : IDisposable
         _provider.Dispose();
         _meter.Dispose();
     }
+
+    private static IEnumerable<Measurement<double>> MeasureCertificates(ChronikHost host) =>
+        host.Certificates.GroupBy(certificate => certificate.File).Select(ofFile =>
+        {
+            double days = Math.Round(ofFile.Min(certificate => certificate.DaysLeft), 2);
+            return new Measurement<double>(days, new KeyValuePair<string, object?>("file", ofFile.Key));
+        });
 
     private void Probe(Akka.Dispatch.MessageDispatcher dispatcher)
     {

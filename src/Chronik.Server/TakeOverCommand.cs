@@ -30,7 +30,7 @@ internal static class TakeOverCommand
         """;
 
     /// <summary>Runs a command line without its first word. Returns the exit code.</summary>
-    /// <exception cref="ChronikStartException">The data folder is not available, or has no copy of a cluster.</exception>
+    /// <exception cref="ChronikStartException">The data folder is not available, or has no replica of a cluster.</exception>
     public static int Run(string[] args, TextWriter output)
     {
         ChronikOptions? options = args.Length == 0 ? null : CommandLine.Parse([.. args.Where(arg => arg != Yes)], out _);
@@ -76,16 +76,16 @@ internal static class TakeOverCommand
     }
 
     /// <summary>An estimate from the standby's own records: it cannot ask the lost cluster.</summary>
-    internal static string WhatIsLost(StandbyCopy? copy, DateTime? lastWrite)
+    internal static string WhatIsLost(StandbyCopy? progress, DateTime? lastWrite)
     {
-        if (copy?.CompleteAt is not { } complete)
+        if (progress?.CompleteAt is not { } complete)
         {
             return $"Its last write was at {Text(lastWrite)}, and its copy may never have been complete. Records that had not "
                 + "arrived by then are lost.";
         }
 
-        string missing = copy is { HeardAt: { } heard, MissingRecords: > 0 }
-            ? $" At {Text(heard.UtcDateTime)} it lacked {copy.MissingRecords} records." : "";
+        string missing = progress is { HeardAt: { } contactAt, MissingRecords: > 0 }
+            ? $" At {Text(contactAt.UtcDateTime)} it lacked {progress.MissingRecords} records." : "";
         return $"Everything that was accepted before {Text(complete.UtcDateTime)} is here.{missing} Later records that had not arrived are "
             + $"lost. This node last wrote to its disk at {Text(lastWrite)}.";
     }
@@ -102,7 +102,7 @@ internal static class TakeOverCommand
         void List(List<PartitionId> partitions, string heading)
         {
             if (partitions.Count > 0) output.WriteLine(heading);
-            foreach (IGrouping<TopicId, int> topic in partitions.GroupBy(one => one.Topic, one => one.Partition))
+            foreach (IGrouping<TopicId, int> topic in partitions.GroupBy(id => id.Topic, id => id.Partition))
                 output.WriteLine($"  {plan.Image.TopicsById[topic.Key].Name}: {string.Join(", ", topic)}");
         }
     }

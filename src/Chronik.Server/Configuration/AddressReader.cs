@@ -14,7 +14,7 @@ internal sealed class AddressReader(ConfigurationLayers layers)
 
     public static string WithoutScheme(string text)
     {
-        string? scheme = Schemes.FirstOrDefault(one => text.StartsWith(one, StringComparison.OrdinalIgnoreCase));
+        string? scheme = Schemes.FirstOrDefault(known => text.StartsWith(known, StringComparison.OrdinalIgnoreCase));
         return scheme is null ? text : text[scheme.Length..].TrimEnd('/');
     }
 
@@ -33,11 +33,9 @@ internal sealed class AddressReader(ConfigurationLayers layers)
         if (address.Contains("://", StringComparison.Ordinal))
             throw layers.Wrong(key, $"write HOST:PORT, not {text}");
         int colon = address.LastIndexOf(':');
-        return colon >= 0
-            && ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
-            && port >= portMin
-            ? (address[..colon].TrimStart('[').TrimEnd(']'), port)
-            : throw layers.Wrong(key, $"{text} is not HOST:PORT with a port from {portMin} to 65535");
+        if (colon >= 0 && TryParsePort(address.AsSpan(colon + 1), out ushort port) && port >= portMin)
+            return (address[..colon].TrimStart('[').TrimEnd(']'), port);
+        throw layers.Wrong(key, $"{text} is not HOST:PORT with a port from {portMin} to 65535");
     }
 
     /// <exception cref="ChronikStartException">The host name cannot be resolved.</exception>
@@ -52,6 +50,9 @@ internal sealed class AddressReader(ConfigurationLayers layers)
     /// <summary>Whether a host stands for all addresses of a machine: one can listen there, and not connect.</summary>
     public static bool IsAny(string host) =>
         host == "*" || (IPAddress.TryParse(host, out IPAddress? ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));
+
+    private static bool TryParsePort(ReadOnlySpan<char> text, out ushort port) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port);
 
     private static IPAddress Resolve(string key, string text, string host)
     {

@@ -11,7 +11,7 @@ internal sealed class BearerReader(ListenerKeys keys)
     /// <summary>The key sets of all listeners that were read.</summary>
     public IReadOnlyList<BearerKeys> KeySets => _keySets;
 
-    /// <summary>Returns what begins the logins on a listener.</summary>
+    /// <summary>Returns the factory of a listener's OAUTHBEARER exchanges.</summary>
     /// <exception cref="ChronikStartException">A key is missing, or its value is wrong.</exception>
     public Func<string, ISaslExchange?> Read(string port)
     {
@@ -37,7 +37,7 @@ internal sealed class BearerReader(ListenerKeys keys)
         BrokerKey Required(string name) => Find(name)
             ?? throw new ChronikStartException($"{LoginReader.MechanismsName}: {BearerExchange.Name} needs sasl.oauthbearer.{name}");
 
-        // Timers take no more, and 24 days are as good as never.
+        // A timer takes at most int.MaxValue ms. That is 24 days, which is as good as never.
         long Number(string name) => Math.Min(keys.Number(port, $"sasl.oauthbearer.{name}", BearerExchange.Name), int.MaxValue);
 
         TimeSpan Milliseconds(string name) => TimeSpan.FromMilliseconds(Number(name));

@@ -46,7 +46,8 @@ internal sealed partial record BrokerKey(string Full, string Name, string Text)
     public static string Question(string name)
     {
         string before = $"{ConfigurationLayers.BrokerSection}.";
-        return Nearest.Question(before + name, StartsOfName(name).SelectMany(at => Names.Select(one => before + name[..at] + one)));
+        IEnumerable<string> prefixes = StartsOfName(name).Select(at => before + name[..at]);
+        return Nearest.Question(before + name, prefixes.SelectMany(prefix => Names.Select(known => prefix + known)));
     }
 
     /// <summary>The value may be a password.</summary>

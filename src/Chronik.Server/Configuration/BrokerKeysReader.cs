@@ -14,12 +14,12 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         string[] controllers = ListenersReader.ControllerNames(layers);
         List<BrokerKey> keys = [];
         List<string> ignored = [];
-        foreach ((string name, ConfigurationLayers.Entry entry) in layers.SaidBelow(Section))
+        foreach ((string name, ConfigurationLayers.Entry entry) in layers.ConfiguredBelow(Section))
         {
             BrokerKey key = BrokerKey.Parse(name, entry.Text) ?? throw Unknown(name, entry);
-            bool isControllers = key.Listener is { } listener && controllers.Contains(listener);
-            if (!isControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.Wrong(key.Full, refusal);
-            if (isControllers || key.IsOnlyKafkas) ignored.Add(name);
+            bool isForControllers = key.Listener is { } listener && controllers.Contains(listener);
+            if (!isForControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.Wrong(key.Full, refusal);
+            if (isForControllers || key.IsOnlyKafkas) ignored.Add(name);
             else keys.Add(key);
         }
 

@@ -1,24 +1,27 @@
 namespace Chronik.Server.Configuration;
 
 /// <summary>
-/// Decides which keys with capitals in a listener's name take effect. Up to level 4, releases ignored them all. So none may open a port
-/// that was closed, or end a start that worked, unless it demands certificates.
+/// Decides whether a key such as listener.name.SSL.ssl.client.auth, with capitals in the listener's name, takes effect. Releases up to
+/// level 4 ignore these keys, and an upgrade must be safe. So such a key is ignored if it lowers ssl.client.auth. It is also ignored if
+/// the start would fail with it, unless it requires client certificates.
 /// </summary>
 internal static class CapitalKeys
 {
     private const string Required = "required";
 
-    private static readonly string[] Demands = ["none", "requested", Required];
+    private static readonly string[] ClientAuthValues = ["none", "requested", Required];
 
-    /// <param name="said">The keys below chronik.broker.</param>
+    /// <param name="configured">The keys below chronik.broker.</param>
     /// <param name="warnings">Told of each key that is left out.</param>
     /// <param name="read">Makes the options of some of the keys.</param>
     /// <exception cref="ChronikStartException">The configuration is wrong, also without these keys.</exception>
-    public static ChronikOptions Read(List<BrokerKey> said, ConfigurationWarnings warnings, Func<List<BrokerKey>, ChronikOptions> read)
+    public static ChronikOptions Read(
+        List<BrokerKey> configured, ConfigurationWarnings warnings, Func<List<BrokerKey>, ChronikOptions> read)
     {
-        int general = DemandOf(said.Find(key => key is { Listener: null, Name: TlsReader.ClientsName }));
+        int brokerWide = StrictnessOf(configured.Find(key => key is { Listener: null, Name: TlsReader.ClientsName }));
+        bool LowersClientAuth(BrokerKey key) => key.HasCapitals && StrictnessOf(key) >= 0 && StrictnessOf(key) < brokerWide;
         List<BrokerKey> keys = Without(
-            said, key => key.HasCapitals && DemandOf(key) is >= 0 and var own && own < general,
+            configured, LowersClientAuth,
             $"a key with capitals cannot lower {TlsReader.ClientsName}. Write it in lower case if you mean it");
         try
         {
@@ -50,16 +53,16 @@ internal static class CapitalKeys
         }
     }
 
-    /// <summary>Names those of the keys in effect that have capitals.</summary>
-    public static void Name(IEnumerable<BrokerKey> used, ConfigurationWarnings warnings)
+    /// <summary>Warns of each key that has capitals, and takes effect.</summary>
+    public static void WarnOfUsed(IEnumerable<BrokerKey> used, ConfigurationWarnings warnings)
     {
-        foreach (BrokerKey key in used.Where(one => one.HasCapitals))
+        foreach (BrokerKey key in used.Where(key => key.HasCapitals))
             warnings.Add($"{key.Full} takes effect, although Kafka ignores keys with capitals: write it in lower case");
     }
 
-    private static bool IsDispensable(BrokerKey key) => key.HasCapitals && DemandOf(key) != Array.IndexOf(Demands, Required);
+    private static bool IsDispensable(BrokerKey key) => key.HasCapitals && StrictnessOf(key) != Array.IndexOf(ClientAuthValues, Required);
 
     /// <summary>The higher, the more a value of ssl.client.auth asks of clients; -1 for anything else.</summary>
-    private static int DemandOf(BrokerKey? key) =>
-        key?.Name == TlsReader.ClientsName ? Array.IndexOf(Demands, key.Text.Trim().ToLowerInvariant()) : -1;
+    private static int StrictnessOf(BrokerKey? key) =>
+        key?.Name == TlsReader.ClientsName ? Array.IndexOf(ClientAuthValues, key.Text.Trim().ToLowerInvariant()) : -1;
 }

@@ -65,15 +65,15 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
     private ClientMetricsSettings Read(Uri address, bool hasPath)
     {
         ClientMetricsSettings settings = new(address, UsesGrpc(), []) { HasPath = hasPath, Timeout = Timeout() };
-        if (Variable("ENDPOINT") is not { } named || (AddressOf(named.Text) is { } theirs && IsSameServer(theirs)))
+        if (Variable("ENDPOINT") is not { } named || IsSameServer(AddressOf(named.Text)))
             return settings with { Headers = Headers(), Authorities = Authorities(), Certificate = Certificate() };
 
         // Headers are the password for one collector, and another must not get it.
-        foreach (string name in Credentials.Select(one => Variable(one)?.Name).OfType<string>())
+        foreach (string name in Credentials.Select(suffix => Variable(suffix)?.Name).OfType<string>())
             layers.Warnings.Add($"{name} is not used for {EndpointKey}, which names another server than {named.Name}");
         return settings;
 
-        bool IsSameServer(Uri other) => other.Scheme == address.Scheme && other.Host == address.Host;
+        bool IsSameServer(Uri? other) => other is not null && other.Scheme == address.Scheme && other.Host == address.Host;
     }
 
     /// <summary>A variable for metrics takes precedence over that for all signals.</summary>

@@ -84,7 +84,7 @@ internal sealed class ConfigurationLayers
         try
         {
             string file = path.StartsWith('~') ? UserPath.Full(path) : path;
-            if (!ServerProperties.IsOne(file, _environment))
+            if (!ServerProperties.HasJavaFormat(file, _environment))
             {
                 Add(ConfigurationFile.Read(file, _environment, MissingFiles), path);
                 return;
@@ -144,7 +144,7 @@ internal sealed class ConfigurationLayers
     }
 
     /// <summary>The values that the user set below a section, without defaults. Names are relative to the section.</summary>
-    public IEnumerable<(string Name, Entry Entry)> SaidBelow(string section) =>
+    public IEnumerable<(string Name, Entry Entry)> ConfiguredBelow(string section) =>
         from pair in _values
         where pair.Key.StartsWith(section + ".", StringComparison.Ordinal) && !pair.Value.IsDefault
         select (pair.Key[(section.Length + 1)..], pair.Value);
@@ -172,16 +172,16 @@ internal sealed class ConfigurationLayers
         Add(value.Object!, option);
     }
 
-    private void Add(HoconObject said, string place)
+    private void Add(HoconObject layer, string place)
     {
-        if (said.Members.TryGetValue(AkkaSection, out HoconValue? akka))
+        if (layer.Members.TryGetValue(AkkaSection, out HoconValue? akka))
         {
             HoconObject section = new();
             section.Members.Add(AkkaSection, akka);
             Akka = ConfigurationFactory.ParseString(HoconWriter.Write(section)).WithFallback(Akka);
         }
 
-        Flatten(new HoconValue([said]), string.Empty, place);
+        Flatten(new HoconValue([layer]), string.Empty, place);
         foreach ((string? key, Entry entry) in _values)
         {
             if (!_known.Contains(key) && !key.StartsWith(BrokerSection + ".", StringComparison.Ordinal))

@@ -7,15 +7,19 @@ internal sealed class ConfigurationWarnings
     private readonly List<(string Key, string Reason)> _ineffective = [];
 
     /// <summary>Keys that have no effect for the same reason share a line.</summary>
-    public IReadOnlyList<string> Lines =>
-    [
-        .. _lines.Distinct(),
-        .. _ineffective.DistinctBy(one => one.Key).GroupBy(one => one.Reason, one => one.Key)
-            .Select(keys => $"{string.Join(", ", keys)} {(keys.Count() == 1 ? "has" : "have")} no effect: {keys.Key}"),
-    ];
+    public IReadOnlyList<string> Lines => [.. _lines.Distinct(), .. KeysByReason.Select(NoEffectLine)];
+
+    private IEnumerable<IGrouping<string, string>> KeysByReason =>
+        _ineffective.DistinctBy(entry => entry.Key).GroupBy(entry => entry.Reason, entry => entry.Key);
 
     public void Add(string line) => _lines.Add(line);
 
     /// <summary>Only the first reason for a key is shown.</summary>
     public void NoEffect(string key, string reason) => _ineffective.Add((key, reason));
+
+    private static string NoEffectLine(IGrouping<string, string> keys)
+    {
+        string verb = keys.Count() == 1 ? "has" : "have";
+        return $"{string.Join(", ", keys)} {verb} no effect: {keys.Key}";
+    }
 }

@@ -16,15 +16,15 @@ namespace Chronik.Server.Configuration;
 internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions options)
 {
     private const string AkkaTlsSection = "akka.remote.dot-netty.tcp.ssl";
-    private const string TokenBeginning = "delegation.token.";
+    private const string TokenPrefix = "delegation.token.";
     private const string TokenSecretKey = $"{ConfigurationLayers.BrokerSection}.{LoginReader.TokenSecretName}";
 
-    private static readonly string[] Beginnings = ["ssl.", "sasl.", TokenBeginning, LoginReader.ReauthName];
+    private static readonly string[] SecurityPrefixes = ["ssl.", "sasl.", TokenPrefix, LoginReader.ReauthName];
 
     /// <param name="all">The keys below chronik.broker.</param>
     /// <param name="unused">Those that no reader has asked for.</param>
     /// <exception cref="ChronikStartException">A key demands certificates on a port that would serve clients without one.</exception>
-    public void Name(IEnumerable<BrokerKey> all, IEnumerable<BrokerKey> unused)
+    public void Warn(IEnumerable<BrokerKey> all, IEnumerable<BrokerKey> unused)
     {
         foreach (BrokerKey key in all.Where(ListsUsers))
         {
@@ -39,14 +39,14 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
             if (!ListsUsers(key)) layers.Warnings.NoEffect(key.Full, Reason(key));
         }
 
-        NameOthers();
+        WarnOfOtherKeys();
     }
 
     private static bool ListsUsers(BrokerKey key) => key.Name == LoginReader.JaasName
         && JaasConfig.OptionsOf(key.Text).Keys.Any(option => option.StartsWith("user_", StringComparison.Ordinal));
 
-    private static bool IsForSecurity(BrokerKey key) =>
-        key.Listener is not null || (key.Text.Length > 0 && Beginnings.Any(part => key.Name.StartsWith(part, StringComparison.Ordinal)));
+    private static bool IsForSecurity(BrokerKey key) => key.Listener is not null
+        || (key.Text.Length > 0 && SecurityPrefixes.Any(part => key.Name.StartsWith(part, StringComparison.Ordinal)));
 
     private static bool HasMechanism(Listener port, string mechanism) => port.Info.Login?.Mechanisms.Contains(mechanism) == true;
 
@@ -101,7 +101,8 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
         if (PortsOf(key).All(port => port.Tls is { Clients: ClientCertificates.Required })) return;
 
         // The port for nodes takes its TLS settings from this listener, and does demand certificates.
-        if (name == options.Gateway.InterBrokerListener && options.Cluster?.Listener.Tls is not null && PortsOf(key)[0].Tls is null) return;
+        bool isUsedByNodes = name == options.Gateway.InterBrokerListener && options.Cluster?.Listener.Tls is not null;
+        if (isUsedByNodes && PortsOf(key)[0].Tls is null) return;
         string advice = name == TlsReader.HttpName ? "write chronik.http with https://" : "give it the protocol SSL or SASL_SSL";
         throw layers.Wrong(
             key.Full,
@@ -110,7 +111,7 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
                 : $"{name} would serve clients without a certificate, because {Reason(key)}");
     }
 
-    private void NameOthers()
+    private void WarnOfOtherKeys()
     {
         if (options.Cluster is null && layers.Get(ClusterSettings.TlsKey).Text != "off")
             layers.Warnings.NoEffect(ClusterSettings.TlsKey, "a single node has no port for other nodes");

@@ -7,16 +7,16 @@ namespace Chronik.Server.Configuration;
 /// Finds the value of one of Kafka's keys for a listener: a key with the listener's name takes precedence, and one with the mechanism's
 /// name over that. Remembers which keys were found, because the others have no effect (<see cref="IneffectiveKeys"/>).
 /// </summary>
-/// <param name="said">The keys that the user has set.</param>
-internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> said)
+/// <param name="configured">The keys that the user has set.</param>
+internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> configured)
 {
     private readonly HashSet<BrokerKey> _used = [];
 
     /// <summary>The keys that <see cref="Find"/> has returned.</summary>
-    public IEnumerable<BrokerKey> Used => said.Where(_used.Contains);
+    public IEnumerable<BrokerKey> Used => configured.Where(_used.Contains);
 
     /// <summary>The keys that no <see cref="Find"/> has returned.</summary>
-    public IEnumerable<BrokerKey> Unused => said.Where(key => !_used.Contains(key));
+    public IEnumerable<BrokerKey> Unused => configured.Where(key => !_used.Contains(key));
 
     /// <summary>The full name of a key that a listener has alone.</summary>
     public static string OwnKey(string port, string name) =>
@@ -34,11 +34,11 @@ internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> said)
     }
 
     /// <summary>As <see cref="Find"/>, for a value that may remain without effect.</summary>
-    public BrokerKey? Peek(string? port, string name, string? mechanism = null) => said
+    public BrokerKey? Peek(string? port, string name, string? mechanism = null) => configured
         .Where(key => key.Name == name && key.Text.Length > 0)
         .Where(key => key.Listener is null || key.Listener == port)
         .Where(key => key.Mechanism is null || key.Mechanism == mechanism)
-        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.HasCapitals))
+        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.HasCapitals)) // False sorts first: the most specific key wins.
         .FirstOrDefault();
 
     /// <summary>As <see cref="Find"/>, for a number with a default.</summary>

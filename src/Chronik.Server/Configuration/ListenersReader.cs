@@ -66,20 +66,23 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     {
         const string ForwardKey = "chronik.gateway.forward";
         string name = InterBroker;
-        Listener? listener = listeners.FirstOrDefault(one => one.Info.Name == name);
+        Listener? listener = listeners.FirstOrDefault(candidate => candidate.Info.Name == name);
         if (listener is null && layers.Find(InterBrokerKey) is not null)
             throw layers.Wrong(InterBrokerKey, $"is none of the names in {Key}");
-        string? refusal = listener is null ? $"there is no listener {name} in {Key}"
-            : listener.Tls is { Files.TrustStore: null } ? $"the listener {name} needs ssl.truststore.location, to check brokers"
-            : null;
-        return refusal is null || !forwards ? name : throw layers.Wrong(ForwardKey, refusal);
+        if (!forwards) return name;
+        if (listener is null) throw layers.Wrong(ForwardKey, $"there is no listener {name} in {Key}");
+        if (listener.Tls is { Files.TrustStore: null })
+            throw layers.Wrong(ForwardKey, $"the listener {name} needs ssl.truststore.location, to check brokers");
+        return name;
     }
 
     private static (string Name, string Address) Split(string text)
     {
         int end = text.IndexOf("://", StringComparison.Ordinal);
-        string name = end < 0 ? string.Empty : text[..end].ToUpperInvariant();
-        return (Unnamed.Contains(name) ? ListenerInfo.PlaintextName : name, end < 0 ? text : text[(end + 3)..].TrimEnd('/'));
+        if (end < 0) return (ListenerInfo.PlaintextName, text);
+        string name = text[..end].ToUpperInvariant();
+        string address = text[(end + 3)..].TrimEnd('/');
+        return (Unnamed.Contains(name) ? ListenerInfo.PlaintextName : name, address);
     }
 
     /// <summary>
@@ -90,8 +93,9 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     {
         int at = listeners.FindIndex(listener => listener.Info.Name == InterBroker);
         if (at < 0 || listeners[at] is not { Tls: { } settings, Info.HasLogin: false } nodes) return;
-        bool isWayAround = listeners.Exists(other => other.Info.HasLogin || other.Tls is { Clients: ClientCertificates.Required });
-        if (isWayAround && tls.HasOnlyOwnAuthorities(InterBroker))
+        bool bypassesAuthentication =
+            listeners.Exists(other => other.Info.HasLogin || other.Tls is { Clients: ClientCertificates.Required });
+        if (bypassesAuthentication && tls.HasOnlyOwnAuthorities(InterBroker))
             listeners[at] = nodes with { Tls = settings with { Clients = ClientCertificates.Required } };
     }
 
@@ -129,7 +133,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
 
     private List<Listener> Advertise(List<Listener> listeners)
     {
-        HashSet<string> told = [];
+        HashSet<string> advertised = [];
         foreach (string text in TextsOf(AdvertiseKey))
         {
             (string name, string address) = Split(text);
@@ -141,7 +145,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
             if (host.Length == 0) throw layers.Wrong(AdvertiseKey, "must be HOST:PORT");
             if (AddressReader.IsAny(host))
                 throw layers.Wrong(AdvertiseKey, $"no client can connect to {host}; name an address of this machine");
-            if (!told.Add(name)) throw layers.Wrong(AdvertiseKey, $"{name} is there twice");
+            if (!advertised.Add(name)) throw layers.Wrong(AdvertiseKey, $"{name} is there twice");
             if (!listeners.Exists(listener => listener.Info.Name == name))
                 throw layers.Wrong(AdvertiseKey, $"there is no listener {name} in {Key}; write NAME://HOST:PORT with one of its names");
             for (int i = 0; i < listeners.Count; i++)

@@ -36,15 +36,22 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
         string name = listener.Info.Name;
         bool needsPermissions = forwards && access.Mode == AccessMode.On;
         if (listener.Info.Login is not { } logins)
-            return !needsPermissions || listener.Tls is { Clients: not ClientCertificates.None }
-                ? null
-                : throw new ChronikStartException(
-                    $"chronik.gateway.forward: with chronik.kafka.acls = on, brokers must prove who they are: the listener {name} needs "
-                    + "ssl.client.auth = required, or logins");
+        {
+            bool asksForCertificates = listener.Tls is { Clients: not ClientCertificates.None };
+            if (!needsPermissions || asksForCertificates) return null;
+            throw new ChronikStartException(
+                $"chronik.gateway.forward: with chronik.kafka.acls = on, brokers must prove who they are: the listener {name} needs "
+                + "ssl.client.auth = required, or logins");
+        }
+
         string mechanism = keys.Peek(name, NodesMechanismName)?.Text ?? logins.Mechanisms[0];
         if (keys.Find(name, JaasName, mechanism) is not { } jaas)
-            return !forwards ? null : throw new ChronikStartException(
+        {
+            if (!forwards) return null;
+            throw new ChronikStartException(
                 $"chronik.gateway.forward: the listener {name} needs a login of this broker: {ListenerKeys.OwnKey(name, JaasName)}");
+        }
+
         if (forwards && logins.MaxReauthMsOf(mechanism) > 0)
         {
             BrokerKey limit = keys.Find(name, ReauthName, mechanism)!;
@@ -78,25 +85,27 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
     private SaslOptions Logins(Listener listener)
     {
         string name = listener.Info.Name;
-        BrokerKey? said = keys.Find(name, MechanismsName);
-        string text = said?.Text ?? BrokerConfigs.Find(MechanismsName)!.Default;
+        BrokerKey? configured = keys.Find(name, MechanismsName);
+        string text = configured?.Text ?? BrokerConfigs.Find(MechanismsName)!.Default;
         string[] mechanisms = ListText.Items(text);
         string[] known =
             [Scram.NameOf(ScramMechanism.Sha512), Scram.NameOf(ScramMechanism.Sha256), PlainExchange.Name, BearerExchange.Name];
         if (mechanisms.Length == 0 || mechanisms.Except(known).Any())
-            throw new ChronikStartException($"{said?.Full} = {text}: must be a list of {string.Join(", ", known)}");
-        bool isReadable = !listener.Info.HasTls && !IPAddress.IsLoopback(listener.Endpoint.Address);
-        string? secret = mechanisms.Intersect([PlainExchange.Name, BearerExchange.Name]).FirstOrDefault();
-        if (secret is not null && isReadable && said?.Listener is null)
+            throw new ChronikStartException($"{configured?.Full} = {text}: must be a list of {string.Join(", ", known)}");
+        bool isExposed = !listener.Info.HasTls && !IPAddress.IsLoopback(listener.Endpoint.Address);
+        string? clearText = mechanisms.Intersect([PlainExchange.Name, BearerExchange.Name]).FirstOrDefault();
+        if (clearText is not null && isExposed && configured?.Listener is null)
             throw new ChronikStartException(
-                $"{said?.Full} = {text}: {secret} sends secrets that everybody on the network of {name}://{listener.Text} can read; "
-                + $"use SASL_SSL, or allow it for this listener: {ListenerKeys.OwnKey(name, MechanismsName)}");
-        string[] apart = [.. mechanisms.Distinct().Where(one => keys.Peek(name, ReauthName, one)?.Mechanism is not null)];
+                $"{configured?.Full} = {text}: {clearText} sends secrets that everybody on the network of {name}://{listener.Text} "
+                + $"can read; use SASL_SSL, or allow it for this listener: {ListenerKeys.OwnKey(name, MechanismsName)}");
+        string[] withOwnLimit =
+            [.. mechanisms.Distinct().Where(mechanism => keys.Peek(name, ReauthName, mechanism)?.Mechanism is not null)];
         SaslOptions options = new()
         {
             Mechanisms = mechanisms,
-            MaxReauthMs = mechanisms.Except(apart).Any() ? keys.Number(name, ReauthName) : 0,
-            MaxReauthMsByMechanism = apart.ToDictionary(one => one, one => keys.Number(name, ReauthName, one)),
+            MaxReauthMs = mechanisms.Except(withOwnLimit).Any() ? keys.Number(name, ReauthName) : 0,
+            MaxReauthMsByMechanism = withOwnLimit.ToDictionary(
+                mechanism => mechanism, mechanism => keys.Number(name, ReauthName, mechanism)),
         };
         return mechanisms.Contains(BearerExchange.Name) ? options with { Others = bearer.Read(name) } : options;
     }

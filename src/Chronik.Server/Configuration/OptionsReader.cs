@@ -39,19 +39,19 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         BrokerKeysReader broker = new(layers);
         List<BrokerKey> all = broker.Read();
-        return CapitalKeys.Read(all, layers.Warnings, said => new OptionsReader(layers).Read(broker, all, said));
+        return CapitalKeys.Read(all, layers.Warnings, configured => new OptionsReader(layers).Read(broker, all, configured));
     }
 
     /// <param name="broker">Checks the values of Kafka's keys.</param>
     /// <param name="all">The keys below chronik.broker.</param>
-    /// <param name="said">Those of them that may take effect.</param>
-    private ChronikOptions Read(BrokerKeysReader broker, List<BrokerKey> all, List<BrokerKey> said)
+    /// <param name="configured">Those of them that may take effect.</param>
+    private ChronikOptions Read(BrokerKeysReader broker, List<BrokerKey> all, List<BrokerKey> configured)
     {
         int node = Int("chronik.node-id", 0, int.MaxValue);
-        string data = Named("chronik.data", DataFolder.Read(layers));
+        string data = NoteForKafka("chronik.data", DataFolder.Read(layers));
         string rack = Text("chronik.rack");
         string dataCenter = Text("chronik.datacenter");
-        ListenerKeys keys = new(said);
+        ListenerKeys keys = new(configured);
         TlsReader tls = new(keys, layers.Warnings);
         BearerReader bearer = new(keys);
         LoginReader logins = new(keys, bearer, layers.Warnings);
@@ -110,7 +110,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 CompactionRate = Size("chronik.compaction.rate", 0),
             },
             Groups = Groups(isAlone: cluster is null),
-            Broker = Broker(store is not null, broker.Check(all, [TlsReader.HttpName, .. listeners.Select(one => one.Info.Name)])),
+            Broker = Broker(store is not null, broker.Check(all, [TlsReader.HttpName, .. listeners.Select(port => port.Info.Name)])),
             ObjectStore = store,
             Cluster = cluster,
             Balances = Switch("chronik.balancer.enabled"),
@@ -118,8 +118,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Akka = layers.Akka,
             BearerKeys = bearer.KeySets,
         };
-        new IneffectiveKeys(layers, options).Name(all, keys.Unused);
-        CapitalKeys.Name(keys.Used, layers.Warnings);
+        new IneffectiveKeys(layers, options).Warn(all, keys.Unused);
+        CapitalKeys.WarnOfUsed(keys.Used, layers.Warnings);
         return options with
         {
             Warnings = layers.Warnings.Lines,
@@ -186,14 +186,13 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         DiscoverySettings? discovery = Discovery(expect, seeds.Count > 0);
         if (host.Length == 0)
         {
-            string reason = seeds.Count > 0 ? ClusterSettings.SeedsKey
-                : discovery is not null ? $"{DiscoverySettings.NameKey} = {discovery.Name}"
-                : ExpectKey;
-            return seeds.Count == 0 && expect <= 1 && discovery is null
-                ? null
-                : throw new ChronikStartException(
-                    $"{reason} says that there are other nodes, "
-                    + $"but not where they reach this one: --akka HOST:PORT, or {ClusterSettings.HostKey} and .port, is needed too");
+            if (seeds.Count == 0 && expect <= 1 && discovery is null) return null;
+            string reason = ExpectKey;
+            if (seeds.Count > 0) reason = ClusterSettings.SeedsKey;
+            else if (discovery is not null) reason = $"{DiscoverySettings.NameKey} = {discovery.Name}";
+            throw new ChronikStartException(
+                $"{reason} says that there are other nodes, "
+                + $"but not where they reach this one: --akka HOST:PORT, or {ClusterSettings.HostKey} and .port, is needed too");
         }
 
         string port = akka.HasPath(ClusterSettings.PortKey) ? akka.GetString(ClusterSettings.PortKey) : "2552";
@@ -252,9 +251,9 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         if (text.Length > 0)
         {
             (string host, int port) = _addresses.HostAndPort(DiscoverySettings.ServerKey, text, 1);
-            server = host == "localhost" ? new IPEndPoint(IPAddress.Loopback, port)
-                : IPAddress.TryParse(host, out IPAddress? address) ? new IPEndPoint(address, port)
-                : throw Wrong(DiscoverySettings.ServerKey, "must be the IP address and port of a DNS server, such as 127.0.0.1:53");
+            if (host == "localhost") server = new IPEndPoint(IPAddress.Loopback, port);
+            else if (IPAddress.TryParse(host, out IPAddress? address)) server = new IPEndPoint(address, port);
+            else throw Wrong(DiscoverySettings.ServerKey, "must be the IP address and port of a DNS server, such as 127.0.0.1:53");
         }
 
         if (name.Length == 0) return null;
@@ -309,7 +308,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Memory = new GroupMemory(Size(GroupMemory.Key, MiB)),
             OffsetsRetentionMs = (long)Duration(RetentionKey, TimeSpan.FromDays(36_500)).TotalMilliseconds,
         };
-        _ = Named(RetentionKey, Math.Max(1, limits.OffsetsRetentionMs / 60_000)); // Kafka counts this one in minutes.
+        _ = NoteForKafka(RetentionKey, Math.Max(1, limits.OffsetsRetentionMs / 60_000)); // Kafka counts this one in minutes.
         return limits.SessionTimeoutMinMs <= limits.SessionTimeoutMaxMs
             ? limits
             : throw Wrong("chronik.groups.session-timeout-min", "must not be above chronik.groups.session-timeout-max");
@@ -318,7 +317,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private int InitialRebalanceDelay(bool isAlone)
     {
         const string Key = "chronik.groups.initial-rebalance-delay";
-        return layers.Get(Key).Text == "auto" ? Named(Key, isAlone ? 0 : ClusterRebalanceDelayMs) : Milliseconds(Key);
+        return layers.Get(Key).Text == "auto" ? NoteForKafka(Key, isAlone ? 0 : ClusterRebalanceDelayMs) : Milliseconds(Key);
     }
 
     private ObjectStoreSettings? ObjectStore()
@@ -336,7 +335,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         return store.Length > 0 ? settings : null;
     }
 
-    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
+    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> configured) => new(_kafkaNames.Concat(configured))
     {
         HasObjectStore = hasObjectStore,
         HasRegistry = HasRegistry,
@@ -396,10 +395,15 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private bool LogsJson()
     {
         const string Key = "chronik.log.format";
-        return Text(Key) is var format and ("text" or "json") ? format == "json" : throw Wrong(Key, "must be text or json");
+        return Text(Key) switch
+        {
+            "json" => true,
+            "text" => false,
+            _ => throw Wrong(Key, "must be text or json"),
+        };
     }
 
-    private string Text(string key) => Named(key, layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text"));
+    private string Text(string key) => NoteForKafka(key, layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text"));
 
     private bool Switch(string key) => layers.Get(key).Text.ToLowerInvariant() switch
     {
@@ -416,7 +420,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             throw Wrong(key, max == int.MaxValue ? $"must be a whole number from {min}" : $"must be a whole number from {min} to {max}");
         }
 
-        return Named(key, value);
+        return NoteForKafka(key, value);
     }
 
     private long Size(string key, long min, long max = long.MaxValue)
@@ -424,7 +428,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         long? value = HoconUnits.Size(layers.Get(key).Text);
         string most = max == long.MaxValue ? string.Empty : $" and at most {max}";
         return value >= min && value <= max
-            ? Named(key, value.Value)
+            ? NoteForKafka(key, value.Value)
             : throw Wrong(key, $"must be a size such as 64 MiB, at least {min}{most} bytes");
     }
 
@@ -434,7 +438,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         if (HoconUnits.Duration(layers.Get(key).Text) is not { } value || value <= TimeSpan.Zero || value > most)
             throw Wrong(key, $"must be a duration such as 500 ms, 10 s or 5 m, longer than nothing and at most {most.TotalDays:0} days");
-        _ = Named(key, (long)value.TotalMilliseconds);
+        _ = NoteForKafka(key, (long)value.TotalMilliseconds);
         return value;
     }
 
@@ -444,9 +448,10 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             : throw Wrong(key, $"must be a duration such as 0, 10 s or 7 d, and at most {most.TotalDays:0} days");
 
     private int Milliseconds(string key) =>
-        layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? Named(key, 0) : (int)Duration(key).TotalMilliseconds;
+        layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? NoteForKafka(key, 0) : (int)Duration(key).TotalMilliseconds;
 
-    private T Named<T>(string key, T value)
+    /// <summary>Keeps a value under Kafka's names for its key, for DescribeConfigs. Returns the value.</summary>
+    private T NoteForKafka<T>(string key, T value)
     {
         foreach (string name in KafkaAliases.NamesOf(key)) _kafkaNames[name] = string.Create(CultureInfo.InvariantCulture, $"{value}");
         return value;

@@ -9,13 +9,13 @@ internal static class ServerProperties
     private const char NotUtf8 = '\uFFFD';
 
     /// <summary>Whether a file has Java's format. Its name says so, but HOCON files with this broker's keys may have any name.</summary>
-    public static bool IsOne(string path, Func<string, string?> environment)
+    public static bool HasJavaFormat(string path, Func<string, string?> environment)
     {
         if (!HasName(path)) return false;
         try
         {
-            HoconObject said = ConfigurationFile.Read(path, environment, []);
-            return !said.Members.Keys.All(IsOurs);
+            HoconObject parsed = ConfigurationFile.Read(path, environment, []);
+            return !parsed.Members.Keys.All(IsOurs);
         }
         catch (FormatException)
         {

@@ -103,13 +103,17 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
 
     private SslProtocols Protocols(string port)
     {
-        if (keys.Find(port, "ssl.enabled.protocols") is not { } said) return TlsVersions.OfSystem;
-        if (ListText.Items(said.Text).Intersect(TlsVersions.Obsolete).ToList() is { Count: > 0 } obsolete)
-            warnings.Add($"{said.Full} names {string.Join(" and ", obsolete)}, which this broker does not serve");
-        return TlsVersions.Choose((said.Full, said.Text), TlsVersions.OfSystem);
+        if (keys.Find(port, "ssl.enabled.protocols") is not { } key) return TlsVersions.OfSystem;
+        if (ListText.Items(key.Text).Intersect(TlsVersions.Obsolete).ToList() is { Count: > 0 } obsolete)
+            warnings.Add($"{key.Full} names {string.Join(" and ", obsolete)}, which this broker does not serve");
+        return TlsVersions.Choose((key.Full, key.Text), TlsVersions.OfSystem);
     }
 
-    private ClientCertificates Clients(string port) => keys.Find(port, ClientsName) is not { } said ? ClientCertificates.None
-        : Enum.TryParse(said.Text, ignoreCase: true, out ClientCertificates clients) && !char.IsAsciiDigit(said.Text[0]) ? clients
-        : throw new ChronikStartException($"{said.Full} = {said.Text}: must be none, requested or required");
+    private ClientCertificates Clients(string port)
+    {
+        if (keys.Find(port, ClientsName) is not { } key) return ClientCertificates.None;
+        bool isNumber = char.IsAsciiDigit(key.Text[0]); // Enum.TryParse would accept it.
+        if (!isNumber && Enum.TryParse(key.Text, ignoreCase: true, out ClientCertificates clients)) return clients;
+        throw new ChronikStartException($"{key.Full} = {key.Text}: must be none, requested or required");
+    }
 }

@@ -1,5 +1,6 @@
 namespace Chronik.Server.Configuration;
 
+/// <summary>Resolves the paths that a user writes in options and files.</summary>
 internal static class UserPath
 {
     /// <summary>

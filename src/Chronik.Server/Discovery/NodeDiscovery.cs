@@ -13,12 +13,12 @@ internal sealed class NodeDiscovery(
     DiscoverySettings settings, bool hasSeeds, Func<CancellationToken, Task<SrvAnswer>> ask, Action<IReadOnlyList<string>> found,
     ILogger log, TimeProvider time)
 {
-    private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(1); // Also for records that expire at once.
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1); // Also for records that expire at once.
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(1);
 
     private IReadOnlyList<string> _nodes = [];
-    private TimeSpan _retry = Shortest;
+    private TimeSpan _backoff = MinInterval;
     private string? _problem; // The last one logged; null after an answer.
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -26,7 +26,11 @@ internal sealed class NodeDiscovery(
     {
         try
         {
-            while (true) await Task.Delay(Take(await ask(stop).ConfigureAwait(false)), time, stop).ConfigureAwait(false);
+            while (true)
+            {
+                SrvAnswer answer = await ask(stop).ConfigureAwait(false);
+                await Task.Delay(Take(answer), time, stop).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException)
         {
@@ -41,17 +45,18 @@ internal sealed class NodeDiscovery(
         {
             if (problem != _problem) log.Say(LogLevel.Warning, $"{Key}: {problem}; the node {Fallback}, and keeps asking");
             _problem = problem;
-            TimeSpan wait = _retry;
-            _retry = TimeSpan.FromTicks(Math.Min(2 * _retry.Ticks, LongestRetry.Ticks));
+            TimeSpan wait = _backoff;
+            _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, MaxBackoff.Ticks));
             return wait;
         }
 
         if (_problem is not null || !answer.Nodes.SequenceEqual(_nodes))
             log.Say(LogLevel.Information, $"{Key}: DNS names {string.Join(", ", answer.Nodes)}");
         _nodes = answer.Nodes;
-        (_problem, _retry) = (null, Shortest);
+        _problem = null;
+        _backoff = MinInterval;
         found([.. _nodes.Select(ClusterSettings.AddressOf)]);
-        return answer.Ttl < Shortest ? Shortest : answer.Ttl > Longest ? Longest : answer.Ttl;
+        return TimeSpan.FromTicks(Math.Clamp(answer.Ttl.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
     }
 
     private string Key => $"{DiscoverySettings.NameKey} = {settings.Name}";

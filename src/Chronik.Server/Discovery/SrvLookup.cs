@@ -5,11 +5,13 @@ using DnsClient.Protocol;
 
 namespace Chronik.Server.Discovery;
 
+/// <summary>The result of one DNS query.</summary>
 /// <param name="Nodes">The nodes as HOST:PORT; empty after a failure.</param>
 /// <param name="Ttl">How long the answer is valid.</param>
 /// <param name="Problem">Why there are no nodes; null if there are some.</param>
 internal sealed record SrvAnswer(IReadOnlyList<string> Nodes, TimeSpan Ttl, string? Problem);
 
+/// <summary>Asks DNS for the SRV records that name the nodes.</summary>
 internal sealed class SrvLookup(DiscoverySettings settings)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);

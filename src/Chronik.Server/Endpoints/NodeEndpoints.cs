@@ -17,24 +17,24 @@ internal sealed class NodeEndpoints
 
     private const string ListenersKey = "chronik.kafka.listeners";
 
-    private readonly NodeEndpoint? _guarded;
-    private readonly NodeEndpoint? _encrypted;
-    private readonly bool _areLocal;
+    private readonly NodeEndpoint? _guarded; // The first Kafka listener that authenticates its clients.
+    private readonly NodeEndpoint? _encrypted; // The first Kafka listener with TLS.
+    private readonly bool _isKafkaLocal;
     private readonly bool _checksAcls;
     private readonly string _interBroker;
 
     public NodeEndpoints(ChronikOptions options)
     {
         NodeEndpoint[] kafka = [.. options.Kafka.Select(OfKafka)];
-        _guarded = Array.Find(kafka, one => one.NeedsProof);
-        _encrypted = Array.Find(kafka, one => one.IsEncrypted);
-        _areLocal = Array.TrueForAll(kafka, one => one.IsLocal);
+        _guarded = Array.Find(kafka, endpoint => endpoint.NeedsProof);
+        _encrypted = Array.Find(kafka, endpoint => endpoint.IsEncrypted);
+        _isKafkaLocal = Array.TrueForAll(kafka, endpoint => endpoint.IsLocal);
         _checksAcls = options.Gateway.Access.Mode == AccessMode.On;
         _interBroker = options.Gateway.InterBrokerListener;
-        Kafka = [.. kafka.Select(one => Judge(one, KafkaWeakness))];
-        Http = Judge(OfHttp(options.Http), HttpWeakness);
-        Nodes = options.Cluster is { } cluster ? Judge(OfNodes(cluster), NodesWeakness) : null;
-        Registry = options.Registry is { } registry ? Judge(OfRegistry(registry), MissingHttps) : null;
+        Kafka = [.. kafka.Select(endpoint => WithWarning(endpoint, KafkaWeakness))];
+        Http = WithWarning(OfHttp(options.Http), HttpWeakness);
+        Nodes = options.Cluster is { } cluster ? WithWarning(OfNodes(cluster), NodesWeakness) : null;
+        Registry = options.Registry is { } registry ? WithWarning(OfRegistry(registry), MissingHttps) : null;
         All = [.. Kafka, Http, .. new[] { Registry, Nodes }.OfType<NodeEndpoint>()];
     }
 
@@ -50,10 +50,11 @@ internal sealed class NodeEndpoints
     public IReadOnlyList<NodeEndpoint> All { get; }
 
     /// <summary>The table, a line for each endpoint. It is empty for a node that is all on loopback and has no security.</summary>
-    public IEnumerable<string> Table =>
-        All.All(one => one is { IsLocal: true, NeedsProof: false, IsEncrypted: false }) ? [] : All.Select(one => one.ToString());
+    public IEnumerable<string> Table => All.All(endpoint => endpoint is { IsLocal: true, NeedsProof: false, IsEncrypted: false })
+        ? []
+        : All.Select(endpoint => endpoint.ToString());
 
-    public IEnumerable<string> Warnings => All.Select(one => one.Warning).OfType<string>();
+    public IEnumerable<string> Warnings => All.Select(endpoint => endpoint.Warning).OfType<string>();
 
     /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
     public HttpAccessPolicy HttpPolicy => PolicyOf(Http);
@@ -64,7 +65,7 @@ internal sealed class NodeEndpoints
     private static ListenerSecurity SecurityOf(NodeEndpoint endpoint) =>
         new(endpoint.Port.Endpoint.Address, endpoint.Port.Info, endpoint.Port.Tls, endpoint.NeedsProof);
 
-    private static NodeEndpoint Judge(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
+    private static NodeEndpoint WithWarning(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
         !endpoint.IsLocal && weaknessOf(endpoint) is { } weakness
             ? endpoint with { Warning = $"the endpoint {endpoint.Name} at {endpoint.Port.Text} {weakness}" }
             : endpoint;
@@ -105,7 +106,7 @@ internal sealed class NodeEndpoints
         string? proof = _guarded is null ? CertificateFor(port) : "the login or certificate of a Kafka client";
         NodeEndpoint registry = new("registry", port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
         bool needsTls = _checksAcls || _guarded is not null || Kafka.All(kafka => kafka.IsEncrypted);
-        return _areLocal || (needsTls && !registry.IsEncrypted) ? registry with { IsLocal = true } : registry;
+        return _isKafkaLocal || (needsTls && !registry.IsEncrypted) ? registry with { IsLocal = true } : registry;
     }
 
     private string? KafkaWeakness(NodeEndpoint kafka)
@@ -136,7 +137,7 @@ internal sealed class NodeEndpoints
                 + $"set chronik.kafka.acls = on, or {advice}";
         }
 
-        if (obeysAnybody && _areLocal)
+        if (obeysAnybody && _isKafkaLocal)
             return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {advice}";
         return MissingHttps(http);
     }
@@ -148,7 +149,7 @@ internal sealed class NodeEndpoints
     private string? NodesWeakness(NodeEndpoint nodes)
     {
         if (nodes.NeedsProof) return SharedAuthority(nodes);
-        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _areLocal || _checksAcls;
+        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _isKafkaLocal || _checksAcls;
         return isKafkaProtected
             ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice} "
                 + "(in a running cluster first accept, then send)"

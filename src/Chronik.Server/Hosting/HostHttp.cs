@@ -50,8 +50,11 @@ internal sealed class HostHttp
         _logins.ForEach(logins => logins.Begin(services));
     }
 
-    public Task RespondAsync(HttpContext context) =>
-        (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort) ? _console : _registry).RespondAsync(context);
+    public Task RespondAsync(HttpContext context)
+    {
+        if (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort)) return _console.RespondAsync(context);
+        return _registry.RespondAsync(context);
+    }
 
     /// <summary>All families of routes. A new one needs a line here.</summary>
     private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)

@@ -30,10 +30,10 @@ internal sealed class HostPorts
     /// <exception cref="ChronikStartException">An address is not available.</exception>
     public HostPorts(ChronikOptions options, int maxFrameBytes, LineLoggerProvider logs, OpenFiles files, WaitingClients clients)
     {
-        foreach (Listener listener in options.Kafka.Concat(options.HttpPorts)) Try(listener);
+        foreach (Listener listener in options.Kafka.Concat(options.HttpPorts)) RequireFree(listener);
         ILogger log = logs.CreateLogger("chronik");
         Certificates = new NodeCertificates(options, log);
-        if (options.Cluster is { } cluster) Try(cluster.Listener);
+        if (options.Cluster is { } cluster) RequireFree(cluster.Listener);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.SetMinimumLevel(options.LogLevel).AddProvider(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
@@ -140,7 +140,7 @@ internal sealed class HostPorts
     }
 
     /// <summary>Binds an address for a moment. Kestrel would not say which of several addresses failed.</summary>
-    private static void Try(Listener listener)
+    private static void RequireFree(Listener listener)
     {
         try
         {

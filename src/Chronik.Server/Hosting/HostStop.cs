@@ -12,22 +12,22 @@ internal sealed class HostStop(ILogger log)
 {
     private static readonly TimeSpan ClientsGrace = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan ActorsGrace = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LeftoversGrace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DisposeGrace = TimeSpan.FromSeconds(2);
 
     // After a transfer, clients that still ask this node learn who leads now.
-    private static readonly TimeSpan Farewell = TimeSpan.FromMilliseconds(200);
-    private const int KeptNamed = 5;
+    private static readonly TimeSpan RedirectGrace = TimeSpan.FromMilliseconds(200);
+    private const int MaxNamed = 5;
 
     /// <summary>Transfers this node's leaderships to other nodes.</summary>
     public async Task TransferLeadershipsAsync(ChronikNode node)
     {
         TransferReport report = await node.TransferLeadershipsAsync((left, all) =>
             log.Say(LogLevel.Information, $"stopping: {all - left} of {all} leaderships are transferred")).ConfigureAwait(false);
-        string named = string.Join("; ", report.Kept.Take(KeptNamed).Concat(report.Kept.Count > KeptNamed ? ["..."] : []));
+        string named = string.Join("; ", report.Kept.Take(MaxNamed).Concat(report.Kept.Count > MaxNamed ? ["..."] : []));
         string kept = report.Kept.Count == 0 ? "" : $", {report.Kept.Count} not: {named}";
         string took = report.Took.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
         log.Say(LogLevel.Information, $"stopping: {report.Moved} leaderships were transferred in {took} s{kept}");
-        if (report.Moved > 0) await Task.Delay(Farewell).ConfigureAwait(false);
+        if (report.Moved > 0) await Task.Delay(RedirectGrace).ConfigureAwait(false);
     }
 
     /// <summary>Closes connections, copies the last records to the object store, and then stops the actors.</summary>
@@ -45,24 +45,25 @@ internal sealed class HostStop(ILogger log)
             using (CancellationTokenSource grace = new(ActorsGrace))
             {
                 Task stopped = app.StopAsync(grace.Token);
-                await Task.WhenAny(stopped, Task.Delay(ActorsGrace + LeftoversGrace, CancellationToken.None)).ConfigureAwait(false);
-                if (stopped.IsCompleted && system is not { WhenTerminated.IsCompleted: false }) await stopped.ConfigureAwait(false);
+                await Task.WhenAny(stopped, Task.Delay(ActorsGrace + DisposeGrace, CancellationToken.None)).ConfigureAwait(false);
+                bool haveEnded = stopped.IsCompleted && (system is null || system.WhenTerminated.IsCompleted);
+                if (haveEnded) await stopped.ConfigureAwait(false);
                 else log.Say(LogLevel.Warning, $"stopping: the actors did not end in {ActorsGrace.TotalSeconds} s");
             }
         }
         finally
         {
             // Disposing of an actor system waits until its actors have stopped, without a limit.
-            await Task.Run(() => app.DisposeAsync().AsTask()).WaitAsync(LeftoversGrace).ConfigureAwait(false);
+            await Task.Run(() => app.DisposeAsync().AsTask()).WaitAsync(DisposeGrace).ConfigureAwait(false);
         }
     }
 
     /// <summary>Runs one step of the stop. A failure is only logged, so that the other steps run and the data folder is unlocked.</summary>
-    public async Task AttemptAsync(Func<Task> part)
+    public async Task AttemptAsync(Func<Task> step)
     {
         try
         {
-            await part().ConfigureAwait(false);
+            await step().ConfigureAwait(false);
         }
         catch (Exception e)
         {

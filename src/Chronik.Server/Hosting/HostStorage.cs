@@ -16,15 +16,18 @@ internal static class HostStorage
     public static NodeStorage Open(
         ChronikOptions options, StorageOptions storageOptions, IDisk disk, TimeProvider time, BufferPool buffers, ILogger log)
     {
-        long said = Stopwatch.GetTimestamp();
+        long loggedAt = Stopwatch.GetTimestamp();
         try
         {
             NodeStorage storage = OpenFolder();
             if (disk is FileDisk) PrivateFolders.Close(storageOptions.DataDirectory, text => log.Say(LogLevel.Warning, text));
             if (storage.Identity.IsTakingOver)
             {
-                (string? old, string taken) = (storage.Identity.Predecessor, storage.Identity.ClusterId);
+                string? old = storage.Identity.Predecessor;
+                string taken = storage.Identity.ClusterId;
                 log.Say(LogLevel.Warning, $"this node takes over cluster {old}, as cluster {taken}");
+
+                // Each step reads the writes of the step before, so the storage is opened again in between.
                 using (storage) TakeOverWrites.KeepFilled(storage);
                 TakeOverPlan plan;
                 using (NodeStorage filled = OpenFolder()) plan = TakeOverWrites.AddMissing(filled);
@@ -47,8 +50,8 @@ internal static class HostStorage
 
             NodeStorage OpenFolder() => NodeStorage.Open(storageOptions, options.NodeId, null, disk, buffers, time, step =>
             {
-                if (Stopwatch.GetElapsedTime(said) <= ProgressInterval) return;
-                said = Stopwatch.GetTimestamp();
+                if (Stopwatch.GetElapsedTime(loggedAt) <= ProgressInterval) return;
+                loggedAt = Stopwatch.GetTimestamp();
                 log.Say(LogLevel.Information, $"reading the write-ahead log, {step.BytesRead >> 20} of {step.BytesTotal >> 20} MiB");
             });
         }

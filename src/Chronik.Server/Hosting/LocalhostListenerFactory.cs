@@ -34,11 +34,15 @@ internal sealed class LocalhostListenerFactory(IConnectionListenerFactory inner,
         }
     }
 
-    private bool NeedsSecond(IPEndPoint bound) => (bound.Address.Equals(IPAddress.Loopback) || bound.Address.Equals(IPAddress.Any))
-        && !configured.Any(other => other.Port == bound.Port
-            && (other.Address.Equals(IPAddress.IPv6Loopback) || other.Address.Equals(IPAddress.IPv6Any)));
+    private bool NeedsSecond(IPEndPoint bound)
+    {
+        bool answersAtLoopback = bound.Address.Equals(IPAddress.Loopback) || bound.Address.Equals(IPAddress.Any);
+        return answersAtLoopback && !configured.Any(other => other.Port == bound.Port && CoversV6Loopback(other.Address));
 
-    /// <summary>Kestrel accepts one connection at a time.</summary>
+        static bool CoversV6Loopback(IPAddress address) => address.Equals(IPAddress.IPv6Loopback) || address.Equals(IPAddress.IPv6Any);
+    }
+
+    /// <summary>Accepts from both listeners. It needs no lock, because Kestrel accepts one connection at a time.</summary>
     private sealed class Pair(IConnectionListener v4, IConnectionListener v6) : IConnectionListener
     {
         private Task<ConnectionContext?>? _nextV4;
@@ -77,7 +81,8 @@ internal sealed class LocalhostListenerFactory(IConnectionListenerFactory inner,
         private async Task<ConnectionContext?> AcceptV6Async(CancellationToken cancellationToken)
         {
             if (await v6.AcceptAsync(cancellationToken).ConfigureAwait(false) is not { } connection) return null;
-            (connection.LocalEndPoint, connection.RemoteEndPoint) = (AsV4(connection.LocalEndPoint), AsV4(connection.RemoteEndPoint));
+            connection.LocalEndPoint = AsV4(connection.LocalEndPoint);
+            connection.RemoteEndPoint = AsV4(connection.RemoteEndPoint);
             return connection;
         }
     }

@@ -14,9 +14,9 @@ namespace Chronik.Server.Logging;
 /// </remarks>
 internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    private const int Few = 5;
-    private const int Named = 3;
-    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);
+    private const int MaxSingleLines = 5;
+    private const int MaxNamedPartitions = 3;
+    private static readonly TimeSpan GatherTime = TimeSpan.FromSeconds(1);
 
     private readonly ILoggerFactory _factory = DependencyResolver.For(Context.System).Resolver.GetService<ILoggerFactory>();
     private readonly LogFilterEvaluator _filter = Context.System.Settings.LogFilter;
@@ -57,11 +57,12 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
         || (logged.Message is LogMessage template && template.Format.Contains("gated for", StringComparison.Ordinal));
 
     /// <summary>The partition that the text of an event begins with; null if there is none.</summary>
-    private static string? PartitionOf(LogEvent logged) =>
-        logged.Message is LogMessage template && template.Format.StartsWith("{0}", StringComparison.Ordinal)
-        && template.Parameters().FirstOrDefault() is TopicPartition or PartitionId
-            ? template.Parameters().First().ToString()
-            : null;
+    private static string? PartitionOf(LogEvent logged)
+    {
+        if (logged.Message is not LogMessage template || !template.Format.StartsWith("{0}", StringComparison.Ordinal)) return null;
+        object? first = template.Parameters().FirstOrDefault();
+        return first is TopicPartition or PartitionId ? first.ToString() : null;
+    }
 
     private void Gather(string template, LogEvent logged)
     {
@@ -73,18 +74,18 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
 
         _waiting.Add(template, [logged]);
         IActorRef self = Self;
-        _ = Task.Delay(Moment).ContinueWith(_ => self.Tell(template, ActorRefs.NoSender), TaskScheduler.Default);
+        _ = Task.Delay(GatherTime).ContinueWith(_ => self.Tell(template, ActorRefs.NoSender), TaskScheduler.Default);
     }
 
     private void Write(List<LogEvent> events)
     {
-        if (events.Count <= Few)
+        if (events.Count <= MaxSingleLines)
         {
             foreach (LogEvent logged in events) Write(logged);
             return;
         }
 
-        string names = string.Join(", ", events.Select(PartitionOf).Distinct().Skip(1).Take(Named));
+        string names = string.Join(", ", events.Select(PartitionOf).Distinct().Skip(1).Take(MaxNamedPartitions));
         Write(events[0], $" (and {events.Count - 1} more like this: {names}, ...)");
     }
 

@@ -4,5 +4,5 @@ namespace Chronik.Server.Logging;
 internal static class LogText
 {
     public static void Say(this ILogger log, LogLevel level, string text, Exception? cause = null) =>
-        log.Log(level, default, text, cause, static (said, _) => said);
+        log.Log(level, default, text, cause, static (state, _) => state);
 }

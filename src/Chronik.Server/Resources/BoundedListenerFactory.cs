@@ -8,8 +8,8 @@ namespace Chronik.Server.Resources;
 /// comes too late in a burst: hundreds of connections are open by then, and the .NET runtime ends a process that cannot open a file.
 /// </summary>
 /// <param name="inner">Creates the real listeners.</param>
-/// <param name="most">The current limit of connections to all ports together.</param>
-internal sealed class BoundedListenerFactory(IConnectionListenerFactory inner, Func<int> most) : IConnectionListenerFactory
+/// <param name="limit">The current limit of connections to all ports together.</param>
+internal sealed class BoundedListenerFactory(IConnectionListenerFactory inner, Func<int> limit) : IConnectionListenerFactory
 {
     private int _open;
 
@@ -20,7 +20,7 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory inner, F
     {
         while (await listener.AcceptAsync(cancellationToken).ConfigureAwait(false) is { } connection)
         {
-            if (Interlocked.Increment(ref _open) <= most())
+            if (Interlocked.Increment(ref _open) <= limit())
             {
                 connection.ConnectionClosed.UnsafeRegister(_ => Interlocked.Decrement(ref _open), null);
                 return connection;

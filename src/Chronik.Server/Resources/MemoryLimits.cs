@@ -4,6 +4,7 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Resources;
 
+/// <summary>Fits the configured memory limits to the memory that the process has.</summary>
 internal static class MemoryLimits
 {
     /// <summary>

@@ -12,8 +12,8 @@ internal sealed class OpenFiles(int limit, IDisk disk)
 {
     private const int Program = 288; // Mostly libraries; also the write-ahead log, and connections to other nodes.
     private const int PerPartition = 2; // The active segment and its index.
-    private const int Leaving = 16; // Refused connections that are being closed.
-    private const int Kept = 64; // Always reserved for clients.
+    private const int Closing = 16; // Refused connections that are being closed.
+    private const int ClientReserve = 64; // Always reserved for clients.
 
     public int Limit => limit;
 
@@ -25,13 +25,13 @@ internal sealed class OpenFiles(int limit, IDisk disk)
     /// one, and every partition waits until it gets it.
     /// </summary>
     /// <param name="clients">The number of client connections.</param>
-    public int ForStorage(long clients) => (int)Math.Max(1, Shared - Math.Max(clients, Math.Min(Kept, Shared / 4)));
+    public int ForStorage(long clients) => (int)Math.Max(1, Shared - Math.Max(clients, Math.Min(ClientReserve, Shared / 4)));
 
     /// <summary>How many client connections are allowed now. A quarter of the shared files is reserved for the storage.</summary>
     public int ForClients => Math.Max(1, Shared - Math.Max(disk.OpenFiles, Shared / 4));
 
     /// <summary>How many connections are allowed now on all ports together, including those that are being refused.</summary>
-    public int ForPorts => ForClients + HttpConnections + Leaving;
+    public int ForPorts => ForClients + HttpConnections + Closing;
 
     private int Shared => Math.Max(4, limit - Program - HttpConnections);
 

@@ -27,7 +27,7 @@ internal static class HoconMerge
         }
         else
         {
-            target.Members[key] = Deferred(value, Behind(existing, value.Previous));
+            target.Members[key] = Deferred(value, ChainOnto(existing, value.Previous));
         }
     }
 
@@ -64,7 +64,8 @@ internal static class HoconMerge
                     merged = merged is null ? child : Merge(merged, child);
                     break;
                 case HoconList list:
-                    (chained ??= new HoconList()).Items.AddRange(list.Items);
+                    chained ??= new HoconList();
+                    chained.Items.AddRange(list.Items);
                     break;
                 case HoconText { IsBlank: false }:
                     hasText = true;
@@ -72,8 +73,8 @@ internal static class HoconMerge
             }
         }
 
-        if ((merged is null ? 0 : 1) + (chained is null ? 0 : 1) + (hasText ? 1 : 0) > 1)
-            throw error("an object, a list and text cannot be joined in one value");
+        int kinds = (merged is null ? 0 : 1) + (chained is null ? 0 : 1) + (hasText ? 1 : 0);
+        if (kinds > 1) throw error("an object, a list and text cannot be joined in one value");
         if (merged is not null) value.Become(merged);
         else if (chained is not null) value.Become(chained);
     }
@@ -92,8 +93,9 @@ internal static class HoconMerge
         return copy;
     }
 
-    private static HoconValue Behind(HoconValue existing, HoconValue? previous) =>
-        previous is null ? existing : Deferred(previous, Behind(existing, previous.Previous));
+    /// <summary>Copies a chain of previous values, and adds the existing value as the oldest.</summary>
+    private static HoconValue ChainOnto(HoconValue existing, HoconValue? previous) =>
+        previous is null ? existing : Deferred(previous, ChainOnto(existing, previous.Previous));
 
     private static HoconValue Deferred(HoconValue value, HoconValue previous) =>
         new([.. value.Pieces], value.Place) { Previous = previous, State = HoconState.Deferred };

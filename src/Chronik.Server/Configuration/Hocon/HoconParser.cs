@@ -170,7 +170,7 @@ internal sealed partial class HoconParser
         List<string> path = ParsePath("a key", start);
         int keyEnd = _position;
         SkipBlank();
-        bool appends = Current == '+' && _position + 1 < _text.Length && _text[_position + 1] == '=';
+        bool appends = AtAppend();
         if (appends) _position += 2;
         else if (Current is '=' or ':') _position++;
         else if (Current != '{')
@@ -429,7 +429,11 @@ internal sealed partial class HoconParser
         if (++_depth > MaxDepth) throw Error(_position - 1, $"more than {MaxDepth} levels of braces and brackets");
     }
 
-    private string Found() => AtEnd ? "the end of the text" : AtLineEnd() ? "the end of the line" : $"'{Current}'";
+    private string Found()
+    {
+        if (AtEnd) return "the end of the text";
+        return AtLineEnd() ? "the end of the line" : $"'{Current}'";
+    }
 
     private string FoundAfter(int position)
     {

@@ -1,5 +1,6 @@
 namespace Chronik.Server.Configuration.Hocon;
 
+/// <summary>A HOCON text, with its file's name and the means to resolve its includes and substitutions.</summary>
 /// <param name="text">The text to parse. It may have the line ends of any system.</param>
 internal sealed class HoconSource(string text)
 {
