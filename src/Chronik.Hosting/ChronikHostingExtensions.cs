@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Hosting;
 
-/// <summary>Runs a Kafka-compatible broker in the process of an Akka.NET application, or connects to a remote cluster.</summary>
+/// <summary>Runs a Kafka-compatible broker in the process of an Akka.NET application, or connects to an external cluster.</summary>
 public static class ChronikHostingExtensions
 {
     /// <summary>
@@ -138,7 +138,7 @@ public static class ChronikHostingExtensions
         return services.AddSingleton<IHostedService>(provider => new QueueService<T>(provider, bootstrapServers, share, options, handler));
     }
 
-    /// <summary>The address of the hosted broker or the remote cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
+    /// <summary>The address of the hosted broker or the external cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
     /// <param name="system">The application's actor system. It must have started.</param>
     public static string ChronikBootstrapServers(this ActorSystem system) => IActorCluster.Of(system).BootstrapServers;
 }

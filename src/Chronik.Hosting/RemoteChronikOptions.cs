@@ -49,7 +49,9 @@ public sealed class RemoteChronikOptions
     /// <exception cref="ChronikStartException">An option is not understood, or needs another one.</exception>
     internal void Check(string bootstrapServers)
     {
-        if (User is null != Password is null) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
+        bool hasUser = User is not null;
+        bool hasPassword = Password is not null;
+        if (hasUser != hasPassword) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
         if (SaslMechanism is not (SaslClient.Sha512 or SaslClient.Sha256 or SaslClient.Plain))
             throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism}: use SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.");
         if (!Tls && (CaPem is not null || ClientCertificate is not null))

@@ -10,8 +10,8 @@ internal sealed class ClientHealth
     /// <summary>Retries for this long count as a failure. An election is shorter.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    // An application that is not ready gets no requests, so no write could prove that it works again.
-    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
+    // Failures expire: an application that is not ready gets no requests, so no write could prove that it works again.
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<(string Topic, int? Partition), Problem> _writes = new();
     private volatile Problem? _read;
@@ -28,18 +28,26 @@ internal sealed class ClientHealth
     public void ReadFailed(string problem) => _read = new(problem);
 
     /// <param name="topic">Null for any.</param>
-    public string? WhyWritesFail(string? topic = null) =>
-        _writes.FirstOrDefault(one => (topic is null || one.Key.Topic == topic) && !one.Value.End.HasPassed).Value?.Text;
+    public string? WhyWritesFail(string? topic = null)
+    {
+        foreach (((string failedTopic, _), Problem problem) in _writes)
+        {
+            bool isAskedFor = topic is null || failedTopic == topic;
+            if (isAskedFor && !problem.Expiry.HasPassed) return problem.Text;
+        }
+
+        return null;
+    }
 
     /// <summary>Null if nothing has failed.</summary>
     public HealthCheckResult? FindProblem()
     {
         if (WhyWritesFail() is { } problem) return HealthCheckResult.Unhealthy($"writes fail: {problem}");
-        return _read is { End.HasPassed: false } read ? HealthCheckResult.Degraded(read.Text) : null;
+        return _read is { Expiry.HasPassed: false } read ? HealthCheckResult.Degraded(read.Text) : null;
     }
 
     private sealed record Problem(string Text)
     {
-        public Deadline End { get; } = Deadline.In(Memory);
+        public Deadline Expiry { get; } = Deadline.In(Retention);
     }
 }

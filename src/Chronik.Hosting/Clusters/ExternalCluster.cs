@@ -63,7 +63,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
             MetadataResponse.MetadataResponseTopic topic = await connections.TopicAsync(name).ConfigureAwait(false);
             return new TopicInfo(name, topic.Partitions.Count)
             {
-                Leaders = topic.Partitions.ToDictionary(one => one.PartitionIndex, one => one.LeaderId),
+                Leaders = topic.Partitions.ToDictionary(partition => partition.PartitionIndex, partition => partition.LeaderId),
             };
         }
         catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition)

@@ -10,22 +10,30 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;
 
-/// <summary>Connects an application to the brokers of a remote cluster. Thread-safe.</summary>
+/// <summary>Connects an application to the brokers of an external cluster. Thread-safe.</summary>
 internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptions options) : IDialer
 {
-    private readonly ConcurrentDictionary<int, string> _named = new();
+    private readonly ConcurrentDictionary<int, string> _advertised = new();
     private readonly ClientTls _tls = new(TrustedIn(options.CaPem), CertificateOf(options), nameof(options.CaPem));
 
     public Action<string>? Warn { get; set; }
 
-    /// <summary>Has the named brokers, too, as all bootstrap servers may be lost. Shuffled, so a retry avoids a silent broker.</summary>
-    public IEnumerable<string> First => BrokerSocket.Split(bootstrapServers).Union(_named.Values).Shuffle();
+    /// <summary>
+    /// The bootstrap servers, and the brokers from earlier metadata, because all bootstrap servers may be down. Shuffled, so that a retry
+    /// avoids a broker that does not answer.
+    /// </summary>
+    public IEnumerable<string> First => BrokerSocket.Split(bootstrapServers).Union(_advertised.Values).Shuffle();
 
     public string AdviceForFirst => "Check the bootstrap servers, and the options for TLS and the login.";
 
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
-    public string AddressOf(int id, string host, int port) => _named[id] = $"{host}:{port}";
+    public string AddressOf(int id, string host, int port)
+    {
+        string address = $"{host}:{port}";
+        _advertised[id] = address;
+        return address;
+    }
 
     public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
@@ -61,8 +69,8 @@ internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptio
         }
     }
 
-    private static SslStreamCertificateContext? CertificateOf(RemoteChronikOptions options) => options.ClientCertificate is { } own
-        ? SslStreamCertificateContext.Create(own, options.ClientCertificateChain, offline: true)
+    private static SslStreamCertificateContext? CertificateOf(RemoteChronikOptions options) => options.ClientCertificate is { } certificate
+        ? SslStreamCertificateContext.Create(certificate, options.ClientCertificateChain, offline: true)
         : null;
 
     private async Task<Stream> SecureAsync(Socket socket, string host, CancellationToken stop)

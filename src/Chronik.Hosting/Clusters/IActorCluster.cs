@@ -49,5 +49,5 @@ internal interface IActorCluster
     Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name);
 
     private static IActorCluster? Find(ActorSystem system) =>
-        system.TryGetExtension(out ExternalCluster? remote) ? remote : HostedBroker.Find(system);
+        system.TryGetExtension(out ExternalCluster? external) ? external : HostedBroker.Find(system);
 }

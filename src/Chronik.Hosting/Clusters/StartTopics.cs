@@ -24,7 +24,7 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
             try
             {
                 // Looks first, because a user may be allowed to use a topic, but not to create it.
-                if (await ExistsAsync(cluster, topic)) await CompareAsync(cluster, topic, warn);
+                if (await ExistsAsync(cluster, topic)) await WarnOfOtherSettingsAsync(cluster, topic, warn);
                 else await cluster.RetryAsync(topic, () => CreateAsync(cluster, topic), message => message);
             }
             catch (ClientException e)
@@ -43,14 +43,17 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
     private async Task<(string?, KafkaError)> CreateAsync(KafkaCluster cluster, string topic)
     {
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
-            cluster, [topic], topics[topic], TopicChanges.Default, SettingsOf(topic).Select(one => (one.Key, one.Value))))[0];
+            cluster, [topic], topics[topic], TopicChanges.Default, SettingsOf(topic).Select(setting => (setting.Key, setting.Value))))[0];
         KafkaError error = (KafkaError)result.ErrorCode;
         if (error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) return (result.ErrorMessage, error);
-        return (null, Refusal.OfLeader((await cluster.MetadataAsync([topic])).Topics[0].ErrorCode)); // This broker may not know it yet.
+
+        // The broker that answers may not know the new topic yet. The caller retries until it does.
+        MetadataResponse metadata = await cluster.MetadataAsync([topic]);
+        return (null, Refusal.OfLeader(metadata.Topics[0].ErrorCode));
     }
 
     // An operator may have changed a setting on purpose, so it stays.
-    private async Task CompareAsync(KafkaCluster cluster, string topic, Action<string> warn)
+    private async Task WarnOfOtherSettingsAsync(KafkaCluster cluster, string topic, Action<string> warn)
     {
         if (SettingsOf(topic).Count == 0) return;
         try

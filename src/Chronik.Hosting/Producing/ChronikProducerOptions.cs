@@ -9,7 +9,9 @@ public sealed record ChronikProducerOptions
     private const string Java = "murmur2_random";
     private const string Librdkafka = "consistent_random";
 
-    /// <summary>none, gzip, snappy, lz4 or zstd. With null, a remote producer follows the topic's compression.type.</summary>
+    /// <summary>
+    /// none, gzip, snappy, lz4 or zstd. With null, a producer for an external cluster follows the topic's compression.type.
+    /// </summary>
     /// <exception cref="ArgumentException">There is no such codec.</exception>
     public string? Compression
     {

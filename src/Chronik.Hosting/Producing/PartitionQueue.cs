@@ -8,69 +8,80 @@ namespace Chronik.Hosting;
 /// A producer's records for one partition, in order. A broker refuses a whole batch for one bad record. The others are then sent again,
 /// in smaller batches until the bad one is found.
 /// </summary>
+/// <remarks>From oldest to newest, the records are in the batch in flight, requeued after a refusal, or waiting.</remarks>
 internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealth health)
 {
     private const int RecordsMax = 1 << 20;
 
     private readonly List<PendingRecord<T>> _batch = [];
-    private readonly Stack<PendingRecord<T>> _returned = new(); // These come before the waiting ones.
+    private readonly Stack<PendingRecord<T>> _requeued = new(); // These come before the waiting ones.
     private readonly Queue<PendingRecord<T>> _waiting = new();
     private int _batchLimit = RecordsMax;
-    private bool _mayReturnedBeWritten;
+    private bool _requeuedMayBeWritten;
     private long? _failingSince;
 
-    public bool IsEmpty => _batch.Count + _returned.Count + _waiting.Count == 0;
+    public bool IsEmpty => _batch.Count + _requeued.Count + _waiting.Count == 0;
 
     /// <summary>True if retries have lasted for longer than an election.</summary>
     public bool IsStuck => _failingSince is { } since && Stopwatch.GetElapsedTime(since) > ClientHealth.Patience;
 
-    public IEnumerable<PendingRecord<T>> All => _batch.Concat(_returned).Concat(_waiting);
+    public IEnumerable<PendingRecord<T>> All => _batch.Concat(_requeued).Concat(_waiting);
 
     public void Add(PendingRecord<T> record) => _waiting.Enqueue(record);
 
     /// <summary>Moves records into the producer's batch.</summary>
     public void Fill(IdempotentProducer producer)
     {
-        while (_batch.Count < _batchLimit && (_returned.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
+        while (_batch.Count < _batchLimit && (_requeued.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
         {
             if (!producer.TryAdd(partition, next.Record, next.ArrivedAt)) return;
-            _batch.Add(_returned.Count > 0 ? _returned.Pop() : _waiting.Dequeue());
+            _batch.Add(_requeued.Count > 0 ? _requeued.Pop() : _waiting.Dequeue());
         }
     }
 
     public void Settle(BatchResult result)
     {
-        _failingSince = result.Outcome == BatchOutcome.Retrying ? _failingSince ?? Stopwatch.GetTimestamp() : null;
-        if (IsStuck) health.WriteFailed(topic, partition, ProblemOf(result));
-        if (result.Outcome == BatchOutcome.Retrying) return;
+        if (result.Outcome == BatchOutcome.Retrying)
+        {
+            _failingSince ??= Stopwatch.GetTimestamp();
+            if (IsStuck) health.WriteFailed(topic, partition, ProblemOf(result));
+            return;
+        }
+
+        _failingSince = null;
         if (result.Outcome == BatchOutcome.Written) Confirm(result.Offset);
-        else if (result is { IsAboutRecords: true, MayResend: true, Count: > 1 }) ReturnGoodRecords(result);
+        else if (result is { IsAboutRecords: true, MayResend: true, Count: > 1 }) RequeueGoodRecords(result);
         else FailBatch(result);
         _batch.Clear();
     }
 
     private void Confirm(long offset)
     {
-        _mayReturnedBeWritten = false;
+        _requeuedMayBeWritten = false;
         health.Written(topic, partition);
         for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(new Produced(partition, offset < 0 ? -1 : offset + i));
         _batchLimit = Math.Min(RecordsMax, 2 * _batchLimit);
     }
 
-    private void ReturnGoodRecords(BatchResult result)
+    private void RequeueGoodRecords(BatchResult result)
     {
-        _mayReturnedBeWritten = result.WasSentBefore;
+        _requeuedMayBeWritten = result.WasSentBefore;
         _batchLimit = _batch.Count / 2;
         for (int i = _batch.Count - 1; i >= 0; i--)
         {
             if (i == result.BadRecord) Fail([_batch[i]], result);
-            else _returned.Push(_batch[i]);
+            else _requeued.Push(_batch[i]);
         }
     }
 
     private void FailBatch(BatchResult result)
     {
-        while (_mayReturnedBeWritten && !result.MayResend && _returned.TryPop(out PendingRecord<T>? doubtful)) _batch.Add(doubtful);
+        // Requeued records that may be in the log already fail, too, if sending them again could duplicate them.
+        if (_requeuedMayBeWritten && !result.MayResend)
+        {
+            while (_requeued.TryPop(out PendingRecord<T>? record)) _batch.Add(record);
+        }
+
         Fail(_batch, result);
     }
 
@@ -83,6 +94,9 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
         foreach (PendingRecord<T> record in records) record.Fail(reason, result.Error == KafkaError.None ? null : $"{result.Error}");
     }
 
-    private string ProblemOf(BatchResult result) =>
-        $"{topic}-{partition}: {(result.IsConnectionLost ? result.Message : $"{result.Error}. {result.Message}".TrimEnd())}";
+    private string ProblemOf(BatchResult result)
+    {
+        string? cause = result.IsConnectionLost ? result.Message : $"{result.Error}. {result.Message}".TrimEnd();
+        return $"{topic}-{partition}: {cause}";
+    }
 }

@@ -12,6 +12,7 @@ namespace Chronik.Hosting;
 /// Passes records to an <see cref="IdempotentProducer"/>, and tells each sender the result. Records that arrive while the producer sends
 /// wait here for the next request.
 /// </summary>
+/// <remarks>A record passes three queues: unserialized, unassigned (it has no partition yet), and that of its partition.</remarks>
 internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     where T : class
 {
@@ -34,15 +35,15 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private readonly ChronikProducerOptions _options;
     private readonly Traces _traces;
     private readonly Queue<PendingRecord<T>> _unserialized = new();
-    private readonly Queue<PendingRecord<T>> _arrived = new(); // These have no partition yet.
+    private readonly Queue<PendingRecord<T>> _unassigned = new(); // These have no partition yet.
     private readonly Dictionary<int, PartitionQueue<T>> _partitions = [];
     private readonly CancellationTokenSource _stop = new();
-    private long? _foundAt; // When the topic was looked up. Null after a failure, because the leaders may have changed.
+    private long? _metadataAt; // When the topic was looked up. Null after a failure, because the leaders may have changed.
     private KafkaCluster? _connections;
     private IdempotentProducer? _producer;
-    private IActorRef? _flushing;
+    private IActorRef? _flushRequester;
     private bool _isSending; // Nothing may touch the producer meanwhile.
-    private uint _turn; // Chooses the partition of records without a key. Changes with each request.
+    private uint _roundRobin; // Chooses the partition of records without a key. Changes with each request.
 
     public ProducerActor(string topic, ChronikProducerOptions options)
     {
@@ -58,12 +59,12 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
             EndSerializing(done.Failure);
             Serialize();
         });
-        Receive<Flush>(_ => _flushing = Sender);
+        Receive<Flush>(_ => _flushRequester = Sender);
         Receive<Sent>(sent => sent.Producer == _producer, sent =>
         {
             _isSending = false;
             foreach (BatchResult result in sent.Results) Settle(result);
-            if (sent.Results.Any(MayHaveOldMetadata)) _foundAt = null;
+            if (sent.Results.Any(MayHaveOldMetadata)) _metadataAt = null;
             if (_cluster.IsStopping && sent.Results.Any(result => result.IsConnectionLost))
                 FailAll(new IOException($"{_topic}: the broker has stopped; the record may be written or not"));
             Send();
@@ -71,14 +72,14 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         Receive<TopicFound>(found => found.Connections == _connections, found =>
         {
             _isSending = false;
-            _foundAt = Stopwatch.GetTimestamp();
+            _metadataAt = Stopwatch.GetTimestamp();
             SendTo(found.Topic);
         });
         Receive<SendFailed>(failed => failed.Connections == _connections, failed =>
         {
             _isSending = false;
-            string doubt = _partitions.Count > 0 ? "; the record may be written or not" : "";
-            FailWrites(new IOException($"{_topic}: {failed.Reason.Message}{doubt}", failed.Reason));
+            string warning = _partitions.Count > 0 ? "; the record may be written or not" : "";
+            FailWrites(new IOException($"{_topic}: {failed.Reason.Message}{warning}", failed.Reason));
         });
         Receive<ISendResult>(_ => { });
         Receive<BackoffOver>(_ => Send());
@@ -92,9 +93,9 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     protected override bool AroundReceive(Receive receive, object message)
     {
         bool isHandled = base.AroundReceive(receive, message);
-        if (_flushing is null || _unserialized.Count + _arrived.Count + _partitions.Count > 0) return isHandled;
-        _flushing.Tell(Done.Instance);
-        _flushing = null;
+        if (_flushRequester is null || _unserialized.Count + _unassigned.Count + _partitions.Count > 0) return isHandled;
+        _flushRequester.Tell(Done.Instance);
+        _flushRequester = null;
         return isHandled;
     }
 
@@ -143,23 +144,24 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private void EndSerializing(Exception? failure)
     {
         PendingRecord<T> record = _unserialized.Dequeue();
-        if (failure is null) _arrived.Enqueue(record);
+        if (failure is null) _unassigned.Enqueue(record);
         else record.Fail(failure);
-        if (record.Request.Partition >= _producer?.Topic.PartitionCount) _foundAt = null; // The partition may be a new one.
+        if (record.Request.Partition >= _producer?.Topic.PartitionCount) _metadataAt = null; // The partition may be a new one.
     }
 
     /// <summary>Sends the waiting records, unless a request is pending.</summary>
     private void Send()
     {
-        if (_isSending || _arrived.Count + _partitions.Count == 0) return;
-        if (_producer is not null && _foundAt is { } foundAt && Stopwatch.GetElapsedTime(foundAt) < _cluster.MetadataMaxAge)
+        if (_isSending || _unassigned.Count + _partitions.Count == 0) return;
+        if (_producer is not null && _metadataAt is { } metadataAt && Stopwatch.GetElapsedTime(metadataAt) < _cluster.MetadataMaxAge)
         {
             SendTo(_producer.Topic);
             return;
         }
 
-        KafkaCluster connections = _connections ??=
+        _connections ??=
             new(_cluster.Dialer, DeliveryTimeout, _stop.Token) { AnswerTimeout = IActorCluster.AnswerTimeout, RetriesFromStart = true };
+        KafkaCluster connections = _connections;
         _isSending = true;
         FindTopicAsync(connections).PipeTo(
             Self, success: topic => new TopicFound(connections, topic), failure: reason => new SendFailed(connections, reason));
@@ -168,7 +170,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections)
     {
         TopicInfo? topic = await _cluster.FindTopicAsync(connections, _topic).ConfigureAwait(false);
-        if (topic is not { MaxMessageBytes: null }) return topic;
+        if (topic is null || topic.MaxMessageBytes is not null) return topic; // A hosted broker has added the settings already.
         return await Scheduling.WithSettingsAsync(connections, topic).ConfigureAwait(false);
     }
 
@@ -181,7 +183,8 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         }
 
         KafkaCluster connections = _connections!;
-        IdempotentProducer producer = _producer ??= new(connections, topic, Options with { Compression = CodecFor(topic) });
+        _producer ??= new(connections, topic, Options with { Compression = CodecFor(topic) });
+        IdempotentProducer producer = _producer;
         producer.Update(topic);
         AssignPartitions(topic);
         if (_partitions.Count == 0) return;
@@ -193,7 +196,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         }
 
         _isSending = true;
-        _turn++;
+        _roundRobin++;
         producer.SendAsync().PipeTo(
             Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(connections, reason));
     }
@@ -204,9 +207,9 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private void AssignPartitions(TopicInfo topic)
     {
         int count = topic.PartitionCount;
-        while (_arrived.TryDequeue(out PendingRecord<T>? next))
+        while (_unassigned.TryDequeue(out PendingRecord<T>? next))
         {
-            int number = next.ChoosePartition(_options, count) ?? (int)(_turn % (uint)count);
+            int number = next.ChoosePartition(_options, count) ?? (int)(_roundRobin % (uint)count);
             if (next.Request.IsForSchedule && topic.HasScheduleTarget != true) next.Fail(Scheduling.RefusalOf(topic));
             else if (number < 0 || number >= count)
                 next.Fail(new InvalidOperationException($"{_topic} has the partitions 0 to {count - 1}, and no partition {number}."));
@@ -214,9 +217,13 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         }
     }
 
-    private PartitionQueue<T> QueueOf(int partition) => _partitions.TryGetValue(partition, out PartitionQueue<T>? queue)
-        ? queue
-        : _partitions[partition] = new(_topic, partition, _cluster.Health);
+    private PartitionQueue<T> QueueOf(int partition)
+    {
+        if (_partitions.TryGetValue(partition, out PartitionQueue<T>? queue)) return queue;
+        queue = new(_topic, partition, _cluster.Health);
+        _partitions[partition] = queue;
+        return queue;
+    }
 
     private void Settle(BatchResult result)
     {
@@ -235,9 +242,10 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     // Drops the producer with its batches and connections. The next one gets a new producer id.
     private void FailAll(Exception reason)
     {
-        foreach (PendingRecord<T> record in _partitions.Values.SelectMany(partition => partition.All).Concat(_arrived)) record.Fail(reason);
+        IEnumerable<PendingRecord<T>> assigned = _partitions.Values.SelectMany(partition => partition.All);
+        foreach (PendingRecord<T> record in assigned.Concat(_unassigned)) record.Fail(reason);
         _partitions.Clear();
-        _arrived.Clear();
+        _unassigned.Clear();
         _producer = null;
         _connections?.Dispose();
         _connections = null;

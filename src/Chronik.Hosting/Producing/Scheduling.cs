@@ -5,7 +5,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Hosting;
 
-/// <summary>What a producer needs for scheduled records.</summary>
+/// <summary>Makes the headers of scheduled records, and reads the topic settings that a producer needs.</summary>
 internal static class Scheduling
 {
     public const string Target = "schedule.target";
@@ -16,9 +16,10 @@ internal static class Scheduling
         if (!record.IsForSchedule) return record.Headers;
         if (record.ScheduleId is "" || record.CancelScheduleId is "")
             throw new InvalidOperationException("A schedule id must not be empty.");
-        if (record is { CancelScheduleId: not null } and ({ DeliverAt: not null } or { ScheduleId: not null }))
+        bool schedules = record.DeliverAt is not null || record.ScheduleId is not null;
+        if (schedules && record.CancelScheduleId is not null)
             throw new InvalidOperationException("A record with CancelScheduleId must have no DeliverAt and no ScheduleId.");
-        List<RecordHeader> headers = [.. record.Headers.Where(one => !IsReplaced(one.Name))];
+        List<RecordHeader> headers = [.. record.Headers.Where(header => !IsScheduleHeader(header.Name))];
         if (record.DeliverAt is { } time) headers.Add(RecordHeader.Of(ScheduleHeaders.DeliverAt, MillisecondsOf(time)));
         if (record.ScheduleId is { } id) headers.Add(RecordHeader.Of(ScheduleHeaders.Id, id));
         if (record.CancelScheduleId is { } cancelled) headers.Add(RecordHeader.Of(ScheduleHeaders.Cancel, cancelled));
@@ -31,12 +32,12 @@ internal static class Scheduling
         try
         {
             IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(connections, topic.Name).ConfigureAwait(false);
-            string? limit = settings.FirstOrDefault(one => one.Name == "max.message.bytes")?.Value;
+            string? limit = settings.FirstOrDefault(row => row.Name == "max.message.bytes")?.Value;
             return topic with
             {
                 MaxMessageBytes = int.TryParse(limit, CultureInfo.InvariantCulture, out int bytes) ? bytes : null,
-                Compression = settings.FirstOrDefault(one => one.Name == "compression.type")?.Value,
-                HasScheduleTarget = settings.Any(one => one is { Name: Target, Value.Length: > 0 }),
+                Compression = settings.FirstOrDefault(row => row.Name == "compression.type")?.Value,
+                HasScheduleTarget = settings.Any(row => row is { Name: Target, Value.Length: > 0 }),
             };
         }
         catch (ClientException e) when (e.Error != KafkaError.None)
@@ -49,7 +50,7 @@ internal static class Scheduling
         ? $"{topic.Name}: the setting {Target} cannot be read. Scheduled records need the permission DescribeConfigs on the topic."
         : $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.");
 
-    private static bool IsReplaced(string header) =>
+    private static bool IsScheduleHeader(string header) =>
         header is ScheduleHeaders.DeliverAt or ScheduleHeaders.Id or ScheduleHeaders.Cancel or SpentMark.Name;
 
     // Rounds up, so that a record is never early.

@@ -29,16 +29,20 @@ internal sealed class RecordFormat
         _ownJson = Find<JsonSerializerOptions>();
     }
 
-    public RecordFormat(IServiceProvider services, JsonSerializerOptions? json) => (_services, _ownJson) = (services, json);
+    public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
+    {
+        _services = services;
+        _ownJson = json;
+    }
 
     private JsonSerializerOptions Json => _ownJson ?? JsonSerializerOptions.Web;
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
     {
         if (value is null) return default;
-        object? own = SerializerOf<T>();
-        if (own is IAsyncRecordSerializer<T> awaiting) return awaiting.SerializeAsync(value, context)!;
-        if (own is IRecordSerializer<T> plain) return new(plain.Serialize(value));
+        object? serializer = SerializerOf<T>();
+        if (serializer is IAsyncRecordSerializer<T> awaiting) return awaiting.SerializeAsync(value, context)!;
+        if (serializer is IRecordSerializer<T> plain) return new(plain.Serialize(value));
         if (value is string text) return new(Encoding.UTF8.GetBytes(text));
         return new(value as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(value, JsonTypeOf<T>(value), Json));
     }
@@ -47,9 +51,9 @@ internal sealed class RecordFormat
     public ValueTask<T?> ReadAsync<T>(byte[]? bytes, in RecordContext context)
     {
         if (bytes is null) return default;
-        object? own = SerializerOf<T>();
-        if (own is IAsyncRecordSerializer<T> awaiting) return awaiting.DeserializeAsync(bytes, context)!;
-        if (own is IRecordSerializer<T> plain) return new(plain.Deserialize(bytes));
+        object? serializer = SerializerOf<T>();
+        if (serializer is IAsyncRecordSerializer<T> awaiting) return awaiting.DeserializeAsync(bytes, context)!;
+        if (serializer is IRecordSerializer<T> plain) return new(plain.Deserialize(bytes));
         if (typeof(T) == typeof(string)) return new((T)(object)Encoding.UTF8.GetString(bytes));
         return new(typeof(T) == typeof(byte[]) ? (T)(object)bytes : JsonSerializer.Deserialize<T>(bytes, Json));
     }
@@ -60,6 +64,9 @@ internal sealed class RecordFormat
     private object? SerializerOf<T>() => _serializers.GetOrAdd(
         typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);
 
+    /// <summary>Looks in the actor system's setup or, without an actor system, in the application's services.</summary>
     private T? Find<T>()
-        where T : class => _setup is null ? (T?)_services!.GetService(typeof(T)) : _setup.Get<FormatSetup<T>>().GetOrElse(null!)?.Value;
+        where T : class => _setup is null
+            ? (T?)_services!.GetService(typeof(T))
+            : _setup.Get<FormatSetup<T>>().GetOrElse(null!)?.Value;
 }

@@ -4,8 +4,9 @@ using Chronik.Clients;
 namespace Chronik.Hosting;
 
 /// <summary>
-/// Takes the answers of jobs that still ran in tasks when their actor failed with another job. They go to a subscription that has stopped,
-/// so they arrive as Akka's dead letters. A job may also have ended with the actor, so the wait is limited.
+/// Collects the answers to jobs after their subscription has stopped. When an actor fails with one job, its other jobs may still run in
+/// tasks. Their answers go to the stopped subscription, and so arrive here as Akka's dead letters. A job may also have ended with the
+/// actor, so the wait is limited.
 /// </summary>
 internal sealed class LateAnswers : ReceiveActor, IWithTimers
 {
@@ -25,12 +26,12 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
             if (subscription.Equals(letter.Recipient)) jobs.Answer(letter.Message);
             if (jobs.IsEmpty) Context.Stop(Self);
         });
-        Receive<SuspectsOver>(_ =>
+        Receive<SuspectTimedOut>(_ =>
         {
             jobs.Release(job => suspect is null || job == suspect);
             if (jobs.IsEmpty) Context.Stop(Self);
         });
-        Receive<Over>(_ => Context.Stop(Self));
+        Receive<AnswersTimedOut>(_ => Context.Stop(Self));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -43,8 +44,8 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        Timers.StartSingleTimer(nameof(SuspectsOver), new SuspectsOver(), SuspectTimeout);
-        Timers.StartSingleTimer(nameof(Over), new Over(), AnswerTimeout);
+        Timers.StartSingleTimer(nameof(SuspectTimedOut), new SuspectTimedOut(), SuspectTimeout);
+        Timers.StartSingleTimer(nameof(AnswersTimedOut), new AnswersTimedOut(), AnswerTimeout);
     }
 
     protected override void PostStop()
@@ -53,7 +54,7 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
         _jobs.Release(_ => true);
     }
 
-    private sealed record SuspectsOver;
+    private sealed record SuspectTimedOut;
 
-    private sealed record Over;
+    private sealed record AnswersTimedOut;
 }

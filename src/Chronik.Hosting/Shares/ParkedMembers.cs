@@ -9,34 +9,34 @@ namespace Chronik.Hosting;
 /// </summary>
 internal sealed class ParkedMembers
 {
-    private static readonly TimeSpan Time = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan TimeWithJobs = TimeSpan.FromSeconds(30); // A supervisor may pause before the restart.
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWaitWithJobs = TimeSpan.FromSeconds(30); // A supervisor may pause before the restart.
 
-    private readonly List<Place> _places = [];
+    private readonly List<Entry> _entries = [];
 
     /// <summary>Returns true if no actor has taken the member in time.</summary>
     public async Task<bool> ParkAsync(ActorPath parent, QueueMember member)
     {
-        Place place = new(parent, member);
+        Entry entry = new(parent, member);
         member.Jobs.Rest();
-        lock (_places) _places.Add(place);
-        Deadline end = Deadline.In(TimeWithJobs);
-        do await Task.Delay(Time).ConfigureAwait(false);
+        lock (_entries) _entries.Add(entry);
+        Deadline end = Deadline.In(MaxWaitWithJobs);
+        do await Task.Delay(PollInterval).ConfigureAwait(false);
         while (member.Jobs.HasJobs && !end.HasPassed);
-        lock (_places) return _places.Remove(place);
+        lock (_entries) return _entries.Remove(entry);
     }
 
     public QueueMember? TryTake(ActorPath parent, ShareOptions options)
     {
-        lock (_places)
+        lock (_entries)
         {
-            Place? place = _places.Find(one => one.Parent.Equals(parent) && one.Member.Options == options);
-            return place is not null && _places.Remove(place) ? place.Member : null;
+            Entry? entry = _entries.Find(parked => parked.Parent.Equals(parent) && parked.Member.Options == options);
+            return entry is not null && _entries.Remove(entry) ? entry.Member : null;
         }
     }
 
-    // Not a record: a member that is parked twice has two places.
-    private sealed class Place(ActorPath parent, QueueMember member)
+    // Not a record: a member that is parked twice has two entries.
+    private sealed class Entry(ActorPath parent, QueueMember member)
     {
         public ActorPath Parent => parent;
 

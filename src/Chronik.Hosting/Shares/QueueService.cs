@@ -50,17 +50,20 @@ internal sealed class QueueService<T>(
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stopping);
         CancellationToken abort = _abort.Token;
         QueueMember member = new(_dialer, share, new ReadProblems(share.Topic, share.Group, Warn, cause => _failed.TrySetException(cause)));
-        List<Task> jobs = [];
+        List<Task> running = [];
         while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
         {
-            if (member.Jobs.TryTake(out Task changed) is { } job) jobs.Add(Task.Run(() => RunAsync(member, job, abort), abort));
+            if (member.Jobs.TryTake(out Task changed) is { } job) running.Add(Task.Run(() => RunAsync(member, job, abort), abort));
             else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop.Token).Quietly();
-            if (jobs.Count / 2 > share.MaxJobs || jobs is [{ IsCompleted: true }, ..]) jobs.RemoveAll(one => one.IsCompleted);
+
+            // A sweep for each job would take quadratic time, so finished tasks are removed only now and then.
+            bool isSweepDue = running.Count / 2 > share.MaxJobs || running is [{ IsCompleted: true }, ..];
+            if (isSweepDue) running.RemoveAll(task => task.IsCompleted);
         }
 
         member.Jobs.Close();
-        await Task.WhenAll(jobs).WaitAsync(abort).Quietly();
-        await Task.WhenAll(jobs).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
+        await Task.WhenAll(running).WaitAsync(abort).Quietly();
+        await Task.WhenAll(running).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
         await member.StopAsync();
         if (_failed.Task.IsCompleted) await _failed.Task;
     }
@@ -86,8 +89,8 @@ internal sealed class QueueService<T>(
         catch (Exception e)
         {
             Traces.End(span, SpanError.Of(e));
-            string when =
-                limit.IsCancellationRequested && !_abort.IsCancellationRequested ? $" after MaxLockTime = {share.MaxLockTime}" : "";
+            bool hasTimedOut = limit.IsCancellationRequested && !_abort.IsCancellationRequested;
+            string when = hasTimedOut ? $" after MaxLockTime = {share.MaxLockTime}" : "";
             _log.LogWarning(
                 e, "{Topic}-{Partition}: delivery {Delivery} of the record at offset {Offset} has failed{When}",
                 record.Topic, record.Partition, record.DeliveryCount, record.Offset, when);

@@ -18,12 +18,13 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     private readonly Guid _incarnation = Guid.NewGuid(); // Messages from before a restart of this actor are ignored.
     private readonly UnansweredJobs _unanswered;
     private Job? _handled; // The job whose message the parent handles at the moment.
-    private Job? _reading;
+    private Job? _reading; // The job that is being deserialized.
     private bool _isDraining;
 
     public ShareActor(ShareOptions options, MessageFactory messages)
     {
-        (IActorRef parent, IActorRef self) = (Context.Parent, Self);
+        IActorRef parent = Context.Parent;
+        IActorRef self = Self;
         ReadProblems problems =
             ReadProblems.In(Context.System, Context.GetLogger(), options.Topic, options.Group, failed => parent.Tell(failed, self));
         _messages = new MessageReader(Context.System, options.Topic, options.Group, messages);

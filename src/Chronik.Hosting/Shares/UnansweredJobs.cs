@@ -29,7 +29,7 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
 
     public void Release(Func<Job, bool> matches)
     {
-        foreach ((int, long) position in _jobs.Where(one => matches(one.Value.Job)).Select(one => one.Key).ToList())
+        foreach ((int, long) position in _jobs.Where(entry => matches(entry.Value.Job)).Select(entry => entry.Key).ToList())
             End(position, JobAnswer.Release, SpanError.NotAcknowledged);
     }
 

@@ -13,11 +13,13 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
 
     protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, topic, group, messages, maxInFlight);
 
+    private sealed record Settings(string Topic, string Group, MessageFactory Messages, int MaxInFlight);
+
     private sealed class Logic : TimerGraphStageLogic
     {
         private readonly Outlet<Committable<TRecord>> _out;
-        private readonly (string Topic, string Group, MessageFactory Messages, int MaxInFlight) _settings;
-        private Action<Action> _inStage = null!;
+        private readonly Settings _settings;
+        private Action<Action> _runInStage = null!;
         private IActorCluster? _cluster;
         private GroupConsumer _consumer = null!;
         private MessageReader _messages = null!;
@@ -26,7 +28,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             : base(shape)
         {
             _out = shape.Outlet;
-            _settings = (topic, group, messages, maxInFlight);
+            _settings = new Settings(topic, group, messages, maxInFlight);
             SetHandler(_out, onPull: TakeNext);
         }
 
@@ -35,14 +37,14 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             (string topic, string group, MessageFactory messages, int maxInFlight) = _settings;
             ActorSystem system = ((ActorMaterializer)Materializer).System;
             _messages = new MessageReader(system, topic, group, messages);
-            _inStage = GetAsyncCallback<Action>(action => action());
+            _runInStage = GetAsyncCallback<Action>(action => action());
             _cluster = IActorCluster.Of(system);
-            ReadProblems problems = ReadProblems.In(system, Log, topic, group, failed => _inStage(() => FailStage(failed.Cause)));
+            ReadProblems problems = ReadProblems.In(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
             _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight, problems);
             _consumer.Start(_cluster.Subscriptions.NextSourcePath());
             _cluster.Subscriptions.Add(this, () =>
             {
-                _inStage(CompleteStage);
+                _runInStage(CompleteStage);
                 return _consumer.StopAsync(Subscriptions.DrainTimeout);
             });
             ScheduleRepeatedly(nameof(OnTimer), TimeSpan.FromSeconds(1));
@@ -55,7 +57,8 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         {
             foreach (Delivery oldest in _consumer.Deliveries.FindOldest())
             {
-                if (++oldest.Seconds != GroupConsumer.AckWarningSeconds) continue;
+                oldest.Seconds++;
+                if (oldest.Seconds != GroupConsumer.AckWarningSeconds) continue;
                 Log.Warning(
                     "{0}-{1}: a stream has had the record at offset {2} for a minute. Without its Ack, it stops at maxInFlight = {3}",
                     _settings.Topic, oldest.Record.Partition, oldest.Record.Offset, _settings.MaxInFlight);
@@ -66,7 +69,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         {
             if (_consumer.Deliveries.TryTake(out Task changed) is not { } delivery)
             {
-                _ = changed.ContinueWith(_ => _inStage(TakeNext), TaskScheduler.Default);
+                _ = changed.ContinueWith(_ => _runInStage(TakeNext), TaskScheduler.Default);
                 return;
             }
 
@@ -78,7 +81,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         private async Task DeliverLaterAsync(Delivery delivery, ValueTask<ReadMessage> reading)
         {
             ReadMessage read = await reading.ConfigureAwait(false);
-            _inStage(() => Deliver(delivery, read));
+            _runInStage(() => Deliver(delivery, read));
         }
 
         private void Deliver(Delivery delivery, ReadMessage read)

@@ -51,7 +51,10 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
         public Logic(WriteStage<TIn, T> stage, Akka.Streams.Supervision.Decider decider)
             : base(stage.Shape)
         {
-            (_stage, _decider, _in, _out) = (stage, decider, stage.Shape.Inlet, stage.Shape.Outlet);
+            _stage = stage;
+            _decider = decider;
+            _in = stage.Shape.Inlet;
+            _out = stage.Shape.Outlet;
             SetHandlers(_in, _out, this);
         }
 
@@ -100,11 +103,15 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
 
         private void Continue()
         {
-            for (; _writes.TryPeek(out Write? failed) && failed.Result is Status.Failure { Cause: var cause }; _writes.Dequeue())
+            while (_writes.TryPeek(out Write? first) && first.Result is Status.Failure failure)
             {
-                if (MaySkip(cause)) continue;
-                FailStage(cause);
-                return;
+                if (!MaySkip(failure.Cause))
+                {
+                    FailStage(failure.Cause);
+                    return;
+                }
+
+                _writes.Dequeue();
             }
 
             if (IsAvailable(_out) && _writes.TryPeek(out Write? oldest) && oldest.Result is Produced written)

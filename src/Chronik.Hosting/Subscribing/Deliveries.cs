@@ -2,6 +2,9 @@ using Chronik.Clients;
 
 namespace Chronik.Hosting;
 
+/// <summary>The offset that the next commit stores for a partition.</summary>
+internal readonly record struct UncommittedOffset(int Number, AssignedPartition Partition, long Done);
+
 /// <summary>The records of a group's member, from their fetch to their commit. Thread-safe.</summary>
 /// <param name="maxInFlight">Also counts acknowledged records that wait behind an earlier one, so that memory is limited.</param>
 internal sealed class Deliveries(int maxInFlight)
@@ -40,8 +43,13 @@ internal sealed class Deliveries(int maxInFlight)
             Traces.End(delivery.Span);
             delivery.IsAcknowledged = true;
             bool wasFull = _inFlight == maxInFlight;
-            for (; partition.InFlight.TryPeek(out Delivery? oldest) && oldest.IsAcknowledged; _inFlight--)
-                partition.Done = partition.InFlight.Dequeue().Record.Offset + 1;
+            while (partition.InFlight.TryPeek(out Delivery? oldest) && oldest.IsAcknowledged)
+            {
+                partition.InFlight.Dequeue();
+                partition.Done = oldest.Record.Offset + 1;
+                _inFlight--;
+            }
+
             if (wasFull || _isDraining) _changed.Set();
         }
     }
@@ -86,12 +94,13 @@ internal sealed class Deliveries(int maxInFlight)
     {
         lock (_lock)
         {
-            Revoke(SpanError.Revoked, (number, own) => !committed.TryGetValue(number, out long offset) || own.IsReplacedBy(offset));
+            Revoke(SpanError.Revoked, (number, assigned) =>
+                !committed.TryGetValue(number, out long offset) || assigned.IsReplacedBy(offset));
             foreach ((int number, long offset) in committed)
             {
                 _partitions.TryAdd(number, new AssignedPartition(Math.Max(0, offset)));
-                AssignedPartition own = _partitions[number];
-                if (own.Committed != AssignedPartition.OfOldTopic) own.Committed = Math.Max(0, offset);
+                AssignedPartition assigned = _partitions[number];
+                if (assigned.Committed != AssignedPartition.OfOldTopic) assigned.Committed = Math.Max(0, offset);
             }
         }
     }
@@ -101,10 +110,11 @@ internal sealed class Deliveries(int maxInFlight)
     {
         lock (_lock)
         {
-            int[] own = [.. _partitions.Keys];
+            int[] assigned = [.. _partitions.Keys];
             _topicId = topicId;
             Close();
-            foreach (int number in own) _partitions[number] = new AssignedPartition(0) { Committed = AssignedPartition.OfOldTopic };
+            foreach (int number in assigned)
+                _partitions[number] = new AssignedPartition(0) { Committed = AssignedPartition.OfOldTopic };
         }
     }
 
@@ -113,13 +123,17 @@ internal sealed class Deliveries(int maxInFlight)
         lock (_lock) Revoke(SpanError.NotAcknowledged, (_, _) => true);
     }
 
-    /// <summary>Waits until more records are needed. Returns where to fetch them; no position if the patience ends first.</summary>
-    public async Task<(int Generation, Dictionary<int, long> Positions)> NextFetchAsync(TimeSpan patience, CancellationToken stop)
+    /// <summary>Waits until more records are needed. Returns where to fetch them; no position after the timeout.</summary>
+    public async Task<(int Generation, Dictionary<int, long> Positions)> NextFetchAsync(TimeSpan timeout, CancellationToken stop)
     {
         Task needed;
         lock (_lock) needed = IsFetchNeeded ? Task.CompletedTask : _needsFetch.Next;
-        await needed.WaitAsync(patience, stop).Quietly();
-        lock (_lock) return (_generation, IsFetchNeeded ? _partitions.ToDictionary(one => one.Key, one => one.Value.Fetched) : []);
+        await needed.WaitAsync(timeout, stop).Quietly();
+        lock (_lock)
+        {
+            if (!IsFetchNeeded) return (_generation, []);
+            return (_generation, _partitions.ToDictionary(entry => entry.Key, entry => entry.Value.Fetched));
+        }
     }
 
     /// <summary>Takes fetched records, unless a rebalance has come between.</summary>
@@ -136,12 +150,18 @@ internal sealed class Deliveries(int maxInFlight)
         }
     }
 
-    public List<(int Number, AssignedPartition Partition, long Done)> FindUncommitted(out Guid topicId)
+    public List<UncommittedOffset> FindUncommitted(out Guid topicId)
     {
         lock (_lock)
         {
             topicId = _topicId;
-            return [.. _partitions.Where(one => one.Value.Done != one.Value.Committed).Select(one => (one.Key, one.Value, one.Value.Done))];
+            List<UncommittedOffset> uncommitted = [];
+            foreach ((int number, AssignedPartition partition) in _partitions)
+            {
+                if (partition.Done != partition.Committed) uncommitted.Add(new(number, partition, partition.Done));
+            }
+
+            return uncommitted;
         }
     }
 
@@ -165,11 +185,15 @@ internal sealed class Deliveries(int maxInFlight)
     // Also drops all fetched records.
     private void Revoke(SpanError cause, Func<int, AssignedPartition, bool> isRevoked)
     {
-        foreach ((int number, AssignedPartition partition) in _partitions.Where(one => isRevoked(one.Key, one.Value)).ToList())
+        foreach ((int number, AssignedPartition partition) in _partitions.Where(entry => isRevoked(entry.Key, entry.Value)).ToList())
         {
             _partitions.Remove(number);
             partition.IsRevoked = true;
-            for (; partition.InFlight.TryDequeue(out Delivery? delivery); _inFlight--) Traces.End(delivery.Span, cause);
+            while (partition.InFlight.TryDequeue(out Delivery? delivery))
+            {
+                Traces.End(delivery.Span, cause);
+                _inFlight--;
+            }
         }
 
         foreach (AssignedPartition partition in _partitions.Values) partition.Fetched = partition.Taken;

@@ -21,6 +21,10 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
 }
 
 /// <summary>How far a member has come in a partition. Each position is the offset after the last such record.</summary>
+/// <remarks>
+/// Done ≤ Taken ≤ Fetched: a record is fetched, taken by the application, and then acknowledged. Committed follows Done, except that a
+/// rebalance sets it to the group's offset. If the log no longer has Fetched, the positions start again at its oldest record.
+/// </remarks>
 /// <param name="committed">The group's offset.</param>
 internal sealed class AssignedPartition(long committed)
 {
@@ -37,10 +41,14 @@ internal sealed class AssignedPartition(long committed)
 
     public bool IsRevoked { get; set; }
 
-    /// <summary>From the first record that is not acknowledged.</summary>
+    /// <summary>The taken records, from the oldest one that is not acknowledged.</summary>
     public Queue<Delivery> InFlight { get; } = new();
 
     /// <summary>True if another member has read further, or if the group's offset is deleted, as it is with its topic.</summary>
-    public bool IsReplacedBy(long offset) =>
-        Committed != OfOldTopic && (offset < 0 ? Committed > 0 : offset > Taken && offset != Committed);
+    public bool IsReplacedBy(long groupOffset)
+    {
+        if (Committed == OfOldTopic) return false;
+        if (groupOffset < 0) return Committed > 0;
+        return groupOffset > Taken && groupOffset != Committed;
+    }
 }

@@ -29,10 +29,10 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         Completion = cluster.Subscriptions.RunInTurn(name, () => RunAsync(name));
     }
 
-    /// <param name="patience">How long records that the application has taken may still be acknowledged.</param>
-    public async Task StopAsync(TimeSpan patience)
+    /// <param name="drainTimeout">How long records that the application has taken may still be acknowledged.</param>
+    public async Task StopAsync(TimeSpan drainTimeout)
     {
-        await Deliveries.DrainAsync().WaitAsync(patience).Quietly();
+        await Deliveries.DrainAsync().WaitAsync(drainTimeout).Quietly();
         _stopped.TrySetResult();
         await Completion.ConfigureAwait(false);
     }
@@ -55,7 +55,8 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     {
         using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, CancellationToken.None);
         GroupMember member = new(connections, group, topic, name);
-        for (bool isMember = false; !stop.IsCancellationRequested; await Task.Delay(Interval, stop).Quietly())
+        bool isMember = false;
+        while (!stop.IsCancellationRequested)
         {
             try
             {
@@ -69,6 +70,8 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
                 Deliveries.SetPaused(true);
                 if (!stop.IsCancellationRequested) problems.Report(e);
             }
+
+            await Task.Delay(Interval, stop).Quietly();
         }
 
         await CommitAsync(member).Quietly();
@@ -87,13 +90,14 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     // Returns false if the member must join again.
     private async Task<bool> CommitAsync(GroupMember member)
     {
-        if (Deliveries.FindUncommitted(out Guid readFrom) is not [_, ..] done) return true;
+        List<UncommittedOffset> done = Deliveries.FindUncommitted(out Guid readFrom);
+        if (done.Count == 0) return true;
 
         // A commit names its topic only by name. In a topic that was created again, these offsets would skip records.
         if (readFrom != Guid.Empty && await member.FindTopicIdAsync() != readFrom) return true;
         try
         {
-            if (!await member.CommitAsync([.. done.Select(one => KeyValuePair.Create(one.Number, one.Done))])) return false;
+            if (!await member.CommitAsync([.. done.Select(entry => KeyValuePair.Create(entry.Number, entry.Done))])) return false;
             foreach ((_, AssignedPartition partition, long offset) in done) partition.Committed = offset;
         }
         catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition)

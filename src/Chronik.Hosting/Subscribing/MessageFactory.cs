@@ -10,6 +10,7 @@ internal abstract class MessageFactory
     public abstract ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts);
 }
 
+/// <summary>A fetched record, with everything else that its message needs.</summary>
 internal readonly record struct MessageParts(
     string Topic, ReadRecord Record, List<RecordHeader> Headers, int? DeliveryCount, ActivityContext Trace)
 {

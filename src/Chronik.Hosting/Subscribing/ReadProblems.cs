@@ -38,16 +38,16 @@ internal sealed class ReadProblems(string topic, string group, Action<string> wa
     public void Report(Exception failure)
     {
         // An application may start before its topic exists. Kafka may answer with an unknown error while it deletes a topic.
-        bool mayPass = failure.IsRetriable()
+        bool isTemporary = failure.IsRetriable()
             || failure is ClientException { Error: KafkaError.UnknownTopicOrPartition or KafkaError.UnknownServerError };
         lock (_lock)
         {
-            ref Deadline next = ref mayPass ? ref _nextWarning : ref _nextFailure;
+            ref Deadline next = ref isTemporary ? ref _nextWarning : ref _nextFailure;
             if (!next.HasPassed) return;
             next = Deadline.In(Interval);
         }
 
-        if (mayPass) warn($"{topic} cannot be read in the group {group} at the moment, trying again: {failure.Message}");
+        if (isTemporary) warn($"{topic} cannot be read in the group {group} at the moment, trying again: {failure.Message}");
         else fail(failure);
     }
 }

@@ -20,28 +20,32 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     private readonly string? _deadLetterTopic;
     private readonly int _attempts;
     private Delivery? _current;
-    private bool _isWithParent;
-    private string? _cause; // For the current record's letter; null if it does not fit.
+    private bool _awaitsAck;
+    private string? _cause; // The error header of the current dead letter; null if it makes the letter too large.
     private IActorRef? _deadLetters; // Writes to the dead-letter topic.
 
     /// <param name="deadLetterTopic">Receives the records with which the parent has failed too often; null for none.</param>
     /// <param name="attempts">How many times the parent may fail with a record if there is a dead-letter topic.</param>
     public SubscriptionActor(string topic, string group, MessageFactory messages, string? deadLetterTopic, int attempts)
     {
-        (_topic, _group, _deadLetterTopic, _attempts) = (topic, group, deadLetterTopic, attempts);
-        (IActorRef parent, IActorRef self) = (Context.Parent, Self);
+        _topic = topic;
+        _group = group;
+        _deadLetterTopic = deadLetterTopic;
+        _attempts = attempts;
+        IActorRef parent = Context.Parent;
+        IActorRef self = Self;
         ReadProblems problems = ReadProblems.In(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
         _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight: 1, problems);
         _messages = new MessageReader(Context.System, topic, group, messages);
         Receive<Ack>(ack =>
         {
-            if (_isWithParent && Record.Partition == ack.Partition && Record.Offset == ack.Offset) End();
+            if (_awaitsAck && Record.Partition == ack.Partition && Record.Offset == ack.Offset) FinishRecord();
         });
         Receive<RecordsChanged>(_ => TakeNext());
         Receive<Redeliver>(_ => Read());
         Receive<RecordRead>(read => read.Delivery == _current, read => Deliver(read.Message)); // Others are from before a restart.
         Receive<Tick>(_ => WarnOfMissingAck());
-        Receive<Produced>(_ => End()); // The record is in the dead-letter topic.
+        Receive<Produced>(_ => FinishRecord()); // The record is in the dead-letter topic.
         Receive<Status.Failure>(failure =>
         {
             _log.Error("{0} cannot be written at the moment, trying again: {1}", _deadLetterTopic, failure.Cause.Message);
@@ -76,8 +80,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         if (_deadLetterTopic is not null) _errors.StopListening();
-        if (_isWithParent) Failures.Add(_group, _topic, Record, _errors.Take());
-        _cluster.Subscriptions.RemoveAfter(this, _consumer.StopAsync(patience: TimeSpan.Zero));
+        if (_awaitsAck) Failures.Add(_group, _topic, Record, _errors.Take());
+        _cluster.Subscriptions.RemoveAfter(this, _consumer.StopAsync(drainTimeout: TimeSpan.Zero));
     }
 
     private void TakeNext()
@@ -119,12 +123,14 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         if (_current.Partition.IsRevoked)
         {
             Traces.End(read.Span, SpanError.Revoked);
-            End();
+            FinishRecord();
             return;
         }
 
-        _isWithParent = _deadLetterTopic is null || (read.Failure is null && Failures.CountOf(_group, _topic, Record) < _attempts);
-        if (_isWithParent)
+        bool isDeadLetter = _deadLetterTopic is not null
+            && (read.Failure is not null || Failures.CountOf(_group, _topic, Record) >= _attempts);
+        _awaitsAck = !isDeadLetter;
+        if (_awaitsAck)
         {
             _errors.Take(); // An earlier exception is not about this record.
             Context.Parent.Tell(read.Message);
@@ -148,17 +154,20 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _deadLetters.Tell(_cause is null ? letter : letter.WithCause(_group, attempts, _cause));
     }
 
-    private void End()
+    private void FinishRecord()
     {
         Failures.Remove(_group, _topic, Record);
         _current!.Acknowledge();
-        (_current, _isWithParent) = (null, false);
+        _current = null;
+        _awaitsAck = false;
         TakeNext();
     }
 
     private void WarnOfMissingAck()
     {
-        if (!_isWithParent || ++_current!.Seconds != GroupConsumer.AckWarningSeconds) return;
+        if (!_awaitsAck) return;
+        _current!.Seconds++;
+        if (_current.Seconds != GroupConsumer.AckWarningSeconds) return;
         _log.Warning(
             "{0}-{1}: {2} has had the record at offset {3} for a minute. The next one comes when it answers with the record's Ack",
             _topic, Record.Partition, Context.Parent.Path, Record.Offset);

@@ -19,15 +19,16 @@ internal sealed class Subscriptions : ShutdownList
 
     public string NextSourcePath() => $"/source/{Interlocked.Increment(ref _sources)}";
 
-    /// <summary>Runs a member after the last one with its name. The coordinator would refuse the last commit of that one.</summary>
+    /// <summary>Runs a member once its predecessor of the same name has ended, whose last commit would otherwise be refused.</summary>
     public Task RunInTurn(string name, Func<Task> run)
     {
         Task before = _members.GetValueOrDefault(name, Task.CompletedTask);
-        Task running = _members[name] = Task.Run(async () =>
+        Task running = Task.Run(async () =>
         {
             await before.Quietly();
             await run();
         });
+        _members[name] = running;
         _ = running.ContinueWith(done => _members.TryRemove(KeyValuePair.Create(name, done)), TaskScheduler.Default);
         return running;
     }
