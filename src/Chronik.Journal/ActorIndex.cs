@@ -6,11 +6,12 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
+/// <summary>One snapshot in an <see cref="ActorIndex"/>.</summary>
 /// <param name="Id">The version of the index that has added the snapshot.</param>
 /// <param name="LastEvent">The last event of this journal that the snapshot includes; 0 if the actor uses another journal.</param>
 internal sealed record SnapshotEntry(long Id, long SequenceNr, DateTime Timestamp, long LastEvent)
 {
-    /// <summary>A snapshot's key is written once.</summary>
+    /// <summary>The key version of every snapshot's record: each snapshot has a key of its own, which is written once.</summary>
     public const long Version = 1;
 
     public byte[] KeyOf(string persistenceId) => Encoding.UTF8.GetBytes($"snapshot/{persistenceId}/{Id}");

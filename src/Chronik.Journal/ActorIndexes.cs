@@ -21,13 +21,13 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
     {
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
         if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
-        await events.RequireWholeAsync(persistenceId);
+        await events.RequireUntruncatedAsync(persistenceId);
         if (await _queues.RunAsync(persistenceId, () => TryFillAsync(persistenceId, found))) return found;
         return await ChangeAsync(persistenceId, (index, highest) =>
         {
-            ActorIndex left = index.Without(entry => entry.LastEvent > highest);
-            bool hasLostSnapshot = left != index && !left.Snapshots.Any(entry => entry.LastEvent >= index.DeletedTo);
-            return hasLostSnapshot || index.DeletedTo > highest ? left with { DeletedTo = 0 } : left;
+            ActorIndex repaired = index.Without(entry => entry.LastEvent > highest);
+            bool hasLostSnapshot = repaired != index && !repaired.Snapshots.Any(entry => entry.LastEvent >= index.DeletedTo);
+            return hasLostSnapshot || index.DeletedTo > highest ? repaired with { DeletedTo = 0 } : repaired;
         });
     }
 
@@ -53,7 +53,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
             }
         });
 
-    /// <summary>An actor with erased events cannot do without its snapshot. So the lost numbers are filled, and it stays.</summary>
+    /// <summary>Writes fillers for the lost events of an actor with erased events, which cannot recover without its snapshot.</summary>
     private async Task<bool> TryFillAsync(string persistenceId, ActorIndex index)
     {
         (long highest, long erasedTo) = await events.StateAsync(persistenceId);
@@ -62,7 +62,8 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         while (highest < index.LastEvent)
         {
             NewRecord[] fillers = new NewRecord[Math.Min(FillersPerWrite, index.LastEvent - highest)];
-            for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(persistenceId, ++highest);
+            for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(persistenceId, highest + 1 + i);
+            highest += fillers.Length;
             await eventsTopic.WriteAsync(persistenceId, fillers);
         }
 
@@ -71,9 +72,13 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
 
     private Task WriteAsync(string persistenceId, ActorIndex before, ActorIndex after, StoredPayload? snapshot)
     {
-        NewRecord[] added = snapshot is null
-            ? []
-            : [new(after.Snapshots[^1].KeyOf(persistenceId), snapshot.Bytes, [.. snapshot.Headers(SnapshotEntry.Version)], null)];
+        NewRecord[] added = [];
+        if (snapshot is not null)
+        {
+            byte[] key = after.Snapshots[^1].KeyOf(persistenceId);
+            added = [new(key, snapshot.Bytes, [.. snapshot.Headers(SnapshotEntry.Version)], Timestamp: null)];
+        }
+
         IEnumerable<NewRecord> removed = before.Snapshots.Except(after.Snapshots).Select(entry => entry.TombstoneOf(persistenceId));
         NewRecord[] records = [after.RecordOf(persistenceId), .. added, .. removed];
         topic.RequireFit(records);

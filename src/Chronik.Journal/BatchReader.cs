@@ -59,8 +59,14 @@ internal sealed class BatchReader(TopicClient client, string topic, bool hasRead
 
     private async Task<KeyPage[]> AskAllAsync()
     {
-        ReadKeysRequest request = new() { Topic = topic, Header = JournalHeaders.Tag, Questions = [.. _taken.Select(one => one.Question)] };
-        ReadKeysResponse response = await (await client.Cluster.BrokerAsync(await client.LeaderAsync())).AskAsync(request, Version);
+        ReadKeysRequest request = new()
+        {
+            Topic = topic,
+            Header = JournalHeaders.Tag,
+            Questions = [.. _taken.Select(read => read.Question)],
+        };
+        ClientConnection leader = await client.Cluster.BrokerAsync(await client.LeaderAsync());
+        ReadKeysResponse response = await leader.AskAsync(request, Version);
         KafkaError error = Refusal.OfLeader(response.ErrorCode);
         return error == KafkaError.None ? [.. response.Answers.Select(PageOf)] : throw Refusal.Of(topic, error, response.ErrorMessage);
     }

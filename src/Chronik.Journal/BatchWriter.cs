@@ -83,13 +83,19 @@ internal sealed class BatchWriter(
 
     private void Settle(List<PendingWrite> batch, BatchResult result)
     {
-        if (result.Outcome == BatchOutcome.Written) health.Written(topic.Name, TopicClient.Partition);
-        else if (!result.IsAboutRecords) health.WriteFailed(topic.Name, TopicClient.Partition, ReasonOf(result));
-        if (result.Outcome == BatchOutcome.Written) batch.ForEach(write => write.SetResult());
-        else if (OwnerOf(result.BadRecord, batch) is { } bad) Fail(bad, result);
+        if (result.Outcome == BatchOutcome.Written)
+        {
+            health.Written(topic.Name, TopicClient.Partition);
+            batch.ForEach(write => write.SetResult());
+            return;
+        }
+
+        if (!result.IsAboutRecords) health.WriteFailed(topic.Name, TopicClient.Partition, ReasonOf(result));
+        if (OwnerOf(result.BadRecord, batch) is { } bad) Fail(bad, result);
         else batch.ForEach(write => Fail(write, result));
     }
 
+    /// <summary>The write that has the record at this index of the batch; null if the broker names no record.</summary>
     private static PendingWrite? OwnerOf(int? record, List<PendingWrite> batch) => record is { } index
         ? batch.SelectMany(write => Enumerable.Repeat(write, write.Records.Length)).ElementAtOrDefault(index)
         : null;

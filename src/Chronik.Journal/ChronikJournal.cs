@@ -17,7 +17,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     private readonly JournalStore _store = JournalStore.Of(Context.System, JournalSettings.Read(section));
     private readonly ActorQueues _queues = new();
 
-    // If event 5 has lost, event 6 would fit the winner's 5. So an incarnation writes nothing after a failure.
+    // An incarnation writes nothing after a failure: if its event 5 has lost a conflict, its event 6 would follow the winner's 5.
     // All its events have the same string object as their WriterGuid, so its entry lives as long as it can still write.
     private readonly ConditionalWeakTable<string, Exception> _failedWriters = [];
 
@@ -48,7 +48,8 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
             if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;
             recoveryCallback(new Persistent(
                 payload, stored.SequenceNr, persistenceId, stored.AdapterManifest, writerGuid: stored.Writer, timestamp: stored.Ticks));
-            if (--max == 0) return;
+            max--;
+            if (max == 0) return;
         }
     }
 
@@ -101,7 +102,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         try
         {
             long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-            NewRecord[] records = [.. EventsOf(write).Select(one => StoredEvent.RecordOf(_system, one, now))];
+            NewRecord[] records = [.. EventsOf(write).Select(persistent => StoredEvent.RecordOf(_system, persistent, now))];
             _store.Events.RequireFit(records);
             groups.Add(records);
             return null;

@@ -51,7 +51,7 @@ public static class ChronikJournalExtensions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, JournalSettings.LongestTimeout);
         if (options.EraseWithin is { } eraseWithin) ArgumentOutOfRangeException.ThrowIfLessThan(eraseWithin, TimeSpan.FromSeconds(1));
         ArgumentException.ThrowIfNullOrEmpty(options.Identifier);
-        if (!options.Identifier.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_'))
+        if (!options.Identifier.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_'))
             throw new ArgumentException($"Identifier = {options.Identifier}: use only letters, digits, - and _.");
         if (others.Exists(other => other.Identifier == options.Identifier || (other.IsDefault && options.IsDefault)))
             throw new InvalidOperationException("Each Chronik journal needs its own Identifier, and all but one need IsDefault = false.");
@@ -63,6 +63,9 @@ public static class ChronikJournalExtensions
     private static Config PluginsFor(string journal, string name, ChronikJournalOptions options)
     {
         string snapshots = $"akka.persistence.snapshot-store.{options.Identifier}";
+        string replicas = options.ReplicationFactor is { } factor ? FormattableString.Invariant($"replication-factor = {factor}") : "";
+        string erasure = options.EraseWithin is { } time ? $"erase-within = {(long)time.TotalMilliseconds}ms" : "";
+        string skipped = options.SkippedOffsets.Count > 0 ? $"skipped-offsets = [{string.Join(',', options.SkippedOffsets)}]" : "";
         string common = $"""
             plugin-dispatcher = akka.actor.default-dispatcher
             circuit-breaker.max-failures = {int.MaxValue}
@@ -73,9 +76,9 @@ public static class ChronikJournalExtensions
               class = "{{typeof(ChronikJournal).AssemblyQualifiedName}}"
               name = {{JsonSerializer.Serialize(name)}}
               timeout = {{(long)options.Timeout.TotalMilliseconds}}ms
-              {{(options.ReplicationFactor is { } factor ? FormattableString.Invariant($"replication-factor = {factor}") : "")}}
-              {{(options.EraseWithin is { } time ? $"erase-within = {(long)time.TotalMilliseconds}ms" : "")}}
-              {{(options.SkippedOffsets.Count > 0 ? $"skipped-offsets = [{string.Join(',', options.SkippedOffsets)}]" : "")}}
+              {{replicas}}
+              {{erasure}}
+              {{skipped}}
               replay-filter.mode = off
               {{common}}
             }

@@ -102,12 +102,19 @@ public sealed class ChronikReadJournal :
     /// <summary>The offset of the earliest of the last matches; 0 if there are fewer. Reads backwards, in windows that double.</summary>
     private async Task<long> FindLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
     {
-        for (long end = await _store.Events.EndAsync(), width = count; end > 0; end -= width, width *= 2)
+        long end = await _store.Events.EndAsync();
+        long width = count;
+        while (end > 0)
         {
             List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, select, interest, cancel)
-                .Where(found => found.Event is not { Payload: null }).Select(found => found.Offset).TakeLast(count).ToListAsync(cancel);
+                .Where(found => found.Event is not { Payload: null }) // Fillers do not count.
+                .Select(found => found.Offset)
+                .TakeLast(count)
+                .ToListAsync(cancel);
             count -= last.Count;
             if (count == 0) return last[0];
+            end -= width;
+            width *= 2;
         }
 
         return 0;

@@ -26,7 +26,8 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
         while (true)
         {
             ActorIndex index = await _store.Indexes.RepairAsync(persistenceId);
-            if (index.Snapshots.Where(one => Matches(one, criteria)).MaxBy(one => one.SequenceNr) is not { } entry) return null;
+            SnapshotEntry? entry = index.Snapshots.Where(saved => Matches(saved, criteria)).MaxBy(saved => saved.SequenceNr);
+            if (entry is null) return null;
             if (entry == missing)
                 throw new ChronikJournalException($"Snapshot {entry.SequenceNr} of {persistenceId} is missing in {_store.Snapshots.Name}.");
             if (await _store.Snapshots.LastAsync(entry.KeyOf(persistenceId), Deserialize) is { } snapshot)

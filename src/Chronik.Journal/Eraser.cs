@@ -13,7 +13,8 @@ namespace Chronik.Journal;
 /// <remarks>
 /// The two topics are copied separately. A restore that had a mark, but not the snapshot before it, would lose the actor's whole state.
 /// So a mark waits until the backup has its deletion. The topic also holds the eraser's position, which all instances of the application
-/// share. It begins at 0, so a journal that switches erasure on catches up.
+/// share. It begins at 0, so a journal that switches erasure on catches up. In the snapshots' topic, the saved position is at or
+/// before <c>_next</c>, and a round handles the deletions from <c>_next</c> to the backup's end.
 /// </remarks>
 internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter log)
 {
@@ -24,8 +25,8 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     private static readonly byte[] PositionKey = "eraser/position"u8.ToArray();
 
     private long _next; // The deletions before this offset have their marks.
-    private (long Next, long MarksEnd)? _unsaved;
-    private (long End, long Since) _awaited;
+    private (long Next, long MarksEnd)? _unsaved; // A position to save once the backup of the events has reached MarksEnd.
+    private (long End, long Since) _awaited; // An end of the snapshots' topic that _next must reach, and when the wait began.
 
     private CancellationToken Stop => store.Events.Stop;
 
@@ -48,28 +49,29 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     }
 
     /// <summary>The offset after the last record in the backup; the largest number if the topic has no backup.</summary>
-    private static Task<long> CopiedEndAsync(TopicClient client, string topic) => client.RetryAsync(async () =>
+    private static Task<long> BackupEndAsync(TopicClient client, string topic) => client.RetryAsync(async () =>
     {
         IReadOnlyList<SettingRow> settings = await new SettingsOwner(ConfigResourceKind.Topic, topic).ReadAsync(client.Cluster);
         if (!settings.Any(row => row is { Name: "remote.storage.enable", Value: "true" })) return long.MaxValue;
         const int Partition = TopicClient.Partition;
-        return 1 + (await PartitionOffsets.ListAsync(client.Cluster, topic, [Partition], PartitionOffsets.LastCopied))[Partition];
+        long lastCopied = (await PartitionOffsets.ListAsync(client.Cluster, topic, [Partition], PartitionOffsets.LastCopied))[Partition];
+        return lastCopied + 1;
     });
 
     private async Task RunRoundAsync(TopicClient client)
     {
         long end = await store.Snapshots.EndAsync();
         await PauseAsync(); // Standbys get the records before that end meanwhile.
-        Position position = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(0, 0, -1);
+        Position position = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(0, 0, Offset: -1);
         _next = Math.Max(_next, position.Next);
         if (_next == position.Offset) _next++; // The position's own record is no work, or an idle journal would write for ever.
         (long Next, long MarksEnd)? earlier = _unsaved;
-        if (_next < end) await EraseToAsync(client, Math.Min(end, await CopiedEndAsync(client, store.Snapshots.Name)));
+        if (_next < end) await EraseToAsync(client, Math.Min(end, await BackupEndAsync(client, store.Snapshots.Name)));
         ReportDelay(end);
 
         // A restore or a standby must not find the position beyond deletions whose marks it lacks. So a later round saves it.
-        if (earlier is not { } done || await CopiedEndAsync(client, store.Events.Name) < done.MarksEnd) return;
-        if (done.Next > position.Next) await store.Snapshots.WriteAsync("the eraser", [position.MovedTo(done.Next)]);
+        if (earlier is not { } done || await BackupEndAsync(client, store.Events.Name) < done.MarksEnd) return;
+        if (done.Next > position.Next) await store.Snapshots.WriteAsync("the eraser", [position.AdvancedTo(done.Next)]);
         _unsaved = null;
     }
 
@@ -79,7 +81,7 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         {
             if (fetches % FetchesPerReport == 0) log.Info("Erasure has read {0} of {1} offsets of {2}.", _next, end, store.Snapshots.Name);
             (List<Deletion> found, long next) = TopicClient.Select<Deletion>(await client.FetchAsync(_next), end, DeletionOf);
-            await Task.WhenAll(found.GroupBy(one => one.PersistenceId).Select(same => EraseAsync(same.Last())));
+            await Task.WhenAll(found.GroupBy(deletion => deletion.PersistenceId).Select(ofActor => EraseAsync(ofActor.Last())));
             _next = next;
             if (_next >= end) _unsaved ??= (_next, await store.Events.EndAsync());
         }
@@ -97,7 +99,8 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         if (ActorIndex.PersistenceIdOf(record) is not { } id) return null;
         try
         {
-            return ActorIndex.Read(store.Snapshots.Name, record).DeletedTo is > 0 and long to ? new Deletion(id, to) : null;
+            long deletedTo = ActorIndex.Read(store.Snapshots.Name, record).DeletedTo;
+            return deletedTo > 0 ? new Deletion(id, deletedTo) : null;
         }
         catch (ChronikJournalException e)
         {
@@ -137,7 +140,7 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
             ? null
             : new(long.Parse(record.Value, CultureInfo.InvariantCulture), VersionHeader.Read(record), record.Offset.Value);
 
-        public NewRecord MovedTo(long next) =>
+        public NewRecord AdvancedTo(long next) =>
             new(PositionKey, Encoding.UTF8.GetBytes($"{next}"), [JournalHeaders.Of(JournalHeaders.Version, Version + 1)], Timestamp: null);
     }
 }

@@ -16,16 +16,17 @@ internal sealed record FoundEvent(long Offset, long SequenceNr, StoredEvent? Eve
 /// <summary>Reads the events of one actor by their key. Includes the records of rejected events, and deleted ones until erasure.</summary>
 internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skippedOffsets, ILoggingAdapter log)
 {
-    private const int WholeMs = 1_000; // A check of the topic's start needs a connection, so recoveries share its result.
+    private const int CheckValidMs = 1_000; // A check of the topic's start needs a connection, so recoveries share its result.
 
     private readonly ActorQueues _checks = new();
-    private long _wholeUntil;
+    private long _checkValidUntil;
     private long _reportedOffset = -1;
 
     /// <summary>Null for a record without a sequence number, which cannot be an event: the broker allows no gaps in them.</summary>
     public FoundEvent? Find(in RecordView record)
     {
-        (long offset, long number) = (record.Offset.Value, VersionHeader.Read(record));
+        long offset = record.Offset.Value;
+        long number = VersionHeader.Read(record);
         if (number < 1)
         {
             if (DeletionMark.Read(record) is null) ReportStray(offset);
@@ -51,16 +52,19 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     public async Task<(long Highest, long ErasedTo)> StateAsync(string persistenceId)
     {
         KeyPage page = await topic.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(persistenceId));
-        if (page.Version == 0) page.ForEach((in record) => Find(record)?.Open());
+        if (page.Version == 0) page.ForEach((in record) => Find(record)?.Open()); // Throws for a foreign tombstone.
 
         // If an operator deletes an actor's last events, but not its mark, the number falls back to that of the mark.
-        if (page.DeletedTo > 0 && page.Version == page.DeletedTo) await RequireWholeLatelyAsync(persistenceId);
+        if (page.DeletedTo > 0 && page.Version == page.DeletedTo) await RequireUntruncatedCachedAsync(persistenceId);
         return (page.Version, page.DeletedTo);
     }
 
-    /// <summary>If an operator has deleted an actor's last events, its snapshot may be all that is left, and must stay.</summary>
+    /// <summary>
+    /// Checks that the topic still starts at offset 0. If an operator has deleted an actor's last events, its snapshot may be all that is
+    /// left, and must stay.
+    /// </summary>
     /// <exception cref="ChronikJournalException">The topic has lost its first records.</exception>
-    public async Task RequireWholeAsync(string persistenceId)
+    public async Task RequireUntruncatedAsync(string persistenceId)
     {
         try
         {
@@ -81,8 +85,9 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     public async IAsyncEnumerable<FoundEvent> FindAsync(
         string persistenceId, long from, long to, bool isLive, bool skipsErased, [EnumeratorCancellation] CancellationToken cancel)
     {
-        for (long expected = from; from <= to; expected = from)
+        while (from <= to)
         {
+            long expected = from;
             await foreach (FoundEvent found in RecordsAsync(StoredEvent.KeyOf(persistenceId), from, isLive, cancel))
             {
                 if (found.SequenceNr < from) continue;
@@ -92,21 +97,23 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
                 expected++;
             }
 
-            (long erasedTo, string subject) = ((await StateAsync(persistenceId)).ErasedTo, $"Event {expected} of {persistenceId}");
+            long erasedTo = (await StateAsync(persistenceId)).ErasedTo;
+            string subject = $"Event {expected} of {persistenceId}";
             if (erasedTo < expected) throw new ChronikJournalException($"{subject} is missing: records of {topic.Name} were deleted.");
             if (!skipsErased) throw new ChronikJournalException($"{subject} is erased. A recovery needs a snapshot from {erasedTo} on.");
             from = erasedTo + 1;
         }
     }
 
-    private async Task RequireWholeLatelyAsync(string persistenceId)
+    private async Task RequireUntruncatedCachedAsync(string persistenceId)
     {
         long now = Environment.TickCount64;
-        if (now < Volatile.Read(ref _wholeUntil)) return;
+        if (now < Volatile.Read(ref _checkValidUntil)) return;
         await _checks.RunAsync(topic.Name, async () =>
         {
-            if (now >= _wholeUntil) await RequireWholeAsync(persistenceId);
-            return _wholeUntil = now + WholeMs;
+            if (now >= _checkValidUntil) await RequireUntruncatedAsync(persistenceId);
+            _checkValidUntil = now + CheckValidMs;
+            return _checkValidUntil;
         });
     }
 

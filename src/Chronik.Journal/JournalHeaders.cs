@@ -42,7 +42,9 @@ internal static class JournalHeaders
         List<string>? tags = null;
         foreach (RecordHeaderView header in record.Headers)
         {
-            if (Ascii.Equals(header.Key, Tag)) (tags ??= []).Add(Encoding.UTF8.GetString(header.Value));
+            if (!Ascii.Equals(header.Key, Tag)) continue;
+            tags ??= [];
+            tags.Add(Encoding.UTF8.GetString(header.Value));
         }
 
         return tags?.ToArray() ?? [];

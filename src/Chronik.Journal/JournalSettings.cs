@@ -21,10 +21,10 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
 
     public IReadOnlySet<long> SkippedOffsets => SkippedText.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(OffsetOf).ToHashSet();
 
-    /// <summary>Text, because equal settings must find the same store.</summary>
+    /// <summary>The skipped offsets as text: settings are the key of their store, and a set would not compare by value.</summary>
     private string SkippedText { get; init; } = "";
 
-    private (string? User, string? Password, string? Mechanism, bool Tls, string? CaFile) Connection { get; init; }
+    private ConnectionSettings Connection { get; init; }
 
     public static string WritePluginOf(Config section) => section.GetString("write-plugin", ChronikJournal.Identifier);
 
@@ -51,7 +51,7 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
         {
             EraseMs = eraseMs,
             SkippedText = Text("skipped-offsets") ?? "",
-            Connection = (Text("user"), Text("password"), Text("sasl-mechanism"), section.GetBoolean("tls"), Text("ca-file")),
+            Connection = new(Text("user"), Text("password"), Text("sasl-mechanism"), section.GetBoolean("tls"), Text("ca-file")),
         };
 
         string? Text(string path) => section.HasPath(path) && section.GetValue(path).IsArray()
@@ -76,4 +76,6 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
         : throw Invalid($"has {text} in skipped-offsets. Use numbers from 0");
 
     private static ConfigurationException Invalid(string problem) => new($"A Chronik journal {problem}.");
+
+    private readonly record struct ConnectionSettings(string? User, string? Password, string? Mechanism, bool Tls, string? CaFile);
 }

@@ -49,7 +49,12 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         while (true)
         {
             Task opening;
-            lock (_lock) opening = _opening is { IsFaulted: false } known ? known : _opening = Task.Run(() => ConnectAsync(since));
+            lock (_lock)
+            {
+                if (_opening is null || _opening.IsFaulted) _opening = Task.Run(() => ConnectAsync(since));
+                opening = _opening;
+            }
+
             try
             {
                 await opening;
@@ -88,7 +93,8 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     {
         PendingRead read = new(kind, key, fromOffset, fromVersion);
         await OpenAsync();
-        (kind is KeyQueryKind.Header or KeyQueryKind.AllKeys ? _searches : _reads).Writer.TryWrite(read);
+        Channel<PendingRead> queue = kind is KeyQueryKind.Header or KeyQueryKind.AllKeys ? _searches : _reads;
+        queue.Writer.TryWrite(read);
         return await read.Task.WaitAsync(stop);
     }
 

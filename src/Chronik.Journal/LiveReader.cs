@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading.Channels;
 using Chronik.Clients;
@@ -29,12 +28,14 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
             if (_running is null)
             {
                 CancellationTokenSource run = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                (_running, _next) = (run, end);
+                _running = run;
+                _next = end;
                 _ = Task.Run(() => RunAsync(run, end));
             }
 
             Listener listener = new(this, interest is null ? Everything : HashOf(interest), _next);
-            (CollectionsMarshal.GetValueRefOrAddDefault(_listeners, listener.Interest, out _) ??= []).Add(listener);
+            if (!_listeners.ContainsKey(listener.Interest)) _listeners[listener.Interest] = [];
+            _listeners[listener.Interest].Add(listener);
             return listener;
         }
     }
@@ -60,7 +61,7 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
                 lock (_lock)
                 {
                     if (_running != run) return;
-                    foreach (Listener listener in _listeners.Values.SelectMany(same => same)) listener.Fail(failure);
+                    foreach (Listener listener in _listeners.Values.SelectMany(listeners => listeners)) listener.Fail(failure);
                     _listeners.Clear();
                     _running = null;
                 }
@@ -84,9 +85,15 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
         {
             if (_running != run) return null;
             FetchedPartition? kept = null;
-            foreach (Listener listener in interests.Where(_listeners.ContainsKey).SelectMany(interest => _listeners[interest]))
-                listener.Offer(kept ??= fetched with { Bytes = fetched.Bytes.ToArray() });
-            return _next = next;
+            foreach (int interest in interests)
+            {
+                if (!_listeners.TryGetValue(interest, out HashSet<Listener>? listeners)) continue;
+                kept ??= fetched with { Bytes = fetched.Bytes.ToArray() }; // The next fetch reuses the buffer.
+                foreach (Listener listener in listeners) listener.Offer(kept);
+            }
+
+            _next = next;
+            return next;
         }
     }
 
@@ -94,8 +101,8 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
     {
         lock (_lock)
         {
-            if (!_listeners.TryGetValue(listener.Interest, out HashSet<Listener>? same) || !same.Remove(listener)) return;
-            if (same.Count == 0) _listeners.Remove(listener.Interest);
+            if (!_listeners.TryGetValue(listener.Interest, out HashSet<Listener>? listeners) || !listeners.Remove(listener)) return;
+            if (listeners.Count == 0) _listeners.Remove(listener.Interest);
             if (_listeners.Count > 0) return;
             CancellationTokenSource run = _running!;
             _running = null;
@@ -103,7 +110,7 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
         }
     }
 
-    /// <summary>One query's place at the reader.</summary>
+    /// <summary>Buffers the fetched records for one live query.</summary>
     public sealed class Listener(LiveReader reader, int interest, long from) : IDisposable
     {
         private readonly Channel<FetchedPartition> _waiting = Channel.CreateUnbounded<FetchedPartition>(new() { SingleReader = true });

@@ -26,7 +26,7 @@ internal sealed record StoredEvent(
         return new NewRecord(KeyOf(persistent.PersistenceId), payload.Bytes, [.. headers], timestamp);
     }
 
-    /// <summary>A rejected event has used its number, and versions have no gaps. A null value would reset the key's version.</summary>
+    /// <summary>An empty record for the number of a rejected event, because versions have no gaps. Null would reset the version.</summary>
     public static NewRecord FillerOf(string persistenceId, long sequenceNr) => new(
         KeyOf(persistenceId),
         ReadOnlyMemory<byte>.Empty,

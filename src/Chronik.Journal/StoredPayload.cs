@@ -4,6 +4,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
+/// <summary>Where a record is stored, for error messages.</summary>
 internal readonly record struct RecordPlace(string Topic, long Offset)
 {
     public ChronikJournalException Unreadable(string reason, Exception? cause = null) =>

@@ -105,13 +105,13 @@ internal sealed class TopicClient : IDisposable
     public void Dispose() => Cluster.Dispose();
 
     /// <summary>Forgets the leader, and takes the next metadata from another broker.</summary>
-    /// <param name="good">The address of a broker that need not be left.</param>
-    private async Task ChangeBrokerAsync(string? good = null)
+    /// <param name="keptAddress">The address of a broker that need not be left.</param>
+    private async Task ChangeBrokerAsync(string? keptAddress = null)
     {
         _leader = null;
         Keys = new KeyReader(Cluster, _topic);
         ClientConnection current = await Cluster.AnyAsync();
-        if (current.Address != good) Cluster.ChangeBroker();
+        if (current.Address != keptAddress) Cluster.ChangeBroker();
     }
 
     private Task FollowAsync(Failover failover)
@@ -121,5 +121,10 @@ internal sealed class TopicClient : IDisposable
     }
 
     // The attempt has just read the metadata, so that connection is open.
-    private async Task ShareFailoverAsync() => _dialer.LastFailover = _knownFailover = new Failover((await Cluster.AnyAsync()).Address);
+    private async Task ShareFailoverAsync()
+    {
+        ClientConnection connection = await Cluster.AnyAsync();
+        _knownFailover = new Failover(connection.Address);
+        _dialer.LastFailover = _knownFailover;
+    }
 }

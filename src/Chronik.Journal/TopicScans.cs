@@ -10,6 +10,7 @@ internal sealed record Interest(byte[] Bytes, bool IsTag);
 /// <summary>Reads a topic in its order: through the broker's indexes where they help, and else by fetching it.</summary>
 internal static class TopicScans
 {
+    /// <summary>Reads from an offset. A live scan catches up alone, then follows the shared reader, and repeats this if it lags.</summary>
     /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
     /// <param name="interest">Null if <paramref name="select"/> may want any record.</param>
     public static async IAsyncEnumerable<T> ScanAsync<T>(
@@ -39,7 +40,8 @@ internal static class TopicScans
         this JournalTopic topic, bool isLive, RecordSelector<string> select, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         long end = await topic.EndAsync();
-        for (long? next = 0; topic.HasReadKeys && next is { } from;)
+        long? next = 0;
+        while (topic.HasReadKeys && next is { } from)
         {
             KeyPage page = await topic.ReadAsync(KeyQueryKind.AllKeys, [], from);
             foreach (string key in page.Select(long.MaxValue, select)) yield return key;
@@ -62,9 +64,18 @@ internal static class TopicScans
             KeyPage? page = interest is not null && topic.HasReadKeys
                 ? await topic.ReadAsync(interest.IsTag ? KeyQueryKind.Header : KeyQueryKind.Records, interest.Bytes, from)
                 : null;
-            long next = page is null ? from : page.Next ?? page.End;
-            (List<T> items, from) =
-                next > from ? (page!.Select(end, select), next) : TopicClient.Select(await client.FetchAsync(from), end, select);
+            long indexedTo = page?.Next ?? page?.End ?? from;
+            List<T> items;
+            if (page is not null && indexedTo > from)
+            {
+                items = page.Select(end, select);
+                from = indexedTo;
+            }
+            else
+            {
+                (items, from) = TopicClient.Select(await client.FetchAsync(from), end, select);
+            }
+
             foreach (T item in items) yield return item;
         }
     }

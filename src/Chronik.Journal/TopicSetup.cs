@@ -75,14 +75,15 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         long eraseMs = long.Parse(actual[Erase].Value!, CultureInfo.InvariantCulture);
         bool lacksErasure = EraseMs is not null && (eraseMs < 0 || eraseMs > EraseMs);
         (string Name, string Value)[] missing =
-            [.. Advised.Where(one => actual[one.Name].Source != owner.OwnSource), .. lacksErasure ? Erasure : []];
+            [.. Advised.Where(setting => actual[setting.Name].Source != owner.OwnSource), .. lacksErasure ? Erasure : []];
         try
         {
-            if (missing.Length > 0) await owner.AlterAsync(cluster, missing.Select(one => (one.Name, (string?)one.Value)));
+            if (missing.Length > 0) await owner.AlterAsync(cluster, missing.Select(setting => (setting.Name, (string?)setting.Value)));
         }
         catch (ClientException e) when (!e.IsRetriable())
         {
-            string command = $"chronik topic config {Name} {string.Join(' ', missing.Select(one => $"\"{one.Name}={one.Value}\""))}";
+            string arguments = string.Join(' ', missing.Select(setting => $"\"{setting.Name}={setting.Value}\""));
+            string command = $"chronik topic config {Name} {arguments}";
             string problem = $"The journal cannot change the settings of {e.Message}. Let an operator run `{command}`.";
             if (lacksErasure) throw new ChronikJournalException(problem);
             Log.Warning("{0} Until then, queries by tag read all events, and the broker accepts stray records.", problem);
@@ -103,10 +104,14 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         };
     }
 
-    /// <summary>A limit that an operator has chosen for the brokers stays.</summary>
-    private async Task<bool> WouldHaveDefaultLimitAsync(KafkaCluster cluster, short replicas) =>
-        (await TopicChanges.CreateAsync(cluster, [Name], 1, replicas, Settings, true))[0].Configs?
-            .Find(config => config.Name == MaxBytes)?.Value is DefaultBytes or null;
+    /// <summary>False if an operator has chosen another max.message.bytes for the brokers. A dry run of the creation shows it.</summary>
+    private async Task<bool> WouldHaveDefaultLimitAsync(KafkaCluster cluster, short replicas)
+    {
+        CreateTopicsResponse.CreatableTopicResult dryRun =
+            (await TopicChanges.CreateAsync(cluster, [Name], 1, replicas, Settings, true))[0];
+        string? limit = dryRun.Configs?.Find(config => config.Name == MaxBytes)?.Value;
+        return limit is DefaultBytes or null;
+    }
 
     private ChronikJournalException Unsuitable(string actual, string needed) =>
         new($"The topic {Name} has {actual}, but the journal needs {needed}. Use another journal name, or a topic with that.");

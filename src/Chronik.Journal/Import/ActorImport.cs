@@ -14,12 +14,12 @@ internal sealed class ActorImport(
         ReplayPage start = await source.ReplayAsync(actor.Id, from: 1, count: 1);
         long highest = Math.Max(start.Highest, newest?.Metadata.SequenceNr ?? 0);
         if (actor.Highest > highest) throw actor.Diverged($"has reached number {actor.Highest} in the target, but {highest} in the source");
-        actor.IsBehind = start.Events.FirstOrDefault()?.SequenceNr != actor.First
-            || (actor.Last < start.Highest && (await source.ReplayAsync(actor.Id, actor.Last + 1, count: 1)).Events.Count > 0);
+        bool hasOtherStart = start.Events.FirstOrDefault()?.SequenceNr != actor.First;
+        actor.IsBehind = hasOtherStart || await HasNewEventsAsync(actor, start.Highest);
         if (actor.IsBehind) return;
 
         ActorIndex index = await store.Indexes.ReadAsync(actor.Id);
-        long deletedTo = actor.First - 1 ?? highest;
+        long deletedTo = actor.First is { } first ? first - 1 : highest;
         if (index.DeletedTo > deletedTo) throw actor.Diverged($"has deleted its events up to {index.DeletedTo} only in the target");
         await using ImportWriter writer = new(store.Events, cancel);
         await writer.SkipToAsync(actor, highest);
@@ -29,6 +29,13 @@ internal sealed class ActorImport(
         if (await store.Reader.HighestAsync(actor.Id) != highest) throw actor.Diverged("has written to the target during the import");
     }
 
+    private async Task<bool> HasNewEventsAsync(ImportedActor actor, long highestInSource)
+    {
+        if (actor.Last >= highestInSource) return false;
+        ReplayPage page = await source.ReplayAsync(actor.Id, actor.Last + 1, count: 1);
+        return page.Events.Count > 0;
+    }
+
     private async Task CopySnapshotsAsync(ImportedActor actor, SelectedSnapshot? next, SnapshotEntry[] earlier)
     {
         if (earlier.MaxBy(entry => entry.SequenceNr)?.Timestamp > next?.Metadata.Timestamp)
@@ -36,8 +43,10 @@ internal sealed class ActorImport(
 
         // A snapshot store has no list, so each load asks for the snapshot before the last.
         HashSet<long> numbers = [];
-        while (next is { Metadata.SequenceNr: var number } && numbers.Count < ChronikSnapshotStore.KeptSnapshots && numbers.Add(number))
+        while (next is not null && numbers.Count < ChronikSnapshotStore.KeptSnapshots)
         {
+            long number = next.Metadata.SequenceNr;
+            if (!numbers.Add(number)) break;
             if (!earlier.Any(entry => entry.SequenceNr == number) || !await TargetHasAsync(next))
             {
                 await target.SaveAsync(next);
@@ -49,7 +58,8 @@ internal sealed class ActorImport(
         }
 
         actor.Snapshots = numbers.Count;
-        foreach (long deleted in earlier.Select(one => one.SequenceNr).Except(numbers)) await target.DeleteSnapshotAsync(actor.Id, deleted);
+        foreach (long deleted in earlier.Select(entry => entry.SequenceNr).Except(numbers))
+            await target.DeleteSnapshotAsync(actor.Id, deleted);
     }
 
     private async Task<bool> TargetHasAsync(SelectedSnapshot wanted)

@@ -5,7 +5,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
-/// <summary>Moves an application from another plugin of Akka.Persistence to a Chronik journal.</summary>
+/// <summary>Migrates an application from another plugin of Akka.Persistence to a Chronik journal.</summary>
 public static class ChronikImport
 {
     internal const string DefaultTarget = "chronik-journal";
@@ -43,7 +43,8 @@ public static class ChronikImport
         // A binary search works because the source's offsets never fall, and all imported events precede those of actors.
         JournalTopic topic = StoreOf(system, target).Events;
         RecordSelector<Position> select = (in record) => PositionOf(topic.Name, record);
-        (long low, long high) = (0, await topic.EndAsync());
+        long low = 0;
+        long high = await topic.EndAsync();
         while (low < high)
         {
             long middle = low + (high - low) / 2;

@@ -26,7 +26,7 @@ public sealed record ImportOptions
     /// <summary>Adds tags to a stored event. Set it if the source's CurrentAllEvents delivers no tags.</summary>
     public Func<object, IEnumerable<string>>? TagsOf { get; init; }
 
-    /// <summary>The <see cref="ChronikJournalOptions.Identifier"/> of the journal that gets the copy.</summary>
+    /// <summary>The <see cref="ChronikJournalOptions.Identifier"/> of the journal that receives the events.</summary>
     public string Target { get; init; } = ChronikImport.DefaultTarget;
 
     /// <summary>How long the import waits for one answer of a plugin.</summary>

@@ -3,7 +3,7 @@ namespace Chronik.Journal;
 /// <summary>The totals of an import. All these events and snapshots are equal on both sides.</summary>
 public sealed record ImportResult
 {
-    /// <summary>True if no actor is <see cref="Behind"/>. That proves a whole copy only if the source's application had stopped.</summary>
+    /// <summary>True if no actor is <see cref="Behind"/>. Nothing is then missing, if the source's application had stopped.</summary>
     public bool IsComplete => Behind.Count == 0;
 
     /// <summary>The number of persistence ids.</summary>

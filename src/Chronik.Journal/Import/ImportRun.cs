@@ -17,7 +17,7 @@ internal sealed class ImportRun(
     private long _sourceOffset = long.MinValue;
 
     public static Task ForEachAsync<T>(IEnumerable<T> actors, Func<T, Task> work, CancellationToken cancel) => Parallel.ForEachAsync(
-        actors, new ParallelOptions { MaxDegreeOfParallelism = ActorsAtOnce, CancellationToken = cancel }, (one, _) => new(work(one)));
+        actors, new ParallelOptions { MaxDegreeOfParallelism = ActorsAtOnce, CancellationToken = cancel }, (actor, _) => new(work(actor)));
 
     public async Task<ImportResult> RunAsync()
     {
@@ -28,7 +28,7 @@ internal sealed class ImportRun(
         ImportSource source = new(system, from, options, cancel);
         source.RequireStoredForm();
 
-        await ScanTargetAsync(ImportStep.ReadingTarget, NoteEarlier);
+        await ScanTargetAsync(ImportStep.ReadingTarget, RememberEarlierRun);
         foreach (string id in options.UnlistedIds) ActorOf(id);
         await foreach (string id in source.IdsAsync()) ActorOf(id);
         ImportResult events = await CopyEventsAsync(source);
@@ -42,41 +42,48 @@ internal sealed class ImportRun(
         };
     }
 
-    private ImportedActor ActorOf(string id) => _actors.TryGetValue(id, out ImportedActor? known) ? known : _actors[id] = new(id);
+    private ImportedActor ActorOf(string id)
+    {
+        if (!_actors.ContainsKey(id)) _actors[id] = new ImportedActor(id);
+        return _actors[id];
+    }
 
-    private void NoteEarlier(ImportedActor actor, TargetRecord record)
+    private void RememberEarlierRun(ImportedActor actor, TargetRecord record)
     {
         actor.Highest = Math.Max(actor.Highest, record.Number);
-        if (record.Event is not { } one) return;
-        actor.Earlier = (one.SequenceNr, one.Ticks);
-        _sourceOffset = one.SourceOffset ?? _sourceOffset;
+        if (record.Event is not { } imported) return;
+        actor.Earlier = (imported.SequenceNr, imported.Ticks);
+        _sourceOffset = imported.SourceOffset ?? _sourceOffset;
     }
 
     private async Task<ImportResult> CopyEventsAsync(ImportSource source)
     {
-        (long all, long added, long tagged) = (0, 0, 0);
+        long all = 0;
+        long added = 0;
+        long tagged = 0;
         await using ImportWriter writer = new(store.Events, cancel);
         Report(ImportStep.CopyingEvents, done: 0, total: null);
-        await foreach (ImportedEvent one in source.EventsAsync([.. _actors.Keys]))
+        await foreach (ImportedEvent imported in source.EventsAsync([.. _actors.Keys]))
         {
-            ImportedActor actor = ActorOf(one.PersistenceId);
-            actor.First ??= one.SequenceNr;
-            actor.Last = one.SequenceNr;
-            actor.SourceDigest += one.Digest();
-            if (one.SequenceNr > actor.Highest)
+            ImportedActor actor = ActorOf(imported.PersistenceId);
+            actor.First ??= imported.SequenceNr;
+            actor.Last = imported.SequenceNr;
+            actor.SourceDigest += imported.Digest();
+            if (imported.SequenceNr > actor.Highest)
             {
                 // An event that committed late can follow higher offsets of an earlier run. The search needs offsets that never fall.
-                _sourceOffset = Math.Max(_sourceOffset, one.SourceOffset ?? long.MinValue);
-                await writer.AddAsync(actor, one.SourceOffset is null ? one : one with { SourceOffset = _sourceOffset });
+                _sourceOffset = Math.Max(_sourceOffset, imported.SourceOffset ?? long.MinValue);
+                await writer.AddAsync(actor, imported.SourceOffset is null ? imported : imported with { SourceOffset = _sourceOffset });
                 added++;
             }
-            else if (one.SequenceNr >= actor.Earlier.SequenceNr && (one.SequenceNr, one.Ticks) != actor.Earlier)
+            else if (imported.SequenceNr >= actor.Earlier.SequenceNr && (imported.SequenceNr, imported.Ticks) != actor.Earlier)
             {
-                throw actor.Diverged($"has another event {one.SequenceNr}");
+                throw actor.Diverged($"has another event {imported.SequenceNr}");
             }
 
-            if (one.Tags.Length > 0) tagged++;
-            Report(ImportStep.CopyingEvents, ++all, total: null);
+            if (imported.Tags.Length > 0) tagged++;
+            all++;
+            Report(ImportStep.CopyingEvents, all, total: null);
         }
 
         await writer.FlushAsync();
@@ -109,8 +116,10 @@ internal sealed class ImportRun(
         long digest = 0;
         await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.First!.Value, actor.Highest, cancel))
         {
-            if (ImportedEvent.Of(stored) is not { } one) continue;
-            digest += (one with { Payload = StoredPayload.Of(system, one.Payload.Deserialize(system, stored.Place)) }).Digest();
+            if (ImportedEvent.Of(stored) is not { } imported) continue;
+            object payload = imported.Payload.Deserialize(system, stored.Place);
+            ImportedEvent reserialized = imported with { Payload = StoredPayload.Of(system, payload) };
+            digest += reserialized.Digest();
         }
 
         // The source's events of an actor that is behind may have been deleted halfway through this run.
@@ -130,14 +139,15 @@ internal sealed class ImportRun(
 
     private TargetRecord Read(in RecordView record)
     {
-        (string id, long offset) = (Encoding.UTF8.GetString(record.Key), record.Offset.Value);
+        string id = Encoding.UTF8.GetString(record.Key);
+        long offset = record.Offset.Value;
         if (DeletionMark.Read(record) is { } deletedTo) return new(offset, id, deletedTo, Event: null);
         StoredEvent stored = StoredEvent.Read(store.Events.Name, record);
-        if (ImportedEvent.Of(stored) is not { } one) return new(offset, id, stored.SequenceNr, Event: null);
+        if (ImportedEvent.Of(stored) is not { } imported) return new(offset, id, stored.SequenceNr, Event: null);
         if (JournalHeaders.Text(record, JournalHeaders.Ticks) is null)
-            throw new ImportedActor(id).Diverged($"has written event {one.SequenceNr} to {store.Events.Name} itself");
+            throw new ImportedActor(id).Diverged($"has written event {imported.SequenceNr} to {store.Events.Name} itself");
         long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
-        return new(offset, id, one.SequenceNr, one with { SourceOffset = inSource });
+        return new(offset, id, imported.SequenceNr, imported with { SourceOffset = inSource });
     }
 
     private void Report(ImportStep step, long done, long? total)

@@ -50,10 +50,11 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
 
     private async IAsyncEnumerable<ImportedEvent> OfActorAsync(string id)
     {
-        for (History history = new(); history.ReplayedTo < history.Highest;)
+        History history = new();
+        while (history.ReplayedTo < history.Highest)
         {
-            foreach (IPersistentRepresentation one in await ReplayAsync(id, history, ReplayCount))
-                yield return EventOf(new EventEnvelope(Offset.NoOffset(), id, one.SequenceNr, one.Payload, 0, []), new Replayed(one));
+            foreach (IPersistentRepresentation item in await ReplayAsync(id, history, ReplayCount))
+                yield return EventOf(new EventEnvelope(Offset.NoOffset(), id, item.SequenceNr, item.Payload, 0, []), new Replayed(item));
         }
     }
 
@@ -61,9 +62,13 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     {
         await foreach (EventEnvelope[] page in PagesAsync(query.CurrentAllEvents(Offset.NoOffset())))
         {
-            int share = ReplayedAhead / (1 + Math.Max(actors, _histories.Count));
-            await ImportRun.ForEachAsync(page.GroupBy(one => one.PersistenceId), own =>
-                ReplayAheadAsync(own.Key, own.Max(one => one.SequenceNr), Math.Min(own.Count() + share, ReplayCount)), cancel);
+            int aheadPerActor = ReplayedAhead / (1 + Math.Max(actors, _histories.Count));
+            await ImportRun.ForEachAsync(page.GroupBy(envelope => envelope.PersistenceId), ofActor =>
+            {
+                long last = ofActor.Max(envelope => envelope.SequenceNr);
+                int count = Math.Min(ofActor.Count() + aheadPerActor, ReplayCount);
+                return ReplayAheadAsync(ofActor.Key, last, count);
+            }, cancel);
             foreach (EventEnvelope envelope in page)
             {
                 if (Match(envelope) is { } replayed) yield return EventOf(envelope, replayed);
@@ -77,18 +82,18 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     {
         History history = _histories.GetOrAdd(id, _ => new History());
         while (history.ReplayedTo < to && await ReplayAsync(id, history, count) is { Count: > 0 } events)
-            events.ForEach(one => history.Ahead.Enqueue(new Replayed(one)));
+            events.ForEach(item => history.Ahead.Enqueue(new Replayed(item)));
     }
 
     private async Task<List<IPersistentRepresentation>> ReplayAsync(string id, History history, int count)
     {
         (List<IPersistentRepresentation> events, history.Highest) = await plugin.ReplayAsync(id, history.ReplayedTo + 1, count);
         if (events.Count == 0) history.ReplayedTo = Math.Max(history.ReplayedTo, history.Highest);
-        foreach (IPersistentRepresentation one in events)
+        foreach (IPersistentRepresentation item in events)
         {
-            if (one.SequenceNr <= history.ReplayedTo)
-                throw new ChronikJournalException($"The source replays event {one.SequenceNr} of {id} after event {history.ReplayedTo}.");
-            history.ReplayedTo = one.SequenceNr;
+            if (item.SequenceNr <= history.ReplayedTo)
+                throw new ChronikJournalException($"The source replays event {item.SequenceNr} of {id} after event {history.ReplayedTo}.");
+            history.ReplayedTo = item.SequenceNr;
         }
 
         return events;
@@ -97,7 +102,8 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     /// <summary>Returns null for a deleted event, which the queries of some plugins still deliver.</summary>
     private Replayed? Match(EventEnvelope envelope)
     {
-        (string id, long number) = (envelope.PersistenceId, envelope.SequenceNr);
+        string id = envelope.PersistenceId;
+        long number = envelope.SequenceNr;
         History history = _histories[id];
         if (number == history.Queried) throw new ChronikJournalException($"The source has two events of {id} with the number {number}.");
         history.Queried = number;
@@ -116,10 +122,12 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
 
     private ImportedEvent EventOf(EventEnvelope envelope, Replayed replayed)
     {
-        (string id, object payload) = (envelope.PersistenceId, Unwrap(envelope.Event));
+        string id = envelope.PersistenceId;
+        object payload = Unwrap(envelope.Event);
         try
         {
-            string[] tags = [.. envelope.Tags ?? [], .. (envelope.Event as Tagged?)?.Tags ?? [], .. options.TagsOf?.Invoke(payload) ?? []];
+            IEnumerable<string> wrapperTags = (envelope.Event as Tagged?)?.Tags ?? [];
+            string[] tags = [.. envelope.Tags ?? [], .. wrapperTags, .. options.TagsOf?.Invoke(payload) ?? []];
             long ticks = envelope.Timestamp == 0 ? replayed.Ticks : envelope.Timestamp;
             return new ImportedEvent(
                 id, replayed.SequenceNr, ticks, StoredPayload.Of(system, payload), replayed.Manifest,
@@ -154,12 +162,13 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     private readonly record struct Replayed(long SequenceNr, long Ticks, string Manifest, Type Type)
     {
         // A journal has few different manifests, but a plugin makes a new string for each event.
-        public Replayed(IPersistentRepresentation one)
-            : this(one.SequenceNr, one.Timestamp, string.Intern(one.Manifest ?? ""), Unwrap(one.Payload).GetType())
+        public Replayed(IPersistentRepresentation item)
+            : this(item.SequenceNr, item.Timestamp, string.Intern(item.Manifest ?? ""), Unwrap(item.Payload).GetType())
         {
         }
     }
 
+    /// <summary>How far the replay and the query have come in one actor's sequence numbers.</summary>
     private sealed class History
     {
         /// <summary>The replayed events that the query has not delivered yet.</summary>

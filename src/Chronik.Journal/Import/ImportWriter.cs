@@ -9,19 +9,19 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
     private long _bytes;
     private Task _inFlight = Task.CompletedTask;
 
-    public async ValueTask AddAsync(ImportedActor actor, ImportedEvent one)
+    public async ValueTask AddAsync(ImportedActor actor, ImportedEvent imported)
     {
-        NewRecord record = one.ToRecord();
+        NewRecord record = imported.ToRecord();
         try
         {
             topic.RequireFit([record]);
         }
         catch (ChronikJournalException e)
         {
-            throw new ChronikJournalException($"Event {one.SequenceNr} of {actor.Id} cannot be imported: {e.Message}", e);
+            throw new ChronikJournalException($"Event {imported.SequenceNr} of {actor.Id} cannot be imported: {e.Message}", e);
         }
 
-        await SkipToAsync(actor, one.SequenceNr - 1);
+        await SkipToAsync(actor, imported.SequenceNr - 1);
         await AddAsync(record);
         actor.Highest++;
     }
@@ -35,7 +35,11 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
             actor.Highest = number;
         }
 
-        while (actor.Highest < number) await AddAsync(StoredEvent.FillerOf(actor.Id, ++actor.Highest));
+        while (actor.Highest < number)
+        {
+            actor.Highest++;
+            await AddAsync(StoredEvent.FillerOf(actor.Id, actor.Highest));
+        }
     }
 
     public async Task FlushAsync()

@@ -1,6 +1,7 @@
 namespace Chronik.Journal;
 
 /// <summary>The state of one persistence id during an import.</summary>
+/// <remarks>Once this run has read an event, First ≤ Last ≤ Highest. Earlier is never above Highest.</remarks>
 internal sealed class ImportedActor(string id)
 {
     public string Id => id;

@@ -4,6 +4,7 @@ using Akka.Persistence;
 
 namespace Chronik.Journal;
 
+/// <summary>Some replayed events of an actor, and its highest sequence number.</summary>
 /// <param name="Events">Empty only if the actor has no further events. Otherwise more may follow.</param>
 internal sealed record ReplayPage(List<IPersistentRepresentation> Events, long Highest);
 
@@ -30,8 +31,8 @@ internal sealed class PluginClient(ActorSystem system, string journalId, string?
         ? null
         : (await AskAsync<LoadSnapshotResult>(_snapshots, id, _ => new LoadSnapshot(id, new SnapshotSelectionCriteria(to), to))).Snapshot;
 
-    public Task SaveAsync(SelectedSnapshot one) =>
-        AskAsync<SaveSnapshotSuccess>(_snapshots!, one.Metadata.PersistenceId, _ => new SaveSnapshot(one.Metadata, one.Snapshot));
+    public Task SaveAsync(SelectedSnapshot selected) => AskAsync<SaveSnapshotSuccess>(
+        _snapshots!, selected.Metadata.PersistenceId, _ => new SaveSnapshot(selected.Metadata, selected.Snapshot));
 
     public Task DeleteSnapshotAsync(string id, long number) =>
         AskAsync<DeleteSnapshotsSuccess>(_snapshots!, id, _ => new DeleteSnapshots(id, new(number, DateTime.MaxValue, number)));
@@ -50,7 +51,10 @@ internal sealed class PluginClient(ActorSystem system, string journalId, string?
         try
         {
             return await AskAsync<ReplayPage>(_journal, id, asker =>
-                new ReplayMessages(from, long.MaxValue, limit, id, collector = system.ActorOf(Props.Create<Collector>(asker, count))));
+            {
+                collector = system.ActorOf(Props.Create<Collector>(asker, count));
+                return new ReplayMessages(from, long.MaxValue, limit, id, collector);
+            });
         }
         finally
         {
