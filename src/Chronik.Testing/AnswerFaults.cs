@@ -17,7 +17,7 @@ internal sealed class AnswerFaults
     }
 
     /// <summary>True if this answer must be dropped. Each call of <see cref="DropNext"/> drops one answer.</summary>
-    public bool Takes(AnsweredRequest request)
+    public bool ShouldDrop(AnsweredRequest request)
     {
         lock (_next) return request.Response is not null && _next.Remove(request.Api);
     }

@@ -84,7 +84,7 @@ public sealed class ChronikBroker : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The topic exists already, or a value is wrong. The message says why.</exception>
     public Task CreateTopicAsync(string name, int partitions = 1, params IReadOnlyCollection<(string Key, string Value)> settings)
     {
-        if (_isDisposed) throw Gone();
+        if (_isDisposed) throw DisposedError();
         return _node.CreateTopicAsync(name, partitions, settings, OperationTimeout);
     }
 
@@ -98,14 +98,14 @@ public sealed class ChronikBroker : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The broker was disposed of before it answered.</exception>
     public async Task<long> ProduceAsync(string topic, string? key, string value, int partition = 0)
     {
-        if (_isDisposed) throw Gone();
+        if (_isDisposed) throw DisposedError();
         try
         {
             return await Sender.SendAsync(_node, topic, partition, key, value).ConfigureAwait(false);
         }
         catch (Exception e) when (_isDisposed && e is IOException or InvalidOperationException)
         {
-            throw Gone(e);
+            throw DisposedError(e);
         }
     }
 
@@ -143,6 +143,6 @@ public sealed class ChronikBroker : IAsyncDisposable
         _certificates?.Dispose();
     }
 
-    private static ObjectDisposedException Gone(Exception? cause = null) => new(
+    private static ObjectDisposedException DisposedError(Exception? cause = null) => new(
         "The broker has been disposed of: await every send, and dispose of your Kafka clients, before the broker.", cause);
 }

@@ -53,9 +53,9 @@ public sealed class ChronikCluster : IAsyncDisposable
         ChronikCluster cluster = new(nodes, options);
         try
         {
-            foreach (TestNode node in cluster._nodes) await cluster.BeginAsync(node).ConfigureAwait(false);
+            foreach (TestNode node in cluster._nodes) await cluster.StartNodeAsync(node).ConfigureAwait(false);
             await Task.WhenAll(cluster._nodes.Select(node => node.ReadyAsync(OperationTimeout))).ConfigureAwait(false);
-            await cluster.UntilAllKnowAsync(nodes).ConfigureAwait(false);
+            await cluster.WaitForBrokersAsync(nodes).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -140,9 +140,9 @@ public sealed class ChronikCluster : IAsyncDisposable
         try
         {
             if (back.IsRunning) throw new InvalidOperationException($"Node {node} runs: only a node that was lost can be brought back.");
-            await BeginAsync(back).ConfigureAwait(false);
+            await StartNodeAsync(back).ConfigureAwait(false);
             await back.ReadyAsync(OperationTimeout).ConfigureAwait(false);
-            await UntilAllKnowAsync(Running.Count()).ConfigureAwait(false);
+            await WaitForBrokersAsync(Running.Count()).ConfigureAwait(false);
         }
         finally
         {
@@ -209,7 +209,7 @@ public sealed class ChronikCluster : IAsyncDisposable
         ? _nodes[node - 1]
         : throw new ArgumentOutOfRangeException(nameof(node), node, $"The nodes are 1 to {_nodes.Length}.");
 
-    private Task BeginAsync(TestNode node)
+    private Task StartNodeAsync(TestNode node)
     {
         string seeds = string.Join(
             ", ", Running.Select(other => $"\"akka.tcp://{ClusterSettings.SystemName}@127.0.0.1:{other.Host.AkkaPort}\""));
@@ -220,13 +220,17 @@ public sealed class ChronikCluster : IAsyncDisposable
             ("akka.cluster.seed-nodes", $"[{seeds}]"));
     }
 
-    private Task UntilAllKnowAsync(int live) => UntilAsync(
+    private Task WaitForBrokersAsync(int live) => UntilAsync(
         () => Running.All(node => node.Host.Node is { Controller.IsSome: true } known && known.Metadata.LiveCount >= live),
         "the nodes did not find each other");
 
-    private static async Task UntilAsync(Func<bool> condition, string otherwise)
+    private static async Task UntilAsync(Func<bool> condition, string timeoutMessage)
     {
-        for (long began = TimeProvider.System.GetTimestamp(); !condition(); await Task.Delay(5).ConfigureAwait(false))
-            if (TimeProvider.System.GetElapsedTime(began) > OperationTimeout) throw new TimeoutException(otherwise);
+        long began = TimeProvider.System.GetTimestamp();
+        while (!condition())
+        {
+            if (TimeProvider.System.GetElapsedTime(began) > OperationTimeout) throw new TimeoutException(timeoutMessage);
+            await Task.Delay(5).ConfigureAwait(false);
+        }
     }
 }

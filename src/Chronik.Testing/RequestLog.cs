@@ -9,7 +9,7 @@ namespace Chronik.Testing;
 /// <summary>Stores the last 10,000 requests of a broker. Thread-safe.</summary>
 internal sealed class RequestLog
 {
-    private const int Most = 10_000;
+    private const int Capacity = 10_000;
 
     // For each type of Kafka's messages: its error code, and the properties whose values may contain further error codes.
     private static readonly ConcurrentDictionary<Type, (PropertyInfo? Error, PropertyInfo[] Inner)> Shapes = new();
@@ -24,31 +24,35 @@ internal sealed class RequestLog
     public void Add(AnsweredRequest request, bool isDropped)
     {
         List<string> errors = [];
-        if (request.Response is { } response) Collect(response, errors);
+        if (request.Response is { } response) CollectErrors(response, errors);
         if (request.CloseReason is { } reason) errors.Add($"connection closed, {reason}");
         if (isDropped) errors.Add("answer dropped");
         BrokerRequest seen = new(request.Api.ToString(), request.Version, request.ClientId, errors);
         lock (_requests)
         {
-            if (_requests.Count == Most) _requests.Dequeue();
+            if (_requests.Count == Capacity) _requests.Dequeue();
             _requests.Enqueue(seen);
         }
     }
 
-    private static void Collect(object message, List<string> errors)
+    private static void CollectErrors(object message, List<string> errors)
     {
         (PropertyInfo? error, PropertyInfo[] inner) = Shapes.GetOrAdd(message.GetType(), ShapeOf);
-        if (error?.GetValue(message) is short code and not 0 && ((KafkaError)code).ToString() is var name && !errors.Contains(name))
-            errors.Add(name);
+        if (error?.GetValue(message) is short code && code != 0)
+        {
+            string name = ((KafkaError)code).ToString();
+            if (!errors.Contains(name)) errors.Add(name);
+        }
+
         foreach (PropertyInfo property in inner)
         {
             switch (property.GetValue(message))
             {
-                case IEnumerable many:
-                    foreach (object one in many) Collect(one, errors);
+                case IEnumerable items:
+                    foreach (object item in items) CollectErrors(item, errors);
                     break;
-                case { } one:
-                    Collect(one, errors);
+                case { } item:
+                    CollectErrors(item, errors);
                     break;
             }
         }
@@ -63,5 +67,5 @@ internal sealed class RequestLog
     }
 
     private static bool IsMessage(Type type) =>
-        type.IsGenericType ? type.GetGenericArguments() is [var one] && IsMessage(one) : type.Namespace == "Chronik.Protocol.Messages";
+        type.IsGenericType ? type.GetGenericArguments() is [var item] && IsMessage(item) : type.Namespace == "Chronik.Protocol.Messages";
 }

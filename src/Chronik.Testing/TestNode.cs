@@ -128,7 +128,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
 
     private bool MayAnswer(AnsweredRequest request)
     {
-        bool isDropped = faults.Takes(request);
+        bool isDropped = faults.ShouldDrop(request);
         Requests.Add(request, isDropped);
         return !isDropped;
     }
