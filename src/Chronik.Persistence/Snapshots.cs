@@ -22,10 +22,12 @@ internal sealed class Snapshots
     public Snapshots(NodeStorage storage)
     {
         _storage = storage;
-        foreach (PartitionId partitionId in storage.Recovered.Keys
-            .Where(partitionId => partitionId.Partition == PersistenceGroup.SnapshotsPartition))
-            _sets[partitionId] =
-                new SnapshotSet { Stored = ReadState(partitionId, storage.TakeRecovered(partitionId)?.Checkpoint?.State ?? default) };
+        foreach (PartitionId partitionId in storage.Recovered.Keys)
+        {
+            if (partitionId.Partition != PersistenceGroup.SnapshotsPartition) continue;
+            ReadOnlyMemory<byte> state = storage.TakeRecovered(partitionId)?.Checkpoint?.State ?? default;
+            _sets[partitionId] = new SnapshotSet { Stored = ReadState(partitionId, state) };
+        }
     }
 
     /// <summary>Oldest first.</summary>

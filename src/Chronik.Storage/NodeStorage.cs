@@ -12,15 +12,13 @@ namespace Chronik.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeStorage : IDisposable
 {
+    private readonly StorageContext _context;
     private readonly StorageOptions _options;
     private readonly IDisk _disk;
-    private readonly BufferPool _pool;
-    private readonly TimeProvider _time;
     private readonly IDisposable _lock;
     private readonly FailureLatch _latch;
     private readonly StorageMeters _meters;
     private readonly Writeback _writeback;
-    private readonly Ballast _ballast;
     private readonly ConcurrentDictionary<PartitionId, RecoveredGroup> _recovered = new();
     private readonly ConcurrentDictionary<PartitionId, GroupFiles> _groups = new();
     private readonly DiskSpace _space;
@@ -29,26 +27,24 @@ public sealed class NodeStorage : IDisposable
     private readonly Thread? _maintenanceThread;
     private bool _disposed;
 
-    internal NodeStorage(
-        StorageOptions options, IDisk disk, BufferPool pool, TimeProvider time, IDisposable held, NodeIdentity identity, WalFiles walFiles,
-        Ballast ballast, WalRecovery recovery)
+    internal NodeStorage(StorageContext context, IDisposable held, NodeIdentity identity, WalFiles walFiles, WalRecovery recovery)
     {
-        _ballast = ballast;
+        StorageOptions options = context.Options;
+        IDisk disk = context.Disk;
+        _context = context;
         _options = options;
         _disk = disk;
-        _pool = pool;
-        _time = time;
         _lock = held;
         _writeback = new Writeback(() => _maintenance!.Wake());
         Owner = new DirectoryOwner(disk, options.DataDirectory, identity);
-        _latch = new FailureLatch();
+        _latch = context.Latch;
         _meters = new StorageMeters(options.Meters);
-        Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
+        Wal = new Wal(context, walFiles, _meters, recovery);
         ElectionTimeout = new ElectionTimeoutFile(disk, options.DataDirectory);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
-        _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
-        _maintenance = new StorageMaintenance(options, disk, _latch, _meters, walFiles, _writeback, ballast, _space, Wal);
+        _space = new DiskSpace(options, disk, context.Time, context.Ballast, () => _maintenance!.Wake());
+        _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal);
         foreach (RecoveringGroup group in recovery.Found.Values)
         {
             _recovered[group.Id] = new RecoveredGroup(group.HardState, group.Stored?.Checkpoint, group.Entries);
@@ -106,12 +102,12 @@ public sealed class NodeStorage : IDisposable
             NodeStorage storage;
             try
             {
-                storage = DataDirectory.Recover(options, nodeId, clusterId, identity, disk, pool, time, held, progress);
+                storage = DataDirectory.Recover(new StorageContext(options, disk, pool, time), nodeId, clusterId, identity, held, progress);
             }
             catch (StorageException damage) when (damage.IsDamage && identity?.MetadataVoters.Any(voter => voter.Id != nodeId) == true)
             {
                 identity = DataDirectory.SetAside(disk, directory, identity);
-                storage = DataDirectory.Recover(options, nodeId, clusterId, identity, disk, pool, time, held, progress);
+                storage = DataDirectory.Recover(new StorageContext(options, disk, pool, time), nodeId, clusterId, identity, held, progress);
                 storage.Damage = damage.Message;
             }
 
@@ -226,7 +222,8 @@ public sealed class NodeStorage : IDisposable
         {
             if (files.Log is not null || files.Deleted)
                 throw new InvalidOperationException($"the log of partition {group} is open or deleted");
-            return files.Log = new PartitionLog(group, options, _disk, _pool, _time, _latch, _writeback, _ballast, _options, files);
+            files.Log = new PartitionLog(group, options, _context, _writeback, files);
+            return files.Log;
         }
     }
 
@@ -348,10 +345,13 @@ public sealed class NodeStorage : IDisposable
     {
         if (_options.OwnThreads) throw new InvalidOperationException("storage has its own threads");
         bool any = false;
-        while (isWalSlow
-            ? _maintenance.RunQueued() | Wal.Writer.WriteQueued()
-            : Wal.Writer.WriteQueued() | _maintenance.RunQueued()) any = true;
+        while (RunBoth()) any = true;
         return any;
+
+        // The operator | does not short-circuit, so both always run.
+        bool RunBoth() => isWalSlow
+            ? _maintenance.RunQueued() | Wal.Writer.WriteQueued()
+            : Wal.Writer.WriteQueued() | _maintenance.RunQueued();
     }
 
     /// <summary>Finishes queued writes and checkpoints, ends the threads and unlocks the directory.</summary>

@@ -8,8 +8,7 @@ namespace Chronik.Storage;
 /// releasing WAL files.
 /// </summary>
 internal sealed class StorageMaintenance(
-    StorageOptions options, IDisk disk, FailureLatch latch, StorageMeters meters, WalFiles walFiles, Writeback writeback, Ballast ballast,
-    DiskSpace space, Wal wal)
+    StorageContext context, StorageMeters meters, WalFiles walFiles, Writeback writeback, DiskSpace space, Wal wal)
 {
     private static readonly TimeSpan ShortagePause = TimeSpan.FromSeconds(1);
 
@@ -88,8 +87,10 @@ internal sealed class StorageMaintenance(
         {
             lock (_lock)
             {
-                while (!_isWanted && !_stopping && Monitor.Wait(_lock, _isDeferred ? ShortagePause : Timeout.InfiniteTimeSpan))
+                while (!_isWanted && !_stopping)
                 {
+                    TimeSpan timeout = _isDeferred ? ShortagePause : Timeout.InfiniteTimeSpan;
+                    if (!Monitor.Wait(_lock, timeout)) break;
                 }
 
                 _isWanted = false;
@@ -111,9 +112,12 @@ internal sealed class StorageMaintenance(
         List<Action> otherJobs;
         lock (_lock)
         {
-            (checkpoints, _checkpoints) = (_checkpoints, []);
-            (deletions, _deletions) = (_deletions, []);
-            (otherJobs, _otherJobs) = (_otherJobs, []);
+            checkpoints = _checkpoints;
+            deletions = _deletions;
+            otherJobs = _otherJobs;
+            _checkpoints = [];
+            _deletions = [];
+            _otherJobs = [];
             _isDeferred = false;
         }
 
@@ -148,7 +152,7 @@ internal sealed class StorageMaintenance(
     /// <summary>Returns false if space or file handles were short, so the work must be repeated later.</summary>
     private bool TryDo(Action work, out Exception? failure)
     {
-        failure = latch.Failure;
+        failure = context.Latch.Failure;
         if (failure is not null) return true;
         try
         {
@@ -156,7 +160,7 @@ internal sealed class StorageMaintenance(
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
-            ballast.Release();
+            context.Ballast.Release();
             lock (_lock)
             {
                 _isDeferred = !_stopping;
@@ -167,7 +171,7 @@ internal sealed class StorageMaintenance(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
-            failure = latch.Fail(e);
+            failure = context.Latch.Fail(e);
         }
 
         return true;
@@ -191,7 +195,11 @@ internal sealed class StorageMaintenance(
         bool filled = false;
         try
         {
-            for (; walFiles.NeedsFill && space.FreeBytes > options.ReserveBytes && !IsWanted(); filled = true) walFiles.Fill();
+            while (walFiles.NeedsFill && space.FreeBytes > context.Options.ReserveBytes && !HasOtherWork())
+            {
+                walFiles.Fill();
+                filled = true;
+            }
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
@@ -199,12 +207,12 @@ internal sealed class StorageMaintenance(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            latch.Fail(e);
+            context.Latch.Fail(e);
         }
 
         return filled;
 
-        bool IsWanted()
+        bool HasOtherWork()
         {
             lock (_lock) return _stopping || _checkpoints.Count > 0 || _deletions.Count > 0 || writeback.IsDue;
         }
@@ -214,7 +222,7 @@ internal sealed class StorageMaintenance(
     {
         if (jobs.Count == 0) return;
         long started = Stopwatch.GetTimestamp();
-        string directory = Path.Combine(options.DataDirectory, DataDirectory.CheckpointsName);
+        string directory = Path.Combine(context.Options.DataDirectory, DataDirectory.CheckpointsName);
         bool newLogs = false;
         foreach (CheckpointJob job in jobs)
         {
@@ -226,24 +234,24 @@ internal sealed class StorageMaintenance(
             }
 
             if (!capture.NamesChanged) continue;
-            disk.SyncDirectory(capture.Log.Directory);
+            context.Disk.SyncDirectory(capture.Log.Directory);
             newLogs = true;
         }
 
-        if (newLogs) disk.SyncDirectory(Path.Combine(options.DataDirectory, DataDirectory.LogsName));
+        if (newLogs) context.Disk.SyncDirectory(Path.Combine(context.Options.DataDirectory, DataDirectory.LogsName));
         foreach (CheckpointJob job in jobs)
         {
-            CheckpointFile.WriteTemporary(disk, directory, job.Stored);
+            CheckpointFile.WriteTemporary(context.Disk, directory, job.Stored);
             string temporary = Path.Combine(directory, job.Stored.Group + CheckpointFile.TemporarySuffix);
-            disk.Rename(temporary, CheckpointFile.PathOf(directory, job.Stored.Group));
+            context.Disk.Rename(temporary, CheckpointFile.PathOf(directory, job.Stored.Group));
         }
 
-        disk.SyncDirectory(directory);
+        context.Disk.SyncDirectory(directory);
         foreach (CheckpointJob job in jobs)
         {
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
             job.Capture?.Log.MadeDurable(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
-            SegmentDeletion.Delete(job.Capture?.Removed ?? [], disk, writeback.Run);
+            SegmentDeletion.Delete(job.Capture?.Removed ?? [], context.Disk, writeback.Run);
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 

@@ -31,7 +31,7 @@ public sealed class CleaningPass : IDisposable
     private bool _hasTombstones;
     private bool _isAborted; // A segment could not be read completely, so the pass has no result.
     private KafkaOffset _end; // The end of the segments that may be cleaned.
-    private KafkaOffset _mappedTo;
+    private KafkaOffset _mappedTo; // The keys or marks before this offset are noted.
 
     internal CleaningPass(PartitionLog log, IDisk disk, BufferPool pool, CleaningTerms terms)
     {
@@ -121,7 +121,8 @@ public sealed class CleaningPass : IDisposable
             foreach (RecordView record in batch.BoundedRecords())
             {
                 if (record.Offset < from || record.IsKeyNull) continue;
-                if (_marks?.TryNote(record) ?? _keys!.TryPut(record.Key, record.Offset.Value)) continue;
+                bool isNoted = _marks is not null ? _marks.TryNote(record) : _keys!.TryPut(record.Key, record.Offset.Value);
+                if (isNoted) continue;
                 _mappedTo = record.Offset;
                 return false;
             }
@@ -194,9 +195,9 @@ public sealed class CleaningPass : IDisposable
         long end = next + 1 < segments.Length ? segments[next + 1].BaseOffset : _end.Value;
         // Retention deletes whole segments, so young records would keep the old ones.
         bool isTooYoung = _marks is not null && segments[next].CreatedMs - writer.Segment.CreatedMs > _log.Options.SegmentMs;
-        return segments[next].BaseOffset < _mappedTo.Value && !isTooYoung && !_untouched.Contains(segments[next])
-            && writer.Bytes + segments[next].Bytes <= _log.Options.SegmentBytes
-            && end - writer.Segment.BaseOffset <= int.MaxValue;
+        bool needsCleaning = segments[next].BaseOffset < _mappedTo.Value && !_untouched.Contains(segments[next]);
+        if (!needsCleaning || isTooYoung) return false;
+        return writer.Bytes + segments[next].Bytes <= _log.Options.SegmentBytes && end - writer.Segment.BaseOffset <= int.MaxValue;
     }
 
     private void Rewrite(in RecordBatchView batch, SegmentWriter writer)
@@ -266,7 +267,7 @@ public sealed class CleaningPass : IDisposable
             using IDiskFile file = _disk.Open(segment.LogPath, DiskOpen.Read);
             int unthrottledBytes = 0;
             KafkaOffset first = isAll ? new KafkaOffset(segment.BaseOffset) : KafkaOffset.Unknown;
-            segment.Walk(file, position, first, end, PieceBytes, _pool, (in batch) =>
+            segment.Walk(new WalkSource(file, _pool, PieceBytes), position, first, end, (in batch) =>
             {
                 unthrottledBytes += (int)batch.Size;
                 if (unthrottledBytes >= PieceBytes) Throttle(ref unthrottledBytes);

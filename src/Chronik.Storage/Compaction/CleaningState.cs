@@ -50,9 +50,9 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
         long step = Math.Max(1, deleteRetentionMs / StepsOfRetention);
         long atMs = nowMs % step == 0 ? nowMs : nowMs - (nowMs % step) + step;
         ImmutableArray<CleaningPassed>.Builder passes = ImmutableArray.CreateBuilder<CleaningPassed>();
-        KafkaOffset over = RetainedTombstonesFrom(nowMs, deleteRetentionMs);
+        KafkaOffset expiredTo = RetainedTombstonesFrom(nowMs, deleteRetentionMs);
         foreach (CleaningPassed pass in Passes)
-            if (pass.To >= over && pass.AtMs < atMs) passes.Add(pass); // Of the expired passes, only the last one matters.
+            if (pass.To >= expiredTo && pass.AtMs < atMs) passes.Add(pass); // Of the expired passes, only the last one matters.
         KafkaOffset last = passes.Count > 0 ? passes[^1].To : KafkaOffset.Zero;
         KafkaOffset cleanedTo = to > CleanedTo ? to : CleanedTo;
         if (cleanedTo > last) passes.Add(new CleaningPassed(cleanedTo, atMs));

@@ -59,7 +59,8 @@ internal sealed unsafe class KeyMap : IDisposable
         {
             Entry* entry = _entries + at;
             if (entry->OffsetAndOne == 0 || (entry->Low == low && entry->High == high)) return entry;
-            if (++at == _slots) at = 0;
+            at++;
+            if (at == _slots) at = 0;
         }
     }
 

@@ -32,7 +32,9 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
     {
         if (!IsTombstone(record)) return Erases(record);
         (ulong, ulong) key = _hash.Compute(record.Key);
-        if (!_marks.TryGetValue(key, out Mark mark) || record.Offset > mark.Offset || record.Offset < mark.CountedFrom) return false;
+        if (!_marks.TryGetValue(key, out Mark mark)) return false;
+        bool isLatestBeforeMark = mark.CountedFrom <= record.Offset && record.Offset <= mark.Offset;
+        if (!isLatestBeforeMark) return false;
         if (fault != StorageFault.KeepEarlierVersions) _marks[key] = mark with { CountedFrom = record.Offset };
         return true;
     }

@@ -18,7 +18,12 @@ internal static class DataDirectory
     {
         List<string> changed = [];
         string at = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        for (; !disk.DirectoryExists(at) && Path.GetDirectoryName(at) is { } above; at = above) changed.Add(above);
+        while (!disk.DirectoryExists(at) && Path.GetDirectoryName(at) is { } parent)
+        {
+            changed.Add(parent);
+            at = parent;
+        }
+
         if (changed.Count == 0) return;
         disk.CreateDirectory(directory);
         foreach (string above in changed) disk.SyncDirectory(above);
@@ -34,11 +39,13 @@ internal static class DataDirectory
     }
 
     /// <summary>Null if the name is not that of a partition's folder.</summary>
-    public static PartitionId? PartitionNamed(string name) =>
-        name.Split('-', 2) is [var topic, var number] && Guid.TryParseExact(topic, "N", out Guid id)
-        && int.TryParse(number, CultureInfo.InvariantCulture, out int partition)
-            ? new PartitionId(new TopicId(id), partition)
-            : null;
+    public static PartitionId? PartitionNamed(string name)
+    {
+        if (name.Split('-', 2) is not [var topic, var number]) return null;
+        if (!Guid.TryParseExact(topic, "N", out Guid id)) return null;
+        if (!int.TryParse(number, CultureInfo.InvariantCulture, out int partition)) return null;
+        return new PartitionId(new TopicId(id), partition);
+    }
 
     public static void RefuseForeign(IDisk disk, string directory)
     {
@@ -51,12 +58,13 @@ internal static class DataDirectory
 
     /// <summary>Recovers the content of a directory, or creates what a new one needs.</summary>
     public static NodeStorage Recover(
-        StorageOptions options, NodeId nodeId, string? clusterId, NodeIdentity? identity, IDisk disk, BufferPool pool, TimeProvider time,
-        IDisposable held, Action<RecoveryProgress>? progress)
+        StorageContext context, NodeId nodeId, string? clusterId, NodeIdentity? identity, IDisposable held,
+        Action<RecoveryProgress>? progress)
     {
+        StorageOptions options = context.Options;
+        IDisk disk = context.Disk;
         string directory = options.DataDirectory;
-        Ballast ballast = new(disk, directory, options.BallastBytes);
-        if (options.BallastBytes > 0 && disk.FreeBytes(directory) < options.BallastBytes) ballast.Release();
+        if (options.BallastBytes > 0 && disk.FreeBytes(directory) < options.BallastBytes) context.Ballast.Release();
         WalFiles walFiles = new(disk, Path.Combine(directory, WalName), options);
         WalRecovery recovery = new(walFiles, disk, progress);
         try
@@ -80,7 +88,7 @@ internal static class DataDirectory
                 if (!isNew) RemoveGroup(disk, directory, deleted);
             }
 
-            return new NodeStorage(options, disk, pool, time, held, identity, walFiles, ballast, recovery);
+            return new NodeStorage(context, held, identity, walFiles, recovery);
         }
         catch
         {

@@ -1,4 +1,3 @@
-
 namespace Chronik.Storage;
 
 /// <summary>The identity of a data directory. Changes are on disk before the node acts on them.</summary>
@@ -28,7 +27,7 @@ public sealed class DirectoryOwner
         {
             if (Identity.IsFormed && Identity.ClusterId != clusterId)
                 throw new StorageException($"{_directory} belongs to cluster {Identity.ClusterId}, not {clusterId}");
-            Identify(Identity with
+            Save(Identity with
             {
                 ClusterId = clusterId,
                 MetadataVoters = metadataVoters,
@@ -47,7 +46,7 @@ public sealed class DirectoryOwner
         lock (_identityLock)
         {
             if (Identity.IsFormed) throw new StorageException($"{_directory} belongs to cluster {Identity.ClusterId}");
-            Identify(Identity with { Promises = promises });
+            Save(Identity with { Promises = promises });
         }
     }
 
@@ -58,7 +57,7 @@ public sealed class DirectoryOwner
     {
         lock (_identityLock)
         {
-            if (level > Identity.Level) Identify(Identity with { Level = level });
+            if (level > Identity.Level) Save(Identity with { Level = level });
         }
     }
 
@@ -67,11 +66,11 @@ public sealed class DirectoryOwner
     {
         lock (_identityLock)
         {
-            if (isStandby != Identity.IsStandby) Identify(Identity with { IsStandby = isStandby });
+            if (isStandby != Identity.IsStandby) Save(Identity with { IsStandby = isStandby });
         }
     }
 
-    /// <summary>How complete this standby's copy of the cluster was when it was last written; null when unknown.</summary>
+    /// <summary>How complete this standby's replicas were when that was last written; null when unknown.</summary>
     public StandbyCopy? Copy
     {
         get => StandbyCopy.Read(_disk, _directory);
@@ -81,10 +80,10 @@ public sealed class DirectoryOwner
     /// <summary>Called when all partitions know that this node has taken the cluster over.</summary>
     public void EndTakeOver()
     {
-        lock (_identityLock) Identify(Identity with { IsTakingOver = false });
+        lock (_identityLock) Save(Identity with { IsTakingOver = false });
     }
 
-    private void Identify(NodeIdentity identity)
+    private void Save(NodeIdentity identity)
     {
         IdentityFile.Write(_disk, _directory, identity);
         Identity = identity;

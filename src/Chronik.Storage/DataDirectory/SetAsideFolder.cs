@@ -56,7 +56,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     /// <summary>Call at the start, before any log is opened.</summary>
     public void FindUnfinished()
     {
-        foreach (string folder in Folders.Where(one => Has(one, Moving))) _unfinished[Path.GetFileNameWithoutExtension(folder)] = folder;
+        foreach (string folder in Folders.Where(path => Has(path, Moving))) _unfinished[Path.GetFileNameWithoutExtension(folder)] = folder;
     }
 
     /// <summary>True if a crash or an error has interrupted <see cref="MoveLog"/>. The log must be neither used nor deleted.</summary>
@@ -83,7 +83,8 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         string? folder = _unfinished.GetValueOrDefault($"{group}") ?? Copy(group, wal.FirstOf(group), logEnd);
         string log = DataDirectory.LogOf(directory, group);
         if (!IsUnfinished(group) && !SegmentsIn(log).Any()) return folder;
-        _unfinished[$"{group}"] = folder ??= Create(group);
+        folder ??= Create(group);
+        _unfinished[$"{group}"] = folder;
         Mark(folder, Moving);
         disk.SyncDirectory(folder);
         MoveSegments(log, folder);

@@ -4,11 +4,11 @@ using System.Text;
 namespace Chronik.Storage;
 
 /// <summary>
-/// How complete a standby's copy of its cluster is. The data directory keeps it, for the case that all other nodes are lost.
+/// How complete a standby's replicas are. The data directory keeps this, for the case that all other nodes are lost.
 /// </summary>
-/// <param name="CompleteAt">The copy has everything that was committed before this moment; null while some of it is missing.</param>
+/// <param name="CompleteAt">The standby has everything that was committed before this moment; null while some of it is missing.</param>
 /// <param name="HeardAt">When leaders last reported their offsets; null if they never did.</param>
-/// <param name="MissingRecords">How many records the copy lacked at that time.</param>
+/// <param name="MissingRecords">How many records the standby lacked at that time.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StandbyCopy(DateTimeOffset? CompleteAt, DateTimeOffset? HeardAt, long MissingRecords)
 {
@@ -34,7 +34,7 @@ public sealed record StandbyCopy(DateTimeOffset? CompleteAt, DateTimeOffset? Hea
     }
 
     /// <summary>
-    /// Writes the file, or deletes it when there is no copy. Frequent writes are not synced: after a power failure the file may be old or
+    /// Writes the file, or deletes it for null. Frequent writes are not synced: after a power failure the file may be old or
     /// missing.
     /// </summary>
     internal static void Write(IDisk disk, string directory, StandbyCopy? copy)

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// The data directory of a stopped node. This class changes only its identity, because the rest may be the last copy of the data.
+/// The data directory of a stopped node. This class changes only its identity, because the rest may be the last replica of the data.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StandbyDirectory : IDisposable
@@ -22,7 +22,7 @@ public sealed class StandbyDirectory : IDisposable
 
     public NodeIdentity Identity { get; private set; }
 
-    /// <summary>How complete the copy was when the node last wrote it; null when unknown.</summary>
+    /// <summary>How complete the replicas were when the node last wrote that; null when unknown.</summary>
     public StandbyCopy? Copy => StandbyCopy.Read(_disk, _directory);
 
     /// <summary>Opens and locks the directory until it is disposed.</summary>
@@ -51,9 +51,8 @@ public sealed class StandbyDirectory : IDisposable
     internal NodeStorage Look()
     {
         StorageOptions options = new() { DataDirectory = _directory, OwnThreads = false, BallastBytes = 0 };
-        return DataDirectory.Recover(
-            options, Identity.NodeId, clusterId: null, Identity, new UnchangedDisk(_disk), new BufferPool(), TimeProvider.System,
-            held: Stream.Null, progress: null);
+        StorageContext context = new(options, new UnchangedDisk(_disk), new BufferPool(), TimeProvider.System);
+        return DataDirectory.Recover(context, Identity.NodeId, clusterId: null, Identity, held: Stream.Null, progress: null);
     }
 
     /// <summary>

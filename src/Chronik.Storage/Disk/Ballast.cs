@@ -28,7 +28,8 @@ internal sealed class Ballast(IDisk disk, string directory, long length)
     {
         lock (_lock)
         {
-            if (!(_isThere ??= disk.FileExists(_path))) return false;
+            _isThere ??= disk.FileExists(_path);
+            if (!_isThere.Value) return false;
             disk.Delete(_path);
             _isThere = false;
             return true;

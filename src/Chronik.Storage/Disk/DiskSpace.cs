@@ -39,9 +39,12 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
     {
         get
         {
-            bool has = FreeBytes > options.ReserveBytes;
-            if (Volatile.Read(ref _isFull) == has && Interlocked.Exchange(ref _isFull, !has) == has) RoomChanged?.Invoke(has);
-            return has;
+            bool isFull = FreeBytes <= options.ReserveBytes;
+
+            // The read avoids an interlocked operation in the usual case. The exchange lets only one thread report a change.
+            bool hasChanged = Volatile.Read(ref _isFull) != isFull && Interlocked.Exchange(ref _isFull, isFull) != isFull;
+            if (hasChanged) RoomChanged?.Invoke(!isFull);
+            return !isFull;
         }
     }
 

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.Storage;
 
-/// <summary>Reads a disk, and drops all changes. Opening a storage tidies its files, which a mere look at them must not do.</summary>
+/// <summary>A disk that ignores all writes. Opening a storage repairs and deletes files, which an inspection must not do.</summary>
 internal sealed class UnchangedDisk(IDisk disk) : IDisk
 {
     public bool DirectoryExists(string path) => disk.DirectoryExists(path);

@@ -22,7 +22,7 @@ internal sealed class Writeback(Action wanted)
     public const int AheadBytes = 16 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(Segment Segment, long From, long Bytes)> _inFlight = new();
+    private readonly Queue<StartedWrite> _inFlight = new();
     private readonly LinkedList<Segment> _gathering = new();
     private List<Segment> _due = [];
     private List<Segment> _running = [];
@@ -73,7 +73,7 @@ internal sealed class Writeback(Action wanted)
             if (bytes == 0) continue;
             lock (_lock)
             {
-                _inFlight.Enqueue((segment, from, bytes));
+                _inFlight.Enqueue(new StartedWrite(segment, from, bytes));
                 _bytesInFlight += bytes;
                 while (_bytesInFlight > 2 * AheadBytes) TakeInFlight(); // Too old to wait for: the disk has these bytes by now.
             }
@@ -89,7 +89,7 @@ internal sealed class Writeback(Action wanted)
     /// </summary>
     public void AwaitDisk()
     {
-        (Segment Segment, long From, long Bytes) oldest;
+        StartedWrite oldest;
         lock (_lock)
         {
             if (_bytesInFlight <= AheadBytes) return;
@@ -99,9 +99,9 @@ internal sealed class Writeback(Action wanted)
         oldest.Segment.AwaitWriteback(oldest.From, oldest.Bytes);
     }
 
-    private (Segment Segment, long From, long Bytes) TakeInFlight()
+    private StartedWrite TakeInFlight()
     {
-        (Segment Segment, long From, long Bytes) oldest = _inFlight.Dequeue();
+        StartedWrite oldest = _inFlight.Dequeue();
         _bytesInFlight -= oldest.Bytes;
         return oldest;
     }
@@ -120,4 +120,6 @@ internal sealed class Writeback(Action wanted)
         _gathering.Remove(segment.WritebackNode!);
         segment.WritebackNode = null;
     }
+
+    private readonly record struct StartedWrite(Segment Segment, long From, long Bytes);
 }

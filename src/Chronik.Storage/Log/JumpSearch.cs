@@ -9,8 +9,8 @@ namespace Chronik.Storage;
 internal readonly record struct LogTail(KafkaOffset JumpStart, bool FollowsRecord);
 
 /// <summary>
-/// Finds the offsets that a restore or a take-over has skipped, if no record follows them. A log that gets records is read once in a
-/// billion offsets. Thread-safe.
+/// Finds a jump at the end of a log: the billion or more offsets that a restore or a take-over has skipped, while no record follows them.
+/// It remembers the last record that it found, so a log that gets records is read only once in a billion offsets. Thread-safe.
 /// </summary>
 internal sealed class JumpSearch(PartitionLog log)
 {
@@ -22,20 +22,21 @@ internal sealed class JumpSearch(PartitionLog log)
     /// <returns>Null if the disk cannot be read now.</returns>
     public LogTail? Find(KafkaOffset start, KafkaOffset limit)
     {
-        LogTail plain = new(limit, FollowsRecord: true);
-        if (limit.Value - Volatile.Read(ref _recordEnd) is >= 0 and < RecoveryGaps.Offsets) return plain;
+        LogTail noJump = new(limit, FollowsRecord: true);
+        bool isNearRecord = limit.Value - Volatile.Read(ref _recordEnd) is >= 0 and < RecoveryGaps.Offsets;
+        if (isNearRecord) return noJump;
         Segment[] segments = log.Segments; // Compaction may remove the batches before a jump.
         if (_last is { } last && last.Segments == segments && last.Start == start && last.Limit == limit) return last.Tail;
         try
         {
-            if (Search(start, limit) is not { } tail) return plain;
+            if (Search(start, limit) is not { } tail) return noJump;
             _last = new Searched(segments, start, limit, tail);
             return tail;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The fetch that reads these batches reports the error. A shortage ends soon; other errors must not stop retention.
-            return e is StorageException { IsShortage: true } ? null : plain;
+            return e is StorageException { IsShortage: true } ? null : noJump;
         }
     }
 

@@ -3,6 +3,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Storage;
 
+/// <summary>Reads the batches of a <see cref="PartitionLog"/>. Any thread may call it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogReading
 {
@@ -14,8 +15,8 @@ public static class LogReading
     /// </summary>
     /// <remarks>
     /// Compaction leaves batches without records. The result starts at the next batch with records, because some clients stop at a response
-    /// that starts with an empty batch. If no batch has records, it starts at the last one below the limit, which still moves the client
-    /// forward. The result never has two empty batches in a row.
+    /// that starts with an empty batch. If no batch has records, it starts at the last one below the limit, which still advances the
+    /// client. The result never has two empty batches in a row.
     /// </remarks>
     /// <exception cref="StorageException">The first batch is damaged, or a batch on the way to it.</exception>
     public static FileRecords? Read(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, bool atLeastOneBatch)
@@ -183,8 +184,8 @@ public static class LogReading
         if (segment is null) return null;
         try
         {
-            (long start, long end, bool hasMore) = log.Range(
-                segment, nextBase, from.Value, limit.Value, maxBytes, atLeastOneBatch, out BatchHeader first);
+            ReadBounds bounds = new(from.Value, limit.Value, maxBytes, atLeastOneBatch);
+            (long start, long end, bool hasMore) = log.FindBytes(segment, nextBase, bounds, out BatchHeader first);
             if (end > start)
             {
                 FileRecords records = new(segment, start, (int)(end - start)) { BeginsEmpty = !first.HasRecords, HasMore = hasMore };
@@ -247,10 +248,11 @@ public static class LogReading
         return found;
     }
 
-    private static (long Start, long End, bool HasMore) Range(
-        this PartitionLog log, Segment segment, long nextBase, long from, long limit, int maxBytes, bool atLeastOneBatch,
-        out BatchHeader first)
+    /// <param name="nextBase">The base offset of the next segment; -1 if there is none.</param>
+    private static ByteRange FindBytes(this PartitionLog log, Segment segment, long nextBase, ReadBounds bounds, out BatchHeader first)
     {
+        (long from, long limit, int maxBytes, bool atLeastOneBatch) = bounds;
+
         // Read the bytes before the next offset: see the remarks of PartitionLog.
         long bytes = segment.Bytes;
         long segmentNext = nextBase >= 0 ? nextBase : log.NextOffset.Value;
@@ -262,18 +264,22 @@ public static class LogReading
         }
 
         long end = limit >= segmentNext ? bytes : segment.EndBefore(limit, bytes);
-        if (end - start <= maxBytes) return (start, end, nextBase >= 0 && limit > nextBase);
+        if (end - start <= maxBytes) return new ByteRange(start, end, HasMore: nextBase >= 0 && limit > nextBase);
 
         // Each index entry is the start of a batch. So the last entry that fits is a good end, and costs only one read.
         IndexEntry indexed = segment.Index.FindLast(IndexKey.Position, start + maxBytes, segment);
-        if (indexed.Position > start && segment.Holds(indexed, bytes, out _)) return (start, indexed.Position, true);
+        if (indexed.Position > start && segment.Holds(indexed, bytes, out _)) return new ByteRange(start, indexed.Position, HasMore: true);
         long stop = start;
         while (stop < end && segment.TryHeaderAt(stop, bytes, out BatchHeader header) && stop + header.Bytes - start <= maxBytes)
             stop += header.Bytes;
 
         if (stop == start && atLeastOneBatch) stop = start + segment.HeaderAt(start, bytes).Bytes;
-        return (start, stop, stop < end);
+        return new ByteRange(start, stop, HasMore: stop < end);
     }
+
+    private readonly record struct ReadBounds(long From, long Limit, int MaxBytes, bool AtLeastOneBatch);
+
+    private readonly record struct ByteRange(long Start, long End, bool HasMore);
 }
 
 /// <summary>The part of a log that lies in one segment: its first offset and its size in bytes.</summary>

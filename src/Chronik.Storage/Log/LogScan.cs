@@ -41,7 +41,8 @@ public sealed class LogScan : IDisposable
             if (!MoveToNextSegment()) return 0;
         }
 
-        int done = _segment.CheckPiece(_file!, _position, _segment.Bytes, bytes, ref _next, _pool, out StorageException? damage);
+        WalkSource source = new(_file!, _pool, bytes);
+        int done = _segment.CheckPiece(source, _position, _segment.Bytes, ref _next, out StorageException? damage);
         _position += done;
         DropCache();
         if (damage is null) return done;

@@ -9,6 +9,7 @@ namespace Chronik.Storage;
 /// The writer publishes the new end of the log in this order: index, next offset, segment size. Readers read in the opposite order, so they
 /// never see bytes whose offsets they do not know. Appends are not synced until the next checkpoint. After a crash the log ends at the last
 /// checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
+/// <para>LogStartOffset &lt;= NextOffset, and DurableTo &lt;= NextOffset. Placed batches follow NextOffset.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionLog
@@ -36,24 +37,22 @@ public sealed class PartitionLog
     private bool _namesChanged;
     private bool _closed;
 
-    internal PartitionLog(
-        PartitionId partitionId, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch,
-        Writeback writeback, Ballast ballast, StorageOptions storage, GroupFiles found)
+    internal PartitionLog(PartitionId partitionId, LogOptions options, StorageContext context, Writeback writeback, GroupFiles found)
     {
-        _ballast = ballast;
-        _storage = storage;
-        _removed = new RemovedSegments(storage.PlantedFault);
-        if (found.Referenced.Count > 0 && storage.PlantedFault != StorageFault.CutReferenced) _referenced = new(found.Referenced);
+        _ballast = context.Ballast;
+        _storage = context.Options;
+        _removed = new RemovedSegments(_storage.PlantedFault);
+        if (found.Referenced.Count > 0 && _storage.PlantedFault != StorageFault.CutReferenced) _referenced = new(found.Referenced);
         Group = partitionId;
         _options = options;
-        _disk = disk;
-        _pool = pool;
-        _time = time;
-        _latch = latch;
+        _disk = context.Disk;
+        _pool = context.Pool;
+        _time = context.Time;
+        _latch = context.Latch;
         _writeback = writeback;
-        Compaction = new LogCompaction(this, disk, latch);
+        Compaction = new LogCompaction(this, _disk, _latch);
         Jumps = new JumpSearch(this);
-        _openedAt = time.GetTimestamp();
+        _openedAt = _time.GetTimestamp();
         if (!found.IsNew) Recover(found.Stored);
     }
 
@@ -120,7 +119,7 @@ public sealed class PartitionLog
         {
             _appendedMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
             Segment segment = _segments is [.., var last] ? last : AddSegment();
-            _isPrepared = segment.Log is not null && segment.IndexFile is not null;
+            _isPrepared = segment.Log is not null && segment.IndexFile is not null; // The getters open the files.
             return null;
         }
         catch (StorageException shortage) when (shortage.IsShortage)
@@ -200,7 +199,7 @@ public sealed class PartitionLog
     }
 
     /// <summary>
-    /// Moves <see cref="LogStartOffset"/> forward, also into the middle of a segment, and removes the segments before it. The next
+    /// Advances <see cref="LogStartOffset"/>, also into the middle of a segment, and removes the segments before it. The next
     /// checkpoint makes that durable and frees the space. Only the writer calls this.
     /// </summary>
     public void DeleteBefore(KafkaOffset offset)
@@ -343,7 +342,10 @@ public sealed class PartitionLog
         return count;
     }
 
-    /// <summary>Returns how many of the first batches the last process has left in the file that is the last segment afterwards.</summary>
+    /// <summary>
+    /// Returns how many of the first batches are on disk already, because they were placed before a restart. Their file becomes the active
+    /// segment.
+    /// </summary>
     private int FindInPlace(ReadOnlySpan<BufferSlice> batches)
     {
         if (_storage.PlantedFault != StorageFault.CopyReferenced && _segments is not [.., { Bytes: 0 }])
@@ -461,13 +463,15 @@ public sealed class PartitionLog
 
     private void Recover(StoredCheckpoint? stored)
     {
-        _next = _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
+        _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
+        _next = _durableTo;
         IReadOnlyList<ReferencedFile> referenced = _referenced?.All ?? [];
         _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, _options.IndexIntervalBytes);
         _directoryMade = _segments.Length > 0;
-        _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, _segments is [var first, ..] ? first.BaseOffset : _next);
-        Compaction.Recover(
-            stored?.Cleaning ?? CleaningState.None, _segments.Select(one => one.Name).Concat(referenced.Select(file => file.Name)));
+        long firstOffset = _segments is [var first, ..] ? first.BaseOffset : _next;
+        _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, firstOffset);
+        IEnumerable<SegmentName> names = _segments.Select(segment => segment.Name).Concat(referenced.Select(file => file.Name));
+        Compaction.Recover(stored?.Cleaning ?? CleaningState.None, names);
         foreach (ReferencedFile file in referenced) Keep(file);
     }
 

@@ -29,6 +29,7 @@ internal sealed class PlacedBatches(StorageFault fault)
     /// <returns>The place of the other entries' batches; null if there are none.</returns>
     public Placement? Add(Segment segment, ReadOnlySpan<LogEntry> entries, int earlier, long next, LogOptions options, long nowMs)
     {
+        // Positions in the file: start <= from <= end. The batches of earlier writes lie between start and from.
         long start = Any ? segment.PlacedTo : segment.Bytes;
         long from = start;
         long end = start;

@@ -5,7 +5,12 @@ namespace Chronik.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Placement
 {
-    internal Placement(Segment segment, long from, long to) => (Segment, From, To) = (segment, from, to);
+    internal Placement(Segment segment, long from, long to)
+    {
+        Segment = segment;
+        From = from;
+        To = to;
+    }
 
     internal Segment Segment { get; }
 

@@ -19,8 +19,8 @@ internal sealed class RemovedSegments(StorageFault fault)
     public long PurgedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>
-    /// Call this only if the next checkpoint covers all entries. A segment that still waits then has batches of entries that a new leader
-    /// has cut off. A quiet partition would never reach their indexes again, and the purge has removed their references.
+    /// Lets the next checkpoint free the segments before <see cref="PurgedTo"/>. Call this only if that checkpoint covers all entries. A
+    /// segment that still waits then has batches of truncated entries, whose indexes an idle partition would never reach again.
     /// </summary>
     public void ReleasePurged()
     {

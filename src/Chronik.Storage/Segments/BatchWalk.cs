@@ -65,7 +65,7 @@ public ref struct BatchWalk
         }
 
         RecordBatchView batch = new(left[..header.Bytes]);
-        bool follows = header.BaseOffset == begins.Value && (!_mayBeginBefore || (begins <= Next && Next <= last));
+        bool follows = _mayBeginBefore ? begins <= Next && Next <= last : header.BaseOffset == begins.Value;
         if (!follows || !batch.IsIntact)
         {
             string why = follows ? "a checksum is wrong" : $"the batch says that it begins at {header.BaseOffset}";

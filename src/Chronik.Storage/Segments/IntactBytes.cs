@@ -12,13 +12,13 @@ internal sealed class IntactBytes
 
     private readonly Segment _segment;
     private readonly Lock _lock = new();
-    private long _found; // Bytes below this position need a check: they are from before the start, or before damage was found.
+    private long _trustedFrom; // Bytes below this position need a check: they are from before the start, or before damage was found.
     private Checked _checked; // The range that was checked last. A reader that continues there extends it.
 
-    public IntactBytes(Segment segment, long found)
+    public IntactBytes(Segment segment, long trustedFrom)
     {
         _segment = segment;
-        _found = found;
+        _trustedFrom = trustedFrom;
         _checked = new Checked(0, 0, new KafkaOffset(segment.BaseOffset));
     }
 
@@ -30,23 +30,24 @@ internal sealed class IntactBytes
     /// <exception cref="StorageException">The first batch is damaged.</exception>
     public long EndWithin(long start, long end, BufferPool pool)
     {
-        long found;
+        long trustedFrom;
         Checked known;
         lock (_lock)
         {
-            found = Math.Min(end, _found);
+            trustedFrom = Math.Min(end, _trustedFrom);
             known = _checked;
         }
 
-        if (start >= found) return end;
-        if (known.From <= start && found <= known.To) return end;
+        if (start >= trustedFrom) return end;
+        if (known.From <= start && trustedFrom <= known.To) return end;
         bool continues = known.From <= start && start <= known.To;
         long to = continues ? known.To : start;
         KafkaOffset next = KafkaOffset.Unknown;
         if (continues) next = known.Next;
         else if (start == 0) next = new KafkaOffset(_segment.BaseOffset);
         StorageException? damage = null;
-        while (to < found && damage is null) to += _segment.CheckPiece(_segment.Log, to, found, CheckBytes, ref next, pool, out damage);
+        while (to < trustedFrom && damage is null)
+            to += _segment.CheckPiece(new WalkSource(_segment.Log, pool, CheckBytes), to, trustedFrom, ref next, out damage);
         if (damage is not null && to == start) throw damage;
         lock (_lock)
         {
@@ -63,7 +64,7 @@ internal sealed class IntactBytes
     {
         lock (_lock)
         {
-            _found = _segment.Bytes;
+            _trustedFrom = _segment.Bytes;
             _checked = new Checked(0, 0, new KafkaOffset(_segment.BaseOffset));
         }
     }

@@ -157,7 +157,8 @@ internal sealed class Segment
         if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return;
         _log?.Dispose();
         _indexFile?.Dispose();
-        _log = _indexFile = null;
+        _log = null;
+        _indexFile = null;
         Volatile.Write(ref _references, 1);
     }
 

@@ -32,7 +32,11 @@ internal static class SegmentDeletion
 
     private static void Shrink(IDiskFile file, Action afterStep)
     {
-        for (long steps = (file.Length - 1) / StepBytes; steps > 0 && TryTruncate(file, steps * StepBytes); steps--) afterStep();
+        for (long steps = (file.Length - 1) / StepBytes; steps > 0; steps--)
+        {
+            if (!TryTruncate(file, steps * StepBytes)) return;
+            afterStep();
+        }
     }
 
     private static IDiskFile? TryOpen(Segment segment, IDisk disk)

@@ -16,7 +16,8 @@ internal static class SegmentRecovery
         {
             Segment segment = segments[i];
             long length = RequireLength(segment.Name.LogFile, segment.Bytes, "its checkpoint");
-            if (needed.Add(segment.Name.LogFile) && length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
+            bool isReferenced = !needed.Add(segment.Name.LogFile);
+            if (!isReferenced && length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
             RecoverIndex(disk, indexInterval, segment, lengths.GetValueOrDefault(Path.GetFileName(segment.IndexPath), -1));
             needed.Add(Path.GetFileName(segment.IndexPath));
         }

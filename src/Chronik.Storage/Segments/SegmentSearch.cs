@@ -89,7 +89,7 @@ internal static class SegmentSearch
     {
         if (end == 0) return;
         KafkaOffset next = KafkaOffset.Unknown;
-        segment.CheckPiece(segment.Log, position, end, 1, ref next, pool, out StorageException? damage);
+        segment.CheckPiece(new WalkSource(segment.Log, pool, PieceBytes: 1), position, end, ref next, out StorageException? damage);
         if (isComplete) damage ??= segment.NoBatch(end, new KafkaOffset(offset));
         if (damage is not null) throw damage;
     }

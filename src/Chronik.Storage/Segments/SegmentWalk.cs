@@ -3,21 +3,23 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Storage;
 
+/// <summary>Where a <see cref="SegmentWalk"/> reads, and how much at a time.</summary>
+/// <param name="File">The segment's own file, or a separate handle.</param>
+/// <param name="PieceBytes">Bytes to read at a time. A larger first batch is read as a whole.</param>
+internal readonly record struct WalkSource(IDiskFile File, BufferPool Pool, int PieceBytes);
+
 /// <summary>Reads the batches of a segment in pieces. Checks each batch: its checksum, and that it follows the one before it.</summary>
 internal static class SegmentWalk
 {
     private const int WalkBytes = 64 << 10; // Bytes to read at a time. Small, because searches usually end after a few batches.
 
     /// <summary>Reads one piece, checks its batches, and notes empty ones. Returns the size of the intact ones. Thread-safe.</summary>
-    /// <param name="file">The segment's own file, or a separate handle.</param>
-    /// <param name="bytes">Bytes to read. A larger first batch is read as a whole.</param>
     /// <param name="next">The offset of the first batch, or unknown. On return, the offset after the last one.</param>
     /// <param name="damage">The damage of the batch after the intact ones; null if there is none, or if it was not read.</param>
     public static int CheckPiece(
-        this Segment segment, IDiskFile file, long position, long end, int bytes, ref KafkaOffset next, BufferPool pool,
-        out StorageException? damage)
+        this Segment segment, WalkSource source, long position, long end, ref KafkaOffset next, out StorageException? damage)
     {
-        BufferSlice piece = segment.ReadPiece(file, position, end, bytes, pool);
+        BufferSlice piece = ReadPiece(source, position, end);
         try
         {
             BatchWalk walk = new(piece.Span, next);
@@ -43,15 +45,14 @@ internal static class SegmentWalk
     /// <param name="wantsMore">Receives a batch. Returns false to stop.</param>
     /// <exception cref="StorageException">A batch is damaged. The next readers check the whole segment again.</exception>
     public static void Walk(this Segment segment, long position, KafkaOffset next, long end, BufferPool pool, BatchSeeker wantsMore) =>
-        segment.Walk(segment.Log, position, next, end, WalkBytes, pool, wantsMore);
+        segment.Walk(new WalkSource(segment.Log, pool, WalkBytes), position, next, end, wantsMore);
 
     /// <summary>Uses a separate file handle, and reads the given number of bytes at a time.</summary>
-    public static void Walk(
-        this Segment segment, IDiskFile file, long position, KafkaOffset next, long end, int bytes, BufferPool pool, BatchSeeker wantsMore)
+    public static void Walk(this Segment segment, WalkSource source, long position, KafkaOffset next, long end, BatchSeeker wantsMore)
     {
         while (position < end)
         {
-            BufferSlice piece = segment.ReadPiece(file, position, end, bytes, pool);
+            BufferSlice piece = ReadPiece(source, position, end);
             try
             {
                 BatchWalk walk = new(piece.Span, next);
@@ -77,8 +78,9 @@ internal static class SegmentWalk
     /// Reads a piece that starts with a complete batch; the last batch may be cut off. The caller releases it. Empty if there is no such
     /// batch before the end, or it cannot be read.
     /// </summary>
-    private static BufferSlice ReadPiece(this Segment segment, IDiskFile file, long position, long end, int bytes, BufferPool pool)
+    private static BufferSlice ReadPiece(WalkSource source, long position, long end)
     {
+        (IDiskFile file, BufferPool pool, int bytes) = source;
         if (!SegmentSearch.TryHeaderAt(file, position, end, out BatchHeader first)) return BufferSlice.Empty;
         int length = Math.Max((int)Math.Min(end - position, bytes), first.Bytes);
         PooledBuffer buffer = pool.Rent(length);

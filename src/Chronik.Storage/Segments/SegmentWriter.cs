@@ -14,7 +14,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
     private readonly byte[] _piece = new byte[PieceBytes];
     private int _gathered;
     private long _written;
-    private (KafkaOffset First, KafkaOffset Last, LeaderEpoch Epoch)? _hole;
+    private Hole? _hole; // Not written yet, because the next removed batch may extend it.
 
     public Segment Segment => segment;
 
@@ -49,7 +49,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
         }
 
         EndHole();
-        _hole = (batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch);
+        _hole = new Hole(batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch);
     }
 
     /// <summary>Ends and syncs the file. The next checkpoint syncs its name.</summary>
@@ -120,4 +120,6 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
 
     /// <summary>True for a disk error, false for a shortage of space or file handles.</summary>
     private static bool IsFailure(Exception e) => e is IOException and not StorageException or UnauthorizedAccessException;
+
+    private readonly record struct Hole(KafkaOffset First, KafkaOffset Last, LeaderEpoch Epoch);
 }

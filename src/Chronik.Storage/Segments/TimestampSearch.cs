@@ -54,10 +54,11 @@ public static class TimestampSearch
         {
             if (segment.BaseOffset >= limit.Value) break;
             long end = segment.Bytes;
-            if (end == 0 || segment.MaxTimestamp <= (best?.TimestampMs ?? -1) || !segment.TryAcquire()) continue;
+            long bestMs = best?.TimestampMs ?? -1;
+            if (end == 0 || segment.MaxTimestamp <= bestMs || !segment.TryAcquire()) continue;
             try
             {
-                if (log.LargestIn(segment, end, limit) is { } found && found.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+                if (log.LargestIn(segment, end, limit) is { } found && found.TimestampMs > bestMs) best = found;
             }
             finally
             {
@@ -86,9 +87,9 @@ public static class TimestampSearch
         segment.Walk(0, new KafkaOffset(segment.BaseOffset), end, log.Pool, (in batch) =>
         {
             if (batch.BaseOffset >= limit) return false;
-            bool better = batch.LastOffset >= log.LogStartOffset && batch.MaxTimestamp > (best?.TimestampMs ?? -1);
-            TimestampedOffset? found = better ? Pick(batch, null, log.LogStartOffset, limit) : null;
-            if (found?.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+            long bestMs = best?.TimestampMs ?? -1;
+            if (batch.LastOffset < log.LogStartOffset || batch.MaxTimestamp <= bestMs) return true;
+            if (Pick(batch, atLeast: null, log.LogStartOffset, limit) is { } found && found.TimestampMs > bestMs) best = found;
             return true;
         });
         return best;
@@ -104,14 +105,16 @@ public static class TimestampSearch
     public static TimestampedOffset? Pick(in RecordBatchView batch, long? atLeast, KafkaOffset start, KafkaOffset limit)
     {
         TimestampedOffset? best = null;
+        long wantedMs = atLeast ?? 0;
         try
         {
             foreach (RecordView record in batch.BoundedRecords())
             {
                 if (record.Offset >= limit) break;
-                if (record.Offset < start || record.Timestamp < (atLeast ?? (best?.TimestampMs + 1) ?? 0)) continue;
+                if (record.Offset < start || record.Timestamp < wantedMs) continue;
                 best = new TimestampedOffset(record.Offset, record.Timestamp, batch.LeaderEpoch);
                 if (atLeast is not null) break;
+                wantedMs = record.Timestamp + 1;
             }
 
             return best;

@@ -60,12 +60,13 @@ public sealed class MemoryDisk : IDisk
         {
             _dead = true;
             MemoryDisk after = new(_random.Next());
-            string[] lost = [.. _directories.Where(one => !one.Value.Durable && _random.Next(2) == 0).Select(one => one.Key + '/')];
+            string[] lost = [.. _directories.Where(entry => !entry.Value.Durable && _random.Next(2) == 0).Select(entry => entry.Key + '/')];
             foreach ((string path, MemoryDirectory directory) in _directories)
             {
                 Dictionary<string, MemoryFile> names = directory.AfterPowerLoss(_random);
                 if (lost.Any(folder => (path + '/').StartsWith(folder, StringComparison.Ordinal))) continue;
-                MemoryDirectory kept = after._directories[path] = new MemoryDirectory { Durable = true };
+                MemoryDirectory kept = new() { Durable = true };
+                after._directories[path] = kept;
                 foreach ((string name, MemoryFile file) in names)
                     kept.Restore(name, new MemoryFile(file.AfterPowerLoss(_random, losesAll)));
             }

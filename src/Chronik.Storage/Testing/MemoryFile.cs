@@ -80,17 +80,19 @@ internal sealed class MemoryFile(byte[] durable)
     public byte[] AfterPowerLoss(Random random, bool losesAll = false)
     {
         Content left = new(_durable.Bytes.AsSpan(0, _durable.Length));
-        int mode = losesAll ? 1 : random.Next(4);
+        const int KeepsAll = 0;
+        const int KeepsNone = 1; // In the two other modes, chance decides about each change.
+        int mode = losesAll ? KeepsNone : random.Next(4);
         foreach ((long position, byte[]? change) in _unsynced)
         {
-            bool all = mode == 0 || (mode > 1 && random.Next(2) == 0);
+            bool all = mode == KeepsAll || (mode != KeepsNone && random.Next(2) == 0);
             if (all || change is null)
             {
                 if (all) left.Apply(position, change);
                 continue;
             }
 
-            if (mode == 1) continue;
+            if (mode == KeepsNone) continue;
             for (int at = 0; at < change.Length;)
             {
                 int sector = (int)Math.Min(change.Length - at, SectorBytes - ((position + at) % SectorBytes));

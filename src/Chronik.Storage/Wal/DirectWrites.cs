@@ -41,7 +41,11 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
     {
         if (write.Placement is null && (_waiting.Count == 0 || options.PlantedFault == StorageFault.OvertakeDirect)) return null;
         if (!_waiting.TryGetValue(write.Group, out Waiting? waiting) && write.Placement is not null)
-            _waiting.Add(write.Group, waiting = new Waiting());
+        {
+            waiting = new Waiting();
+            _waiting.Add(write.Group, waiting);
+        }
+
         return waiting;
     }
 

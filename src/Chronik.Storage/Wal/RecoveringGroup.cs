@@ -52,7 +52,7 @@ internal sealed class RecoveringGroup
     }
 
     public IReadOnlyList<ReferencedFile> ReferencedFiles() =>
-        _references.Count == 0 ? [] : [.. _references.GroupBy(one => one.Name).Select(file => file.Last())];
+        _references.Count == 0 ? [] : [.. _references.GroupBy(reference => reference.Name).Select(file => file.Last())];
 
     public bool TryAdd(LogEntry entry, WalLocation location, WalReference? reference)
     {

@@ -31,16 +31,14 @@ public sealed class Wal
     private volatile uint _purgedTo;
     private bool _wantsPurge;
 
-    internal Wal(
-        StorageOptions options, IDisk disk, WalFiles folder, BufferPool pool, FailureLatch latch, StorageMeters meters, Ballast ballast,
-        WalRecovery recovered)
+    internal Wal(StorageContext context, WalFiles folder, StorageMeters meters, WalRecovery recovered)
     {
-        _options = options;
-        _disk = disk;
-        _pool = pool;
+        _options = context.Options;
+        _disk = context.Disk;
+        _pool = context.Pool;
         _folder = folder;
-        _index = new WalIndex(options, recovered);
-        Writer = new WalWriter(options, disk, folder, _queue, _index, pool, latch, meters, ballast, recovered);
+        _index = new WalIndex(_options, recovered);
+        Writer = new WalWriter(context, folder, _queue, _index, meters, recovered);
     }
 
     public long QueueBytes => _queue.Bytes;
@@ -236,14 +234,17 @@ public sealed class Wal
 
     private LogEntry ReadRecord(WalFile file, WalLocation location, PartitionId partitionId, LogIndex index)
     {
-        (WalRecordType type, int length) =
-            location.IsReference ? (WalRecordType.Reference, WalReference.Bytes) : (WalRecordType.Entry, location.PayloadBytes);
+        WalRecordType type = location.IsReference ? WalRecordType.Reference : WalRecordType.Entry;
+        int length = location.IsReference ? WalReference.Bytes : location.PayloadBytes;
         PooledBuffer buffer = _pool.Rent(WalFormat.HeaderBytes + length);
         try
         {
             int read = SegmentSearch.Read(file.File, buffer.Span, location.Position);
-            if (read < buffer.Length || !WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out WalHeader header)
-                || header.Type != type || header.A != index.Value || header.Group != partitionId || header.Length != length)
+            WalHeader header = default;
+            bool isExpectedRecord = read >= buffer.Length
+                && WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out header)
+                && header.Type == type && header.A == index.Value && header.Group == partitionId && header.Length == length;
+            if (!isExpectedRecord)
             {
                 throw new StorageException(
                     $"{file.File.Path} is damaged at position {location.Position}: entry {index} of partition {partitionId} cannot be read")

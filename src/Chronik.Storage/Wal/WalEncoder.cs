@@ -31,13 +31,15 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _slices.Clear();
         _generation = generation;
         _start = position;
-        _block = _used = _sliceStart = 0;
+        _block = 0;
+        _sliceStart = 0;
         _bytes = WalFormat.HeaderBytes;
         _used = WalFormat.HeaderBytes;
     }
 
+    /// <summary>Adds a record without a payload. <see cref="WalRecordType"/> says what A and B mean.</summary>
     public void Add(WalRecordType type, PartitionId partitionId, long a, long b = 0) =>
-        AddHeader(type, partitionId, a, b, 0, default, default);
+        AddHeader(new WalHeader { Type = type, A = a, B = b }, partitionId, payload: default);
 
     /// <summary>Returns the position of the record.</summary>
     public long AddEntry(PartitionId partitionId, in LogEntry entry)
@@ -53,7 +55,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         CloseSlice();
         _slices.Add(payload);
         _bytes += payload.Length;
-        Reserve(-payload.Length & 7).Clear();
+        Reserve(PaddingAfter(payload.Length)).Clear();
         return position;
     }
 
@@ -103,32 +105,38 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _staging.Clear();
     }
 
-    private long AddHeader(WalRecordType type, PartitionId partitionId, in LogEntry entry, ReadOnlySpan<byte> payload) =>
-        AddHeader(type, partitionId, entry.Index.Value, entry.Term.Value, entry.NextOffset.Value, entry.Kind, payload);
+    /// <summary>Records are aligned to 8 bytes.</summary>
+    private static int PaddingAfter(int length) => -length & 7;
 
-    private long AddHeader(WalRecordType type, PartitionId partitionId, long a, long b, long c, EntryKind kind, ReadOnlySpan<byte> payload)
+    private long AddHeader(WalRecordType type, PartitionId partitionId, in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        long position = Position;
         WalHeader header = new()
         {
-            Length = payload.Length,
-            Generation = _generation,
-            Position = position,
             Type = type,
-            Kind = kind,
-            Topic = partitionId.Topic.Value,
-            Partition = partitionId.Partition,
-            A = a,
-            B = b,
-            C = c,
+            Kind = entry.Kind,
+            A = entry.Index.Value,
+            B = entry.Term.Value,
+            C = entry.NextOffset.Value,
         };
+        return AddHeader(header, partitionId, payload);
+    }
+
+    /// <summary>Completes a header with the fields that all types of records have, and returns its position.</summary>
+    private long AddHeader(WalHeader header, PartitionId partitionId, ReadOnlySpan<byte> payload)
+    {
+        long position = Position;
+        header.Length = payload.Length;
+        header.Generation = _generation;
+        header.Position = position;
+        header.Topic = partitionId.Topic.Value;
+        header.Partition = partitionId.Partition;
         WalFormat.WriteHeader(Reserve(WalFormat.HeaderBytes), header, payload);
         return position;
     }
 
     private void Copy(ReadOnlySpan<byte> payload)
     {
-        Span<byte> copy = Reserve(payload.Length + (-payload.Length & 7));
+        Span<byte> copy = Reserve(payload.Length + PaddingAfter(payload.Length));
         payload.CopyTo(copy);
         copy[payload.Length..].Clear();
     }
@@ -139,7 +147,8 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         {
             CloseSlice();
             _block++;
-            _used = _sliceStart = 0;
+            _used = 0;
+            _sliceStart = 0;
             if (_block == _staging.Count) _staging.Add(pool.Rent(StagingBytes));
         }
 

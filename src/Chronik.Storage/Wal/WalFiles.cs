@@ -40,8 +40,8 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     private readonly Queue<(string Name, uint Generation)> _spares = new();
     private uint _newest;
     private volatile uint _purgeTo;
-    private uint _filling;
-    private long _filled;
+    private uint _filling; // The generation that is filled with zeros; 0 before the first file.
+    private long _filled; // Where its zeros end. Usually ahead of _written, but the writer may pass it.
     private long _written;
     private long _averageWriteBytes; // A moving average.
     private bool _fillInProgress;
@@ -131,7 +131,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         lock (_lock) _spares.Enqueue((spare, generation));
     }
 
-    /// <summary>Moves <see cref="PurgeTo"/> to the newest file.</summary>
+    /// <summary>Advances <see cref="PurgeTo"/> to the newest file.</summary>
     public void BeginPurge()
     {
         lock (_lock) _purgeTo = _newest;
@@ -208,7 +208,8 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         lock (_lock)
         {
             if (_filling != filling) return;
-            from = _filled = Math.Max(_filled, _written);
+            _filled = Math.Max(_filled, _written);
+            from = _filled;
             if (from >= options.WalFileBytes) return;
             Volatile.Write(ref _fillInProgress, true);
         }

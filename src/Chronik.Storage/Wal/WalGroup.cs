@@ -63,7 +63,8 @@ internal sealed class WalGroup(PartitionId id)
     public void MarkDeleted(uint generation)
     {
         _locations = [];
-        _head = _count = 0;
+        _head = 0;
+        _count = 0;
         _first = 1;
         LiveBytes = 0;
         SetHardState(default, generation);
@@ -77,13 +78,18 @@ internal sealed class WalGroup(PartitionId id)
         if (index < First) return;
         Invariant.Require(index == Last.Next);
         if (_head + _count == _locations.Length) MakeRoom();
-        _locations[_head + _count++] = location;
+        _locations[_head + _count] = location;
+        _count++;
         LiveBytes += WalFormat.RecordBytes(location.PayloadBytes);
     }
 
     public void TruncateFrom(LogIndex index)
     {
-        while (_count > 0 && Last >= index) LiveBytes -= WalFormat.RecordBytes(_locations[_head + --_count].PayloadBytes);
+        while (_count > 0 && Last >= index)
+        {
+            _count--;
+            LiveBytes -= WalFormat.RecordBytes(_locations[_head + _count].PayloadBytes);
+        }
     }
 
     /// <summary>Removes entries up to a checkpoint's index, and the hard state unless it is newer than the checkpoint's.</summary>
@@ -92,7 +98,8 @@ internal sealed class WalGroup(PartitionId id)
         if (Deleted) return;
         while (_count > 0 && _first <= index.Value)
         {
-            LiveBytes -= WalFormat.RecordBytes(_locations[_head++].PayloadBytes);
+            LiveBytes -= WalFormat.RecordBytes(_locations[_head].PayloadBytes);
+            _head++;
             _count--;
             _first++;
         }

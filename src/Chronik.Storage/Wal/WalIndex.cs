@@ -178,12 +178,15 @@ internal sealed class WalIndex
     {
         lock (_lock)
         {
-            if (!_groups.TryGetValue(id, out WalGroup? group) || group.Deleted || group.Pinned == uint.MaxValue
-                || group.LastSubmitted != group.Last) throw new StorageException($"the WAL has no entries of partition {id} to copy");
+            if (!_groups.TryGetValue(id, out WalGroup? group) || !CanBeCarried(group))
+                throw new StorageException($"the WAL has no entries of partition {id} to copy");
             if (group.LiveBytes > maxBytes)
                 throw new StorageException($"partition {id} has {group.LiveBytes} bytes in the WAL, too much to copy");
             return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submissions);
         }
+
+        // The partition needs a file, and has no write under way.
+        static bool CanBeCarried(WalGroup group) => !group.Deleted && group.Pinned != uint.MaxValue && group.LastSubmitted == group.Last;
     }
 
     /// <summary>Removes and returns the oldest file if no partition needs it; otherwise returns null.</summary>

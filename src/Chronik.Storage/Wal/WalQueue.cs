@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Storage;
 
+/// <summary>The writes that wait for the WAL's thread. Any thread may add one.</summary>
 internal sealed class WalQueue
 {
     private readonly object _lock = new();

@@ -153,7 +153,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
             long next = WalFormat.AlignToBlock(position + write.Length);
             _read += next - position;
             position = next;
-            if (window.Moved) progress?.Invoke(new RecoveryProgress(_read, _total));
+            if (window.TakeHasAdvanced()) progress?.Invoke(new RecoveryProgress(_read, _total));
         }
 
         if (end is not null && position != end) throw Damaged(file.File.Path, position);
@@ -278,7 +278,9 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
     {
         if (_last is not null && _last.Id == id) return _last;
         ref RecoveringGroup? group = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups, id, out _);
-        return _last = group ??= new RecoveringGroup(id, null);
+        group ??= new RecoveringGroup(id, null);
+        _last = group;
+        return group;
     }
 
     private static StorageException Damaged(string path, long position) =>

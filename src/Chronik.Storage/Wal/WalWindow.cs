@@ -8,18 +8,16 @@ internal sealed class WalWindow(IDiskFile file) : IDisposable
     private byte[] _buffer = System.Buffers.ArrayPool<byte>.Shared.Rent(WindowBytes);
     private long _start;
     private int _count;
+    private bool _hasAdvanced;
 
     public long Length { get; } = file.Length;
 
-    public bool Moved
+    /// <summary>True if the buffer was filled again since the last call.</summary>
+    public bool TakeHasAdvanced()
     {
-        get
-        {
-            bool moved = field;
-            field = false;
-            return moved;
-        }
-        private set;
+        bool hasAdvanced = _hasAdvanced;
+        _hasAdvanced = false;
+        return hasAdvanced;
     }
 
     /// <summary>Returns the bytes at a position; fewer at the end of the file. Valid until the next call.</summary>
@@ -35,7 +33,7 @@ internal sealed class WalWindow(IDiskFile file) : IDisposable
 
             _start = position;
             _count = SegmentSearch.ReadWhole(file, _buffer, position);
-            Moved = true;
+            _hasAdvanced = true;
         }
 
         int from = (int)(position - _start);

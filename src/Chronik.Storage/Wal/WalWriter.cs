@@ -39,20 +39,19 @@ internal sealed class WalWriter
     private bool _unsynced;
     private bool _isShort; // The last write lacked space or a file handle.
 
-    public WalWriter(
-        StorageOptions options, IDisk disk, WalFiles folder, WalQueue queue, WalIndex index, BufferPool pool, FailureLatch latch,
-        StorageMeters meters, Ballast ballast, WalRecovery recovered)
+    public WalWriter(StorageContext context, WalFiles folder, WalQueue queue, WalIndex index, StorageMeters meters, WalRecovery recovered)
     {
+        StorageOptions options = context.Options;
         _options = options;
         _folder = folder;
         _queue = queue;
         _index = index;
-        _encoder = new WalEncoder(pool);
-        _syncs = new SyncThreads(options, disk, latch, queue.Wake, SegmentStalled);
+        _encoder = new WalEncoder(context.Pool);
+        _syncs = new SyncThreads(options, context.Disk, context.Latch, queue.Wake, SegmentStalled);
         _direct = new DirectWrites(options, queue, _syncs);
-        _latch = latch;
+        _latch = context.Latch;
         _meters = meters;
-        _ballast = ballast;
+        _ballast = context.Ballast;
         if (options.OwnThreads) _stalls = new DiskStallDetector(StallTimeout, stall => ShortageChanged?.Invoke(stall));
         _nextGeneration = recovered.NextGeneration;
         _durable = recovered.End;
