@@ -139,8 +139,8 @@ internal sealed class AzureStore : IVersionedStore
         catch (RequestFailedException refused) when (SaysBlobExists(refused))
         {
             // Maybe this call wrote the blob, and the response was lost.
-            BlobProperties there = await Blob(key).GetPropertiesAsync(cancellationToken: cancellation).ConfigureAwait(false);
-            return (there.ContentLength == content.Length && checksum.AsSpan().SequenceEqual(there.ContentHash), there.VersionId);
+            BlobProperties existing = await Blob(key).GetPropertiesAsync(cancellationToken: cancellation).ConfigureAwait(false);
+            return (existing.ContentLength == content.Length && checksum.AsSpan().SequenceEqual(existing.ContentHash), existing.VersionId);
         }
     }
 

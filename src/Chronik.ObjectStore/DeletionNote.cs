@@ -4,8 +4,8 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Says that objects of a partition are no longer needed. The store's timestamp of the note says since when. A note either has the log's
-/// start in its name, and is empty. Or it lists ranges after that start, one in each line.
+/// An object that marks other objects of a partition as no longer needed. Its timestamp in the store says since when. There are two kinds:
+/// "start-EPOCH-OFFSET" is empty, and names the log's start. "unused-EPOCH-CHECKSUM" lists ranges after that start, one in each line.
 /// </summary>
 /// <param name="Epoch">Of the leader that wrote it.</param>
 /// <param name="LogStart">Null if the note lists ranges.</param>
@@ -21,8 +21,10 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
         foreach (StoredObject found in objects)
         {
             if (!found.Key.StartsWith(prefix, StringComparison.Ordinal)) continue;
-            if (found.Key[prefix.Length..].Split('-') is not [(Start or Unused) and var kind, var first, var second]) continue;
-            (long epoch, long number) = (StoreKeys.Number(first), StoreKeys.Number(second));
+            if (found.Key[prefix.Length..].Split('-') is not [var kind, var epochText, var numberText]) continue;
+            if (kind is not (Start or Unused)) continue;
+            long epoch = StoreKeys.Number(epochText);
+            long number = StoreKeys.Number(numberText);
             if (epoch is < 0 or > int.MaxValue || number < 0) continue;
             yield return new DeletionNote(found, new LeaderEpoch((int)epoch), kind == Start ? new KafkaOffset(number) : null);
         }

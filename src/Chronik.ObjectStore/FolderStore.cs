@@ -55,8 +55,13 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         {
             using SafeFileHandle file = FileRetry.Default.Run("read", path, () => File.OpenHandle(path));
             int count = 0;
-            while (count < buffer.Length && RandomAccess.Read(file, buffer.Span[count..], position + count) is > 0 and var read)
+            while (count < buffer.Length)
+            {
+                int read = RandomAccess.Read(file, buffer.Span[count..], position + count);
+                if (read == 0) break;
                 count += read;
+            }
+
             return count;
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)

@@ -3,55 +3,76 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Takes one partition back to a restore point, but only as far as needed: committed offsets and positions always, and other records from
-/// the first transaction on that had not ended at the point. The names of the objects tell where that is.
+/// Plans the restore of one partition to a restore point. Committed offsets and positions always go back to the point. Other records are
+/// only cut off from the first transaction that had not ended at the point. The objects' names show where that is.
 /// </summary>
 /// <param name="objects">All objects of the partition.</param>
 internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionId id, IEnumerable<StoredObject> objects)
 {
     private const string ConsumerOffsets = "__consumer_offsets";
 
+    // All that the store has, as a restore without a point would plan it.
     private readonly RestoredPartition _latest = planner.Choose(id, objects);
+
+    // What the lost cluster had restored itself, when it began.
     private readonly RestoredPartition _former = planner.Before is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
 
-    /// <summary>The partition as its cluster began with it.</summary>
-    private PartitionPoint First => new(0, _former.StableEnd ?? _former.End.Value, _former.End.Value)
+    /// <summary>The partition when the lost cluster began.</summary>
+    private PartitionPoint Initial => new(Start: 0, StableEnd: _former.StableEnd ?? _former.End.Value, End: _former.End.Value)
     {
         Positions = _former.Positions ?? (_former.Ranges.Count > 0 ? StoredPositions.None : null),
     };
 
-    private PartitionPoint Noted => field ??= point.Find(id) ?? First;
+    /// <summary>The partition at the point. If the point does not list it, it had served no client yet.</summary>
+    private PartitionPoint AtPoint => field ??= point.Find(id) ?? Initial;
 
-    private bool IsNewerThanOffsets => point.Find(id) is null && planner.Before?.TryFind(id) is null or { IsNewerThanOffsets: true };
+    /// <inheritdoc cref="RestoredPartition.IsNewerThanOffsets"/>
+    private bool IsNewerThanOffsets
+    {
+        get
+        {
+            if (point.Find(id) is not null) return false;
+            RestoredPartition? former = planner.Before?.TryFind(id);
+            return former is null || former.IsNewerThanOffsets;
+        }
+    }
 
-    private bool HasOpenTransactions => Noted.StableEnd < Noted.End;
+    private bool HasOpenTransactions => AtPoint.StableEnd < AtPoint.End;
 
-    /// <summary>The deletions before a point count with it.</summary>
-    private long Start => Math.Max(Noted.Start, Math.Max(_latest.LogStart ?? 0, _latest.Chosen().LastOrDefault().LogStart.Value));
+    /// <summary>The highest log start offset that the point, a deletion note or the last object's name has.</summary>
+    private long Start => Math.Max(AtPoint.Start, Math.Max(_latest.LogStart ?? 0, _latest.Chosen().LastOrDefault().LogStart.Value));
 
     private IEnumerable<RemoteRange> Uploads => planner.RangesOf(id, objects).Where(range => !range.IsRewritten);
 
     public RestoredPartition Apply(StoredTopic topic)
     {
         if (topic.IsCopyDeleted) return _latest;
-        if (point.Uncopied.Contains(topic.Id)) return _latest with { MissedEnd = Uploads.Any(range => range.HasTransactions) ? 0 : null };
-        RestoredPartition plan = (FindCut(topic) is { } cut ? CutAt(cut) : _latest).StartingAt(Start);
-        if (!Noted.IsPaused && plan.End.Value < Noted.End) plan = plan with { MissedEnd = Noted.End };
+        if (point.Uncopied.Contains(topic.Id))
+        {
+            // The point has no offsets for this topic, so its transactions may come back in part. MissedEnd warns the operator.
+            bool hasTransactions = Uploads.Any(range => range.HasTransactions);
+            return _latest with { MissedEnd = hasTransactions ? 0 : null };
+        }
+
+        RestoredPartition plan = FindCut(topic) is { } cut ? CutAt(cut) : _latest;
+        plan = plan.StartingAt(Start);
+        if (!AtPoint.IsPaused && plan.End.Value < AtPoint.End) plan = plan with { MissedEnd = AtPoint.End };
         plan = plan with { Positions = FindPositions(), IsNewerThanOffsets = IsNewerThanOffsets };
         return plan.ResumingAfter(_latest.Resume.Value - RecoveryGaps.Offsets);
     }
 
-    /// <summary>Null if all records may come back.</summary>
+    /// <summary>The first offset that is not restored; null if all records may come back.</summary>
     private long? FindCut(StoredTopic topic)
     {
-        if (HasOpenTransactions || topic.Name == ConsumerOffsets) return Noted.End;
-        return planner.RangesOf(id, objects).Where(range => range.TransactionsTo.Value > Noted.End && range.Next.Value > Noted.End)
-            .Min(range => (long?)Math.Max(range.First.Value, Noted.End));
+        if (HasOpenTransactions || topic.Name == ConsumerOffsets) return AtPoint.End;
+        IEnumerable<RemoteRange> withLaterTransactions =
+            planner.RangesOf(id, objects).Where(range => range.TransactionsTo.Value > AtPoint.End && range.Next.Value > AtPoint.End);
+        return withLaterTransactions.Min(range => (long?)Math.Max(range.First.Value, AtPoint.End));
     }
 
     private RestoredPartition CutAt(long cut)
     {
-        long stableEnd = HasOpenTransactions ? Noted.StableEnd : cut;
+        long stableEnd = HasOpenTransactions ? AtPoint.StableEnd : cut;
         if (_latest.End.Value <= stableEnd) return _latest;
         RestoredPartition? records = cut <= _former.End.Value ? _former : RecordsBefore(cut, stableEnd);
         if (records is null) return _latest with { MissedEnd = cut };
@@ -72,7 +93,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         if (plan.Chosen() is not [.., var last] || last.Next.Value <= stableEnd) return plan;
         return plan with { Cut = Math.Min(cut, last.Next.Value), StableEnd = stableEnd };
 
-        long CountOffsets(RestoredPartition one) => RemoteRanges.CountOffsets(one.Chosen(), Start, cut);
+        long CountOffsets(RestoredPartition candidate) => RemoteRanges.CountOffsets(candidate.Chosen(), Start, cut);
     }
 
     /// <summary>A rewrite lacks the values that any record before its end has replaced. So no cut may go into it.</summary>
@@ -94,7 +115,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     /// <summary>A group or a schedule that is newer than the point begins with the first record, so that it skips none.</summary>
     private StoredPositions? FindPositions()
     {
-        StoredPositions? noted = Noted.Positions ?? First.Positions;
+        StoredPositions? noted = AtPoint.Positions ?? Initial.Positions;
         StoredPositions latest = _latest.Positions ?? StoredPositions.None;
         SortedDictionary<string, long> starts = new(noted?.ShareStarts ?? [], StringComparer.Ordinal);
         foreach ((string group, _) in latest.ShareStarts ?? []) starts.TryAdd(group, 0);

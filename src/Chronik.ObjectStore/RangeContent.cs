@@ -36,9 +36,15 @@ public sealed class RangeContent
     /// <summary>Where the first batch begins that has records from an offset on; the end of the batches if there is none.</summary>
     public int PositionOf(KafkaOffset offset)
     {
-        int at = _index.FindLastIndex(entry => entry.Offset <= offset) is var indexed && indexed >= 0 ? _index[indexed].Position : 0;
-        while (at < Batches.Length && new RecordBatchView(Batches.Span[at..]) is var batch && batch.NextOffset <= offset)
+        int indexed = _index.FindLastIndex(entry => entry.Offset <= offset);
+        int at = indexed >= 0 ? _index[indexed].Position : 0;
+        while (at < Batches.Length)
+        {
+            RecordBatchView batch = new(Batches.Span[at..]);
+            if (batch.NextOffset > offset) break;
             at += (int)batch.Size;
+        }
+
         return at;
     }
 
@@ -58,14 +64,18 @@ public sealed class RangeContent
         while (end < Batches.Length && next < limit)
         {
             RecordBatchView batch = new(Batches.Span[end..]);
-            int behind = end + (int)batch.Size;
+            int batchEnd = end + (int)batch.Size;
             bool isEmpty = batch.RecordCount == 0;
+            bool isFirst = end == begin;
+            bool isLast = batchEnd >= Batches.Length || batch.NextOffset >= limit;
+            bool fits = batchEnd - begin <= maxBytes || (isFirst && atLeastOneBatch);
+
             // Some clients stop at an answer that begins with an empty batch, or has two in a row.
-            if (end == begin && isEmpty && behind < Batches.Length && batch.NextOffset < limit) begin = behind;
-            else if (end > begin && isEmpty && followsEmpty) break;
-            else if (behind - begin > maxBytes && (end > begin || !atLeastOneBatch)) break;
+            bool isSecondEmpty = !isFirst && isEmpty && followsEmpty;
+            if (isFirst && isEmpty && !isLast) begin = batchEnd;
+            else if (isSecondEmpty || !fits) break;
             followsEmpty = isEmpty;
-            end = behind;
+            end = batchEnd;
             next = batch.NextOffset;
         }
 

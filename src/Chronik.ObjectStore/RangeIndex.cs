@@ -8,7 +8,7 @@ namespace Chronik.ObjectStore;
 /// <param name="Crc">The CRC-32C of all bytes before the border.</param>
 internal readonly record struct RangeBorder(KafkaOffset Offset, int Position, uint Crc);
 
-/// <summary>What reading an object has shown so far. Objects have no index of their own. Immutable.</summary>
+/// <summary>A sparse index of an object's batches, built while the object is read. The store has no such index. Immutable.</summary>
 /// <param name="Borders">The first is the object's start. The last is where reading has stopped.</param>
 internal sealed record RangeIndex(ImmutableArray<RangeBorder> Borders)
 {
@@ -18,7 +18,7 @@ internal sealed record RangeIndex(ImmutableArray<RangeBorder> Borders)
     /// <summary>True if the footer is known to fit the object's name, and to list no aborted transactions.</summary>
     public bool HasPlainFooter { get; init; }
 
-    /// <summary>True if the object has something for which only its own checksum can vouch.</summary>
+    /// <summary>True if the object has an unexpected epoch or footer, so it must be read to its end and checked as a whole.</summary>
     public bool NeedsChecksum { get; init; }
 
     public RangeBorder End => Borders[^1];

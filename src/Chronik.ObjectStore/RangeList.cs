@@ -4,8 +4,8 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Lists a partition's ranges up to the last rewritten one. With the newest list, a restore knows which rewrite is complete. It never
-/// combines an old value with a later object that lacks the value's tombstone.
+/// An object that lists a partition's ranges up to the last rewritten one. The newest list tells a restore which rewrite is complete. So
+/// the restore never combines an old value with a later object that lacks the value's tombstone.
 /// </summary>
 /// <param name="Epoch">Of the leader that wrote it.</param>
 internal sealed record RangeList(StoredObject Object, int Epoch)
@@ -33,7 +33,7 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
         store.TryCreate(StoreKeys.Partition(partition) + name, lines, cancellation);
     }
 
-    /// <summary>Null if the object is gone or damaged, and without a key.</summary>
+    /// <summary>Null if the key is null, or if the object is gone or damaged.</summary>
     public static List<RemoteRange>? TryRead(IObjectStore store, string? key, CancellationToken cancellation) =>
         key is not null && store.Read(key, cancellation) is { } lines && StoredChecksum.MatchesKey(key, lines)
             ? [.. StoreKeys.ParseLines(lines).OfType<RemoteRange>()]

@@ -67,21 +67,23 @@ internal sealed class RangePartReader(
     private RangePart ReadPart(KafkaOffset from, int bytes, CancellationToken cancellation)
     {
         Piece? piece = null;
-        while (Index.End.Offset <= from) piece = ReadOn(bytes, cancellation);
-        piece ??= ReadAgain(from, bytes, cancellation);
+        while (Index.End.Offset <= from) piece = ReadNext(bytes, cancellation);
+        piece ??= ReadIndexed(from, bytes, cancellation);
         _keptBytes = piece.Batches.Length;
-        if (Index is { Aborts: null, NeedsChecksum: false, HasPlainFooter: false }) CheckFooter(cancellation);
-        while (Index is { Aborts: null, NeedsChecksum: true }) ReadOn(bytes, cancellation);
+        bool isFooterUnknown = Index is { Aborts: null, NeedsChecksum: false, HasPlainFooter: false };
+        if (isFooterUnknown) CheckFooter(cancellation);
+        while (Index.NeedsChecksum && Index.Aborts is null) ReadNext(bytes, cancellation); // Aborts is set at the object's end.
         return new RangePart(new RangeContent(piece.Batches, Index.Aborts ?? []), piece.First, piece.Next);
     }
 
     /// <summary>Reads and checks the batches behind the index, and adds them to it.</summary>
-    private Piece ReadOn(int bytes, CancellationToken cancellation)
+    private Piece ReadNext(int bytes, CancellationToken cancellation)
     {
         RangeBorder start = Index.End;
         long rest = range.Bytes - start.Position; // Only a hint: an object that was copied again may have another size.
         Window window = new(start.Position, []);
-        Extend(window, rest > 0 && rest <= bytes + ExtraBytes ? (int)rest + FooterGuess : bytes, cancellation);
+        bool readsToEnd = rest > 0 && rest <= bytes + ExtraBytes;
+        Extend(window, readsToEnd ? (int)rest + FooterGuess : bytes, cancellation);
         List<RangeBorder> borders = [.. Index.Borders];
         bool needsChecksum = Index.NeedsChecksum;
         RangeBorder walked = start;
@@ -113,8 +115,11 @@ internal sealed class RangePartReader(
     }
 
     /// <summary>A restored partition does not know the epochs of the records that it has never downloaded.</summary>
-    private LeaderEpoch ExpectedEpoch(KafkaOffset offset) =>
-        epochAt(offset) is var known && known != LeaderEpoch.Unknown ? known : range.Epoch;
+    private LeaderEpoch ExpectedEpoch(KafkaOffset offset)
+    {
+        LeaderEpoch known = epochAt(offset);
+        return known == LeaderEpoch.Unknown ? range.Epoch : known;
+    }
 
     /// <summary>How much to read for the batch at a position.</summary>
     private int MissingBytes(Window window, int position, CancellationToken cancellation)
@@ -130,7 +135,7 @@ internal sealed class RangePartReader(
     }
 
     /// <summary>Reads batches that the index has.</summary>
-    private Piece ReadAgain(KafkaOffset from, int bytes, CancellationToken cancellation)
+    private Piece ReadIndexed(KafkaOffset from, int bytes, CancellationToken cancellation)
     {
         RangeBorder start = Index.Borders.Last(border => border.Offset <= from);
         RangeBorder end = Index.Borders.Last(border => border.Position - start.Position <= bytes);

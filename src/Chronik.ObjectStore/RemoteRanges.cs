@@ -8,9 +8,9 @@ public static class RemoteRanges
 {
     /// <summary>Returns the ranges of the log, in order and without overlaps. A gap means that an object is missing.</summary>
     /// <remarks>
-    /// Each leader begins where the committed ranges end. So the last range of the latest leader follows another one, which exists unless
-    /// it is before the start of the log, and so on. Other objects were written by a leader that lost its leadership, or the store's
-    /// answer, before their range was committed. Their records are in the chosen objects, too.
+    /// Each leader begins where the committed ranges end. So the choice begins with the last range of the latest leader, and goes back from
+    /// each range to the one before it. The remaining objects were never committed, because their writer lost its leadership or the
+    /// store's answer. Their records are in the chosen objects, too.
     /// </remarks>
     public static List<RemoteRange> Choose(IEnumerable<RemoteRange> stored) => WithoutDeleted(ChooseKept([], stored));
 
@@ -18,19 +18,19 @@ public static class RemoteRanges
     /// <param name="listed">The ranges of a <see cref="RangeList"/>. They come first.</param>
     internal static List<RemoteRange> ChooseKept(IReadOnlyList<RemoteRange> listed, IEnumerable<RemoteRange> stored)
     {
-        HashSet<RemoteRange> there = [.. stored];
+        HashSet<RemoteRange> existing = [.. stored];
         KafkaOffset end = listed.Count > 0 ? listed[^1].Next : KafkaOffset.Zero;
         List<RemoteRange> later =
         [
-            .. there.Where(range => !range.IsRewritten && range.First >= end)
+            .. existing.Where(range => !range.IsRewritten && range.First >= end)
                 .OrderByDescending(range => range.Next).ThenByDescending(range => range.Epoch.Value),
         ];
         List<RemoteRange> chosen = later.Count == 0 ? [] : [later.MaxBy(range => (range.Epoch.Value, range.Next))];
         foreach (RemoteRange range in later)
             if (Precedes(range, chosen[^1])) chosen.Add(range);
-        if (listed.Count == 0) chosen = WithUnlisted(chosen, there);
+        if (listed.Count == 0) chosen = WithUnlisted(chosen, existing);
         chosen.Reverse();
-        return [.. listed.Where(there.Contains), .. chosen];
+        return [.. listed.Where(existing.Contains), .. chosen];
     }
 
     internal static bool Precedes(RemoteRange range, RemoteRange next) => range.Next <= next.First && range.Epoch.Value <= next.Epoch.Value;
@@ -47,16 +47,15 @@ public static class RemoteRanges
     }
 
     /// <summary>How many of the offsets between two others the ranges have.</summary>
-    internal static long CountOffsets(IEnumerable<RemoteRange> ranges, long from, long to) =>
-        ranges.Sum(range => Math.Max(0, Math.Min(range.Next.Value, to) - Math.Max(range.First.Value, from)));
+    internal static long CountOffsets(IEnumerable<RemoteRange> ranges, long from, long to) => ranges.Sum(range => Overlap(range, from, to));
 
     /// <summary>Where the ranges after the last gap begin.</summary>
     internal static KafkaOffset StartWithoutGap(IReadOnlyList<RemoteRange> chosen) =>
         chosen.Where((range, i) => i == 0 || chosen[i - 1].Next < range.First).LastOrDefault().First;
 
     /// <summary>About how many records the ranges have between two offsets, without the offsets that recoveries have skipped.</summary>
-    internal static long CountRecords(IEnumerable<RemoteRange> chosen, KafkaOffset from, KafkaOffset to) => chosen.Sum(
-        range => Math.Max(0, Math.Min(range.Next.Value, to.Value) - Math.Max(range.First.Value, from.Value)) % RecoveryGaps.Offsets);
+    internal static long CountRecords(IEnumerable<RemoteRange> chosen, KafkaOffset from, KafkaOffset to) =>
+        chosen.Sum(range => Overlap(range, from.Value, to.Value) % RecoveryGaps.Offsets);
 
     /// <summary>Where the log begins. There must be at least one range.</summary>
     public static KafkaOffset BeginOf(IReadOnlyList<RemoteRange> chosen) =>
@@ -70,18 +69,22 @@ public static class RemoteRanges
         return missing;
     }
 
+    private static long Overlap(RemoteRange range, long from, long to) =>
+        Math.Max(0, Math.Min(range.Next.Value, to) - Math.Max(range.First.Value, from));
+
     /// <summary>
     /// Without a list, parts of a log may be only in rewritten objects. Each gap gets the newest ones that end exactly where it does. A
     /// rewrite goes from the oldest records to the newest, so these objects are at least as clean as the later ones.
     /// </summary>
     /// <param name="ordinary">The last range comes first, as in the result.</param>
-    private static List<RemoteRange> WithUnlisted(List<RemoteRange> ordinary, HashSet<RemoteRange> there)
+    private static List<RemoteRange> WithUnlisted(List<RemoteRange> ordinary, HashSet<RemoteRange> existing)
     {
-        ILookup<KafkaOffset, RemoteRange> byEnd = there.Where(range => range.IsRewritten)
+        ILookup<KafkaOffset, RemoteRange> byEnd = existing.Where(range => range.IsRewritten)
             .OrderByDescending(range => (range.Epoch.Value, range.Rewrite)).ToLookup(range => range.Next);
         if (byEnd.Count == 0) return ordinary;
         RemoteRange tail = byEnd.MaxBy(ranges => ranges.Key)!.First();
-        if (ordinary.Count == 0 || (tail.First >= ordinary[0].Next && IsKept(ordinary[0]))) ordinary = [tail, .. ordinary];
+        bool endsWithRewrite = ordinary.Count == 0 || (tail.First >= ordinary[0].Next && !OverlapsRewrite(ordinary[0]));
+        if (endsWithRewrite) ordinary = [tail, .. ordinary];
         List<RemoteRange> chosen = [];
         for (int i = 0; i < ordinary.Count; i++)
         {
@@ -92,8 +95,8 @@ public static class RemoteRanges
         return chosen;
 
         // An erasure may have replaced only the last objects. A whole rewrite must not continue old objects: it may lack their tombstones.
-        bool IsKept(RemoteRange last) =>
-            !byEnd.SelectMany(ranges => ranges).Any(range => range.First < last.Next && range.Next > last.First);
+        bool OverlapsRewrite(RemoteRange last) =>
+            byEnd.SelectMany(ranges => ranges).Any(range => range.First < last.Next && range.Next > last.First);
 
         RemoteRange? Before(RemoteRange next, KafkaOffset gapStart) =>
             byEnd[next.First].Where(range => range.First >= gapStart).Select(range => (RemoteRange?)range).FirstOrDefault();

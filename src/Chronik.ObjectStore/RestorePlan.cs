@@ -22,7 +22,18 @@ public sealed record RestorePlan
     /// <summary>The first producer id that the new cluster may give out.</summary>
     public required long NextProducerId { get; init; }
 
-    public required IReadOnlyList<RestoredTopic> Topics { get; init => (field, _byId, _byName) = (value, null, null); }
+    public required IReadOnlyList<RestoredTopic> Topics
+    {
+        get;
+        init
+        {
+            field = value;
+
+            // A 'with' expression also copies the lookups of the old topics.
+            _byId = null;
+            _byName = null;
+        }
+    }
 
     /// <summary>Null if the previous cluster was below level 6.</summary>
     [JsonInclude]
@@ -48,19 +59,33 @@ public sealed record RestorePlan
     /// <summary>Where a partition ends; null if the plan does not list it.</summary>
     public KafkaOffset? EndOf(TopicPartition partition) => TryFind(partition)?.End;
 
-    internal RestoredPartition? TryFind(PartitionId partition) => (_byId ??= Topics.ToDictionary(topic => topic.Topic.Id))
-        .GetValueOrDefault(partition.Topic.Value)?.Partitions.ElementAtOrDefault(partition.Partition);
+    internal RestoredPartition? TryFind(PartitionId partition)
+    {
+        _byId ??= Topics.ToDictionary(topic => topic.Topic.Id);
+        return _byId.GetValueOrDefault(partition.Topic.Value)?.Partitions.ElementAtOrDefault(partition.Partition);
+    }
 
-    internal RestoredPartition? TryFind(TopicPartition partition) => (_byName ??= Topics.ToDictionary(topic => topic.Topic.Name))
-        .GetValueOrDefault(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Partition);
+    internal RestoredPartition? TryFind(TopicPartition partition)
+    {
+        _byName ??= Topics.ToDictionary(topic => topic.Topic.Name);
+        return _byName.GetValueOrDefault(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Partition);
+    }
 
     /// <summary>The objects of former clusters have at most this epoch; 0 for a partition that they did not have.</summary>
-    internal int FormerEpochOf(PartitionId partition) => TryFind(partition) is { } planned ? planned.Epoch ?? Epoch : 0;
-
-    internal RestorePlan Change(Func<RestoredTopic, RestoredPartition, RestoredPartition> change) => this with
+    internal int FormerEpochOf(PartitionId partition)
     {
-        Topics = [.. Topics.Select(topic => topic with { Partitions = [.. topic.Partitions.Select(one => change(topic, one))] })],
-    };
+        if (TryFind(partition) is not { } planned) return 0;
+        return planned.Epoch ?? Epoch;
+    }
+
+    /// <summary>Returns the plan with a change applied to each partition.</summary>
+    internal RestorePlan Change(Func<RestoredTopic, RestoredPartition, RestoredPartition> change)
+    {
+        return this with { Topics = [.. Topics.Select(ChangeTopic)] };
+
+        RestoredTopic ChangeTopic(RestoredTopic topic) =>
+            topic with { Partitions = [.. topic.Partitions.Select(partition => change(topic, partition))] };
+    }
 }
 
 [EditorBrowsable(EditorBrowsableState.Never)]

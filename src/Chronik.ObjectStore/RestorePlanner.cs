@@ -2,7 +2,11 @@ using Chronik.Model;
 
 namespace Chronik.ObjectStore;
 
-/// <summary>Finds out from the objects alone what an owner of the store had. It only reads.</summary>
+/// <summary>Makes a <see cref="RestorePlan"/> from the objects that a cluster has left in the store. It only reads.</summary>
+/// <remarks>
+/// That cluster may itself have been restored. "Former" means the cluster before it, whose objects have lower leader epochs.
+/// </remarks>
+/// <param name="owner">The cluster's number among the store's owners.</param>
 /// <param name="requests">How many requests may run at once.</param>
 internal sealed class RestorePlanner(IObjectStore store, int owner, int requests, CancellationToken cancellation)
 {
@@ -17,46 +21,62 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
     /// <param name="isLatest">True to take all that the store has, and ignore its restore point.</param>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
-    public RestorePlan PlanRestore(bool isLatest = false) =>
-        (isLatest ? Plan(point: null) : PlanAtPoint())?.Change((_, partition) => partition with { Epoch = null })
-        ?? throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
+    public RestorePlan PlanRestore(bool isLatest = false)
+    {
+        RestorePlan? plan = isLatest ? Plan(point: null) : PlanAtPoint();
+        if (plan is null) throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
+        return plan.Change((_, partition) => partition with { Epoch = null });
+    }
 
-    /// <summary>
-    /// Null if the store has nothing. A survivor skips epochs from its own, which may be a little behind those in the store. So half of the
-    /// gap separates the two clusters.
-    /// </summary>
-    public RestorePlan? PlanTakeOver() => Plan(point: null) is { } plan
-        ? plan.Change((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) }) with { IsTakeOver = true }
-        : null;
+    /// <summary>The plan for a surviving node that has taken the cluster over; null if the store has nothing.</summary>
+    public RestorePlan? PlanTakeOver()
+    {
+        if (Plan(point: null) is not { } plan) return null;
+
+        // The survivor adds the gap to its own epochs, which may lag behind those in the store. Half the gap separates the two clusters.
+        plan = plan.Change((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) });
+        return plan with { IsTakeOver = true };
+    }
 
     /// <summary>The records that a restore without a point brings back. Each epoch is the highest that the store shows.</summary>
-    public RestoredTopic Look(StoredTopic topic) => Look(topic, ListCopy(topic), Choose);
+    public RestoredTopic PlanLatest(StoredTopic topic) => PlanPartitions(topic, ListCopy(topic), Choose);
 
     /// <summary>All records that the store keeps, also deleted ones.</summary>
     /// <param name="asOf">By the store's clock. Later rewrites and a later change of the owner are left out.</param>
     /// <param name="expiredUntil">By the store's clock. Records that were deleted until then are left out.</param>
-    public RestoredTopic LookKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
+    public RestoredTopic PlanKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
     {
         int successor = asOf < DateTimeOffset.MaxValue ? StoreKeys.FirstOwnerAfter(store, asOf, cancellation) : int.MaxValue;
         Lazy<RestorePlan?> replacement = new(() => FirstPlanFrom(successor));
-        return Look(topic, objects, (partition, own) =>
+        return PlanPartitions(topic, objects, (partition, own) =>
         {
-            RestoredPartition now = Choose(partition, own);
+            RestoredPartition latest = Choose(partition, own);
+            bool hasCutRanges = latest.CutRanges is not null;
 
-            // A later restore may have cut records of that time, and further restores may have followed.
-            RestorePlan? next = now.CutRanges is null ? Before : replacement.Value;
-            int lastEpoch = successor <= owner && next?.FormerEpochOf(partition) is > 0 and int former ? former : int.MaxValue;
-            IEnumerable<RemoteRange> stored = RangesOf(partition, own);
-            if (lastEpoch < int.MaxValue && now.CutRanges is not null) stored = StoreKeys.RangesAmong(own, partition);
+            // A restore after asOf may have cut off records of that time. They count again, and the objects of later clusters do not.
+            RestorePlan? laterRestore = hasCutRanges ? replacement.Value : Before;
+            int formerEpoch = laterRestore?.FormerEpochOf(partition) ?? 0;
+            int lastEpoch = successor <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
+            bool isBeforeRestore = lastEpoch < int.MaxValue;
+            IEnumerable<RemoteRange> stored =
+                isBeforeRestore && hasCutRanges ? StoreKeys.RangesAmong(own, partition) : RangesOf(partition, own);
             List<RangeList> lists = [.. RangeList.Among(own, partition).Where(list => list.Epoch <= lastEpoch)];
             List<RemoteRange> ranges = [.. stored.Where(range => range.Epoch.Value <= lastEpoch)];
-            long start = OwnNotes(partition, own).Where(note => note.Object.Written <= expiredUntil).Max(note => note.LogStart?.Value) ?? 0;
+
+            IEnumerable<DeletionNote> expiredNotes = OwnNotes(partition, own).Where(note => note.Object.Written <= expiredUntil);
+            long start = expiredNotes.Max(note => note.LogStart?.Value) ?? 0;
             (string? key, List<RemoteRange> chosen) = ReachBack(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
             chosen.RemoveAll(range => range.Next.Value <= start);
-            long from = Math.Max(start, chosen.FirstOrDefault().First.Value);
-            RestoredPartition kept = now.With(chosen) with { List = key, From = from, Positions = null, Cut = null, StableEnd = null };
-            kept = kept with { OmitsCutRanges = lastEpoch == int.MaxValue && now.CutRanges is not null };
-            return kept.ResumingAfter(now.Resume.Value - RecoveryGaps.Offsets);
+            RestoredPartition kept = latest.With(chosen) with
+            {
+                List = key,
+                From = Math.Max(start, chosen.FirstOrDefault().First.Value),
+                Positions = null,
+                Cut = null,
+                StableEnd = null,
+                OmitsCutRanges = hasCutRanges && !isBeforeRestore,
+            };
+            return kept.ResumingAfter(latest.Resume.Value - RecoveryGaps.Offsets);
         });
     }
 
@@ -65,16 +85,19 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>Null if the list is gone or damaged.</summary>
     public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
 
-    /// <summary>The first owner has no plan, nor has an object that only closes the store.</summary>
-    private RestorePlan? FirstPlanFrom(int number) =>
-        number >= owner ? Before : StoredOwner.Read(store, number, cancellation)?.Restores ?? FirstPlanFrom(number + 1);
+    /// <summary>The first plan from an owner on. The first owner has no plan, nor has an object that only closes the store.</summary>
+    private RestorePlan? FirstPlanFrom(int number)
+    {
+        if (number >= owner) return Before;
+        return StoredOwner.Read(store, number, cancellation)?.Restores ?? FirstPlanFrom(number + 1);
+    }
 
     private List<StoredObject> ListCopy(StoredTopic topic) => topic.IsCopyDeleted ? [] : List(topic);
 
     private IEnumerable<DeletionNote> OwnNotes(PartitionId partition, IEnumerable<StoredObject> objects) =>
         DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > FormerEpochOf(partition));
 
-    private RestoredTopic Look(
+    private RestoredTopic PlanPartitions(
         StoredTopic topic, List<StoredObject> objects, Func<PartitionId, IEnumerable<StoredObject>, RestoredPartition> choose)
     {
         ILookup<string, StoredObject> folders = objects.ToLookup(found => StoreKeys.FolderOf(found.Key));
@@ -108,18 +131,26 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         throw new ObjectStoreException($"{store.Name} changes faster than it can be listed. Try again, stop its cluster, or add --latest.");
     }
 
-    private static bool MayLackObjects(RestoredTopic topic, RestorePoint point) => topic.Partitions.Index().Any(one =>
+    /// <summary>True if a deletion or a rewrite has passed the point in any partition.</summary>
+    private static bool MayLackObjects(RestoredTopic topic, RestorePoint point)
     {
-        PartitionPoint? noted = point.Find(new PartitionId(new TopicId(topic.Topic.Id), one.Index));
-        return one.Item.LogStart > noted?.Start || one.Item.Chosen().Any(range => range.IsRewritten && range.Next.Value > noted?.StableEnd);
-    });
+        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
+        {
+            if (point.Find(new PartitionId(new TopicId(topic.Topic.Id), number)) is not { } atPoint) continue;
+            if (partition.LogStart > atPoint.Start) return true;
+            if (partition.Chosen().Any(range => range.IsRewritten && range.Next.Value > atPoint.StableEnd)) return true;
+        }
+
+        return false;
+    }
 
     private RestorePlan? Plan(RestorePoint? point)
     {
         // Without a description, the owner was lost during its own restore. Partitions that were complete by then may have new records.
         StoredCluster? cluster = StoredCluster.ReadLatest(store, owner, cancellation);
-        if ((cluster?.Topics ?? Before?.Topics.Select(topic => topic.Topic)) is not { } described) return null;
-        List<StoredTopic> stored = [.. described.Where(topic => point?.Deleted.Contains(topic.Id) != true)];
+        IEnumerable<StoredTopic>? described = cluster?.Topics ?? Before?.Topics.Select(topic => topic.Topic);
+        if (described is null) return null;
+        List<StoredTopic> stored = [.. described.Where(topic => point is null || !point.Deleted.Contains(topic.Id))];
         List<RestoredTopic> topics = [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), PlanTopic)];
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
         return new RestorePlan
@@ -133,26 +164,32 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         };
 
         RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
-            Look(topic, objects, point is null ? Choose : (id, own) => new PointCut(this, point, id, own).Apply(topic));
+            PlanPartitions(topic, objects, point is null ? Choose : (id, own) => new PointCut(this, point, id, own).Apply(topic));
     }
 
-    /// <summary>A replaced cluster may have run on. So of its notes, lists and positions, only those in the plan count.</summary>
+    /// <summary>
+    /// Plans a partition with its latest records. The former cluster may have run on after it was replaced. So its notes, lists and
+    /// positions count only if <see cref="Before"/> has them.
+    /// </summary>
     public RestoredPartition Choose(PartitionId partition, IEnumerable<StoredObject> objects)
     {
         RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
         List<RangeList> lists =
-            [.. RangeList.Among(objects, partition).Where(one => one.Epoch > formerEpoch || one.Object.Key == former.List)];
+            [.. RangeList.Among(objects, partition).Where(found => found.Epoch > formerEpoch || found.Object.Key == former.List)];
         List<RemoteRange> ranges = [.. RangesOf(partition, objects)];
         (string? list, List<RemoteRange> kept) = ChooseWith(lists.LastOrDefault(), ranges);
         List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
+
         List<DeletionNote> notes = [.. OwnNotes(partition, objects)];
         int epoch = chosen.Select(range => range.Epoch.Value).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
+
         // A survivor may not have heard of the last deletion. Its own objects say where its log begins.
         long? formerStart = Before is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
         long start = notes.Select(note => note.LogStart?.Value).Append(formerStart).Max() ?? 0;
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
-        (list, chosen) = ReachBack((list, chosen), lists, ranges, begin);
+        (list, chosen) = ReachBack(new Choice(list, chosen), lists, ranges, begin);
+
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
         HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
         RestoredPartition planned = RestoredPartition.Empty.With(chosen.Where(range => range.Next.Value > begin)) with
@@ -171,44 +208,43 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     }
 
     /// <summary>Takes the list of that time. If the store has deleted objects since, it takes the first later one that is whole.</summary>
-    private (string? List, List<RemoteRange> Chosen) ChooseAsOf(List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
+    private Choice ChooseAsOf(List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
     {
-        (string? key, List<RemoteRange> chosen) = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
+        Choice choice = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
         foreach (RangeList later in lists.Where(list => list.Object.Written > asOf))
         {
-            (string? nextKey, List<RemoteRange> next) = ChooseWith(later, ranges);
-            bool isWhole = chosen.Count > 0 && (next.Count == 0 || chosen[0].First <= next[0].First)
-                && RemoteRanges.CountMissing(chosen) <= RemoteRanges.CountMissing(next);
+            Choice next = ChooseWith(later, ranges);
+            bool hasStart = choice.Ranges.Count > 0 && (next.Ranges.Count == 0 || choice.Ranges[0].First <= next.Ranges[0].First);
+            bool isWhole = hasStart && RemoteRanges.CountMissing(choice.Ranges) <= RemoteRanges.CountMissing(next.Ranges);
             if (isWhole) break;
-            (key, chosen) = (nextKey, next);
+            choice = next;
         }
 
-        return (key, chosen);
+        return choice;
     }
 
     /// <summary>
     /// A rewrite leaves out the records before the log's start. If they are wanted, the objects from before the rewrite serve instead, as a
     /// whole: an old value must not meet a rewritten object that lacks its tombstone.
     /// </summary>
-    private (string? List, List<RemoteRange> Chosen) ReachBack(
-        (string? List, List<RemoteRange> Chosen) best, List<RangeList> lists, List<RemoteRange> ranges, long start)
+    private Choice ReachBack(Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
     {
-        for (int older = lists.FindIndex(list => list.Object.Key == best.List) - 1; older >= -1; older--)
+        // The index -1 stands for the time before the first rewrite.
+        for (int older = lists.FindIndex(list => list.Object.Key == best.ListKey) - 1; older >= -1; older--)
         {
-            if (best.Chosen.Count == 0 || best.Chosen[0].First.Value <= start) break;
-            (string? List, List<RemoteRange> Chosen) other =
-                ChooseWith(lists.ElementAtOrDefault(older), older < 0 ? ranges.Where(range => !range.IsRewritten) : ranges);
-            if (RemoteRanges.ExtendsBack(other.Chosen, best.Chosen)) best = other;
+            if (best.Ranges.Count == 0 || best.Ranges[0].First.Value <= start) break;
+            Choice other = older >= 0 ? ChooseWith(lists[older], ranges) : ChooseWith(null, ranges.Where(range => !range.IsRewritten));
+            if (RemoteRanges.ExtendsBack(other.Ranges, best.Ranges)) best = other;
         }
 
         return best;
     }
 
     /// <summary>A damaged list counts as none.</summary>
-    private (string? List, List<RemoteRange> Chosen) ChooseWith(RangeList? list, IEnumerable<RemoteRange> ranges)
+    private Choice ChooseWith(RangeList? list, IEnumerable<RemoteRange> ranges)
     {
-        List<RemoteRange>? listed = TryRead(list);
-        return (listed is null ? null : list!.Object.Key, RemoteRanges.ChooseKept(listed ?? [], ranges));
+        if (TryRead(list) is not { } listed) return new Choice(null, RemoteRanges.ChooseKept([], ranges));
+        return new Choice(list!.Object.Key, RemoteRanges.ChooseKept(listed, ranges));
     }
 
     /// <summary>The records of a replaced cluster count up to the point to which it was restored.</summary>
@@ -221,10 +257,13 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         bool lacksEnd = former.Cut is null && !ranges.Exists(range => range.Next == end && !range.IsRewritten);
         foreach (RemoteRange range in ranges)
         {
-            if (range.Epoch.Value > formerEpoch || former.MayName(range)) yield return range;
+            if (range.Epoch.Value > formerEpoch || former.MayReference(range)) yield return range;
             else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
         }
     }
 
     private int FormerEpochOf(PartitionId partition) => Before?.FormerEpochOf(partition) ?? 0;
+
+    /// <summary>The ranges that make up a log, and the key of the <see cref="RangeList"/> that has the first ones, if any.</summary>
+    private readonly record struct Choice(string? ListKey, List<RemoteRange> Ranges);
 }

@@ -4,7 +4,15 @@ using Chronik.Model;
 
 namespace Chronik.ObjectStore;
 
-/// <summary>The parts of a partition that are restored.</summary>
+/// <summary>The plan for restoring one partition: which objects have its records, and where the restored log begins and ends.</summary>
+/// <remarks>
+/// <code>
+///   Begin                LocalStart               StableEnd                 End                 Resume
+///     |-- only in store -----|-- also downloaded -----|-- and copied again --|-- skipped offsets --|-- new records
+/// </code>
+/// LocalStart &lt;= StableEnd &lt;= End &lt;= Resume; the first two may be null. Begin is derived from From or LogStart, End from Cut, and
+/// Resume from Skipped. The plan is stored as JSON, so the names of its properties must not change.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoredPartition
 {
@@ -12,17 +20,42 @@ public sealed record RestoredPartition
 
     private IReadOnlyList<RemoteRange>? _chosen;
 
-    /// <summary>The ranges as text, in order.</summary>
-    public required IReadOnlyList<string> Ranges { get; init => (field, _chosen) = (value, null); }
+    /// <summary>The names of the objects, in the order of their offsets.</summary>
+    public required IReadOnlyList<string> Ranges
+    {
+        get;
+        init
+        {
+            field = value;
+            _chosen = null; // A 'with' expression also copies the parsed old ranges.
+        }
+    }
 
-    /// <summary>The records before it were deleted, although the store may still keep them. Null if no note says so.</summary>
+    /// <summary>The log start offset after a deletion; null if none is known. The store may still keep earlier records.</summary>
     public long? LogStart { get; init; }
 
+    /// <summary>The first restored offset.</summary>
     [JsonIgnore]
-    public KafkaOffset Begin => new(From ?? Math.Max(LogStart ?? 0, Chosen().Count > 0 ? RemoteRanges.BeginOf(Chosen()).Value : 0));
+    public KafkaOffset Begin
+    {
+        get
+        {
+            if (From is { } from) return new KafkaOffset(from);
+            long firstStored = Chosen().Count > 0 ? RemoteRanges.BeginOf(Chosen()).Value : 0;
+            return new KafkaOffset(Math.Max(LogStart ?? 0, firstStored));
+        }
+    }
 
+    /// <summary>The offset after the last restored record.</summary>
     [JsonIgnore]
-    public KafkaOffset End => Cut is { } cut ? new KafkaOffset(cut) : Chosen() is [.., var last] ? last.Next : Begin;
+    public KafkaOffset End
+    {
+        get
+        {
+            if (Cut is { } cut) return new KafkaOffset(cut);
+            return Chosen() is [.., var last] ? last.Next : Begin;
+        }
+    }
 
     /// <summary>The first offset for new records. The lost cluster may have used those between <see cref="End"/> and here.</summary>
     internal KafkaOffset Resume => End + (Skipped ?? 0);
@@ -31,29 +64,29 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal string? List { get; init; }
 
-    /// <summary>Null below level 6, where no offsets are skipped.</summary>
+    /// <summary>The number of unused offsets after <see cref="End"/>. Null below level 6, which skips none.</summary>
     [JsonInclude]
     internal long? Skipped { get; init; }
 
-    /// <summary>After a take-over: former leaders had at most this epoch, and later ones have a higher one.</summary>
+    /// <summary>For a take-over: the highest leader epoch that counts as the old cluster's.</summary>
     [JsonInclude]
     internal int? Epoch { get; init; }
 
-    /// <summary>The records before it stay in the store. Null if the brokers get all records.</summary>
+    /// <summary>The first offset that the brokers download; null if they download all records.</summary>
     [JsonInclude]
     internal long? LocalStart { get; init; }
 
-    /// <summary>The first offset, if the ranges do not decide it.</summary>
+    /// <summary>If set, it is <see cref="Begin"/>. For outlines, and for 'topic restore', which also restores deleted records.</summary>
     [JsonInclude]
     internal long? From { get; init; }
 
-    /// <summary>No records come back from this offset on. Transactions that are open there are aborted.</summary>
+    /// <summary>If set, it is <see cref="End"/>: later records are left out, and transactions that are open here are aborted.</summary>
     [JsonInclude]
     internal long? Cut { get; init; }
 
     /// <summary>
-    /// With the cut of a restore point: the restored log names only the objects that end here or earlier, and copies the rest again. The
-    /// later objects have records after the cut, or call transactions committed that the restore aborts.
+    /// The last stable offset at <see cref="Cut"/>, if a restore point has caused the cut. Objects that end after it cannot be reused: they
+    /// have records after the cut, or show aborted transactions as committed. The new leader uploads that part again.
     /// </summary>
     [JsonInclude]
     internal long? StableEnd { get; init; }
@@ -62,18 +95,22 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal HashSet<string>? CutRanges { get; init; }
 
-    /// <summary>For an undo: true if its time leaves out the <see cref="CutRanges"/>.</summary>
+    /// <summary>
+    /// For 'topic restore': true if the <see cref="CutRanges"/> are left out, because the wanted time is after their cut.
+    /// </summary>
     internal bool OmitsCutRanges { get; init; }
 
     /// <summary>About how many records the restore point leaves out; null if it cuts nothing.</summary>
     [JsonInclude]
     internal long? CutRecords { get; init; }
 
-    /// <summary>Where the restore point ends, if the store lacks the objects to end there. Otherwise null.</summary>
+    /// <summary>The end offset that the restore point asks for, if the store lacks the objects to end there. Otherwise null.</summary>
     [JsonInclude]
     internal long? MissedEnd { get; init; }
 
-    /// <summary>True if the partition did not exist at the restore point. Offsets under its name then belong to a deleted topic.</summary>
+    /// <summary>
+    /// True if the partition was created after the restore point. Committed offsets for its name then belong to a deleted topic.
+    /// </summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsNewerThanOffsets { get; init; }
@@ -96,18 +133,20 @@ public sealed record RestoredPartition
     internal RestoredPartition StartingAt(long start)
     {
         RestoredPartition later = With(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
-        return start >= Cut ? later with { Ranges = [], Cut = null, StableEnd = null } : later;
+        bool isAllDeleted = Cut is { } cut && start >= cut;
+        return isAllDeleted ? later with { Ranges = [], Cut = null, StableEnd = null } : later;
     }
 
-    /// <summary>True if the restored log may name this range's object.</summary>
-    internal bool MayName(RemoteRange range) => range.Next.Value <= (StableEnd ?? End.Value);
+    /// <summary>True if the restored log can reuse this range's object. See <see cref="StableEnd"/>.</summary>
+    internal bool MayReference(RemoteRange range) => range.Next.Value <= (StableEnd ?? End.Value);
 
     internal bool HasCutOff(RemoteRange range) => CutRanges?.Contains(StoreKeys.Text(range)) == true;
 
-    /// <summary>The offsets that no range has, although the store knows of no deletion.</summary>
+    /// <summary>The lost offsets: no range has them, although they were not deleted.</summary>
     internal IEnumerable<(long First, long Last)> FindGaps()
     {
-        long expected = Math.Max(LogStart ?? 0, Chosen() is [.., var last] ? last.LogStart.Value : 0);
+        long startAtLastUpload = Chosen() is [.., var last] ? last.LogStart.Value : 0;
+        long expected = Math.Max(LogStart ?? 0, startAtLastUpload);
         foreach (RemoteRange range in Chosen())
         {
             expected = Math.Max(expected, range.LogStart.Value); // Records may have been deleted before their upload.
@@ -118,11 +157,16 @@ public sealed record RestoredPartition
         if (MissedEnd > End.Value) yield return (End.Value, MissedEnd.Value - 1);
     }
 
-    /// <summary>Skips whole gaps, until one lies between an offset that was in use and the new records.</summary>
+    /// <summary>
+    /// Puts <see cref="Resume"/> at least <see cref="RecoveryGaps.Offsets"/> after the end, and after an offset that the lost cluster has
+    /// used. <see cref="Skipped"/> is always a multiple of that gap.
+    /// </summary>
     internal RestoredPartition ResumingAfter(long used)
     {
-        long beyond = Math.Max(0, used - End.Value);
-        return this with { Skipped = (1 + ((beyond + RecoveryGaps.Offsets - 1) / RecoveryGaps.Offsets)) * RecoveryGaps.Offsets };
+        const long Gap = RecoveryGaps.Offsets;
+        long usedAfterEnd = Math.Max(0, used - End.Value);
+        long usedGaps = (usedAfterEnd + Gap - 1) / Gap; // Rounded up.
+        return this with { Skipped = (usedGaps + 1) * Gap };
     }
 
     /// <summary>The plan with only its last range, so that it fits into the metadata. <see cref="FillIn"/> finds the others.</summary>
@@ -130,20 +174,30 @@ public sealed record RestoredPartition
         With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
         StoredJsonContext.Default.RestoredPartition);
 
-    /// <summary>Chooses the ranges before the last one again. Any choice has the same committed records.</summary>
+    /// <summary>Completes an outline with the earlier ranges. They may be other objects than at first, but have the same records.</summary>
     internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)
     {
         if (Chosen() is not [.., var last]) return this;
-        // An earlier leader may have restored a part of this list, and no other rewrite fits that.
-        List<RemoteRange> listed = List is null ? [] : RangeList.TryRead(store, List, cancellation)
-            ?? throw new InvalidDataException($"{List} has left {store.Name} meanwhile. Delete the topic, and restore it again.");
+        List<RemoteRange> listed = ReadList(store, cancellation);
         HashSet<RemoteRange> inList = [.. listed];
-        IEnumerable<RemoteRange> stored =
-            StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition), cancellation), partition).Where(IsEarlier).Append(last);
-        return With(RemoteRanges.ChooseKept(listed, stored).Where(range => range.Next > Begin));
+        IEnumerable<StoredObject> objects = store.List(StoreKeys.Partition(partition), cancellation);
+        IEnumerable<RemoteRange> candidates = StoreKeys.RangesAmong(objects, partition).Where(IsEarlier).Append(last);
+        return With(RemoteRanges.ChooseKept(listed, candidates).Where(range => range.Next > Begin));
 
-        // An erasure puts objects of a later leader before those that it keeps, so their epochs have no order.
-        bool IsEarlier(RemoteRange range) =>
-            range.IsRewritten || inList.Contains(range) ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
+        bool IsEarlier(RemoteRange range)
+        {
+            // A rewrite mixes new objects with old ones that it keeps, so only their offsets have an order, not their epochs.
+            bool belongsToRewrite = range.IsRewritten || inList.Contains(range);
+            return belongsToRewrite ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
+        }
+    }
+
+    private List<RemoteRange> ReadList(IObjectStore store, CancellationToken cancellation)
+    {
+        if (List is null) return [];
+
+        // No newer list can replace a missing one: an earlier leader may have restored a part of its ranges already.
+        return RangeList.TryRead(store, List, cancellation)
+            ?? throw new InvalidDataException($"{List} has left {store.Name} meanwhile. Delete the topic, and restore it again.");
     }
 }

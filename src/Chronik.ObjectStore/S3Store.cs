@@ -89,10 +89,10 @@ internal sealed class S3Store : IVersionedStore
         catch (ObjectStoreException refused) when (StatusOf(refused) == HttpStatusCode.PreconditionFailed)
         {
             // The object exists. Maybe this call wrote it, and the response was lost.
-            GetObjectMetadataResponse there =
+            GetObjectMetadataResponse existing =
                 Call(() => _client.GetObjectMetadataAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
-            hasVersion = IsVersion(there.VersionId);
-            return there.ContentLength == content.Length && there.Metadata[ChecksumName] == checksum;
+            hasVersion = IsVersion(existing.VersionId);
+            return existing.ContentLength == content.Length && existing.Metadata[ChecksumName] == checksum;
         }
     }
 

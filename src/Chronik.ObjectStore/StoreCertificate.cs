@@ -23,11 +23,10 @@ internal static class StoreCertificate
         }
 
         X509ChainElement[] elements = [.. chain?.ChainElements ?? Enumerable.Empty<X509ChainElement>()];
-        X509ChainElement? outdated = Array.Find(
-            elements, element => element.ChainElementStatus.Any(one => one.Status == X509ChainStatusFlags.NotTimeValid));
+        X509ChainElement? outdated = Array.Find(elements, element => element.ChainElementStatus.Any(IsOutdated));
         if (outdated is not null) causes.Add(DescribeDates(outdated.Certificate));
-        X509ChainStatusFlags[] others =
-            [.. (chain?.ChainStatus ?? []).Select(one => one.Status).Where(one => one != X509ChainStatusFlags.NotTimeValid).Distinct()];
+        X509ChainStatus[] problems = chain?.ChainStatus ?? [];
+        X509ChainStatusFlags[] others = [.. problems.Where(problem => !IsOutdated(problem)).Select(problem => problem.Status).Distinct()];
         if (others.Length > 0 || causes.Count == 0)
         {
             causes.Add(
@@ -37,6 +36,8 @@ internal static class StoreCertificate
 
         throw new RefusedException(string.Join(' ', causes));
     }
+
+    private static bool IsOutdated(X509ChainStatus problem) => problem.Status == X509ChainStatusFlags.NotTimeValid;
 
     private static string DescribeDates(X509Certificate2 certificate) => certificate.NotBefore > TimeProvider.System.GetUtcNow()
         ? $"The certificate {certificate.Subject} is not valid before {Format(certificate.NotBefore)}. Check this machine's clock."

@@ -60,6 +60,7 @@ public static class StoreKeys
     internal static IEnumerable<RemoteRange> RangesAmong(IEnumerable<StoredObject> objects, PartitionId partition) =>
         objects.Select(found => RangeOf(partition, found.Key)).OfType<RemoteRange>();
 
+    /// <summary>The name of a range's object: FIRST-NEXT-EPOCH-LOGSTART[-BYTES-MAXTIMESTAMP[-REWRITE[-TRANSACTIONSTO]]].</summary>
     public static string Text(RemoteRange range)
     {
         string text = $"{Format(range.First.Value)}-{Format(range.Next.Value)}-{Format(range.Epoch.Value)}-{Format(range.LogStart.Value)}";

@@ -41,7 +41,7 @@ public static class StoreLocation
     }
 
     /// <summary>The parts of a bucket's address; null if the location is no bucket. Without an endpoint, the bucket is at Amazon.</summary>
-    private static (Uri? Endpoint, string Bucket, string Prefix)? Parse(string location)
+    private static BucketAddress? Parse(string location)
     {
         string[] parts = location.Split("://", 2);
         if (parts.Length < 2 || parts[0] is not (S3Scheme or "http" or "https")) return null;
@@ -56,6 +56,8 @@ public static class StoreLocation
 
         string[] names = path.Split('/', 2);
         string prefix = names.Length > 1 ? names[1].Trim('/') : "";
-        return (endpoint, names[0], prefix.Length > 0 ? prefix + "/" : "");
+        return new BucketAddress(endpoint, names[0], prefix.Length > 0 ? prefix + "/" : "");
     }
+
+    private sealed record BucketAddress(Uri? Endpoint, string Bucket, string Prefix);
 }

@@ -5,8 +5,8 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// The state of a partition that its copied records do not show, as JSON. Its leader writes a new object after a change. The name ends with
-/// the checksum, so a listing tells the next leader whether the content is current.
+/// How far the share groups and the schedule of a partition have come, as JSON. The leader writes a new object after a change. Its name
+/// ends with the checksum, so a listing tells the next leader whether the content is current.
 /// </summary>
 internal sealed record StoredPositions
 {
@@ -18,10 +18,10 @@ internal sealed record StoredPositions
     /// <summary>Null if the operator must say where a restored schedule continues.</summary>
     public StoredCursor? Schedule { get; init; }
 
-    /// <summary>About where the log ends, if that is far beyond its copy. A restore continues after it.</summary>
+    /// <summary>The log's end, rounded down; null unless it is far beyond the copy. A restore continues after it.</summary>
     public long? End { get; init; }
 
-    /// <summary>About the leader's epoch, if it is high. A restore continues after it.</summary>
+    /// <summary>The leader's epoch, rounded down; null unless it is high. A restore continues after it.</summary>
     public int? Epoch { get; init; }
 
     public static string Prefix(int owner) => $"positions/{StoreKeys.Format(owner)}/";
@@ -41,12 +41,20 @@ internal sealed record StoredPositions
         IObjectStore store, string prefix, int requests, CancellationToken cancellation)
     {
         List<IGrouping<string, string>> partitions = [.. List(store, prefix, cancellation)];
-        return partitions.Zip(ConcurrentRequests.Select(partitions, requests, ReadNewest))
-            .Where(read => read.Second is not null).ToDictionary(read => read.First.Key, read => read.Second!);
+        StoredPositions?[] newest = ConcurrentRequests.Select(partitions, requests, ReadNewest);
+        Dictionary<string, StoredPositions> byPartition = [];
+        for (int i = 0; i < newest.Length; i++)
+            if (newest[i] is { } positions) byPartition.Add(partitions[i].Key, positions);
+        return byPartition;
 
-        // A running cluster may have replaced the object since the listing.
-        StoredPositions? ReadNewest(IGrouping<string, string> keys) => TryRead(store, keys.Last(), cancellation)
-            ?? TryRead(store, List(store, keys.Key, cancellation)[keys.Key].LastOrDefault(keys.Last()), cancellation);
+        StoredPositions? ReadNewest(IGrouping<string, string> keys)
+        {
+            if (TryRead(store, keys.Last(), cancellation) is { } positions) return positions;
+
+            // A running cluster may have replaced the object since the listing.
+            IEnumerable<string> currentKeys = List(store, keys.Key, cancellation)[keys.Key];
+            return TryRead(store, currentKeys.LastOrDefault(keys.Last()), cancellation);
+        }
     }
 
     /// <summary>Null if the object is gone or damaged.</summary>
@@ -71,9 +79,10 @@ internal sealed record StoredPositions
     private byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, StoredJsonContext.Default.StoredPositions);
 }
 
-/// <summary>
-/// A schedule has delivered the records below the mark that are not due after the last one. None before the oldest waits.
-/// </summary>
+/// <summary>How far a schedule has delivered its records.</summary>
+/// <param name="Oldest">No record before this offset waits.</param>
+/// <param name="Mark">A record before this offset is delivered, unless it is due after the last delivered one.</param>
+/// <param name="LastDueMs">When the last delivered record was due.</param>
 internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long LastOffset)
 {
     /// <summary>No record is delivered.</summary>

@@ -56,12 +56,15 @@ internal sealed class BackupVerification(
         if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
         if (after.SecondsBehind > LongestLag.TotalSeconds)
             return $"its copy is {after.SecondsBehind:0} s behind, far more than chronik.remote.upload-interval";
-        // The end is from before the listing, and the start from after it, because both move on.
-        (long start, long end) = (after.LogStart, before.CopiedTo);
+        // The end is from before the listing, and the start from after it, because both advance meanwhile.
+        long start = after.LogStart;
+        long end = before.CopiedTo;
         if (end <= start) return null;
         List<RemoteRange> ranges = [.. plan.Chosen().Where(range => range.Next.Value > start)];
-        if (ranges.Count == 0 || plan.Begin.Value > start) return Lacks(start, ranges.Count == 0 ? end : plan.Begin.Value);
-        if (RemoteRanges.CountMissing(ranges) <= before.Gaps) return plan.End.Value < end ? Lacks(plan.End.Value, end) : null;
+        if (ranges.Count == 0) return Lacks(start, end);
+        if (plan.Begin.Value > start) return Lacks(start, plan.Begin.Value);
+        bool hasNewGap = RemoteRanges.CountMissing(ranges) > before.Gaps;
+        if (!hasNewGap) return plan.End.Value < end ? Lacks(plan.End.Value, end) : null;
         (RemoteRange last, RemoteRange next) = ranges.Zip(ranges.Skip(1)).First(pair => pair.First.Next < pair.Second.First);
         return Lacks(last.Next.Value, next.First.Value);
 
@@ -77,16 +80,16 @@ internal sealed class BackupVerification(
         bool hasNewPoint = uncopied.Count == 0 && new PointWait(backups, replicas, options).AwaitWhileAdvancing(cancellation);
         RestorePlanner planner = new(_store, owner, options.Transfers, cancellation);
         List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
-        List<TopicImage> doubtful = topics;
+        List<TopicImage> unverified = topics;
         List<string> faults = [];
         _progress = _progress with { Topics = topics.Count };
-        for (int tried = 0; tried < Tries && (tried == 0 || doubtful.Count > 0); tried++)
+        for (int tried = 0; tried < Tries && (tried == 0 || unverified.Count > 0); tried++)
         {
             if (tried > 0) replicas.Pause(options.CheckInterval, cancellation);
             faults = [];
             Dictionary<Guid, StoredTopic> described =
                 StoredCluster.ReadLatest(_store, owner, cancellation)?.Topics.ToDictionary(topic => topic.Id) ?? [];
-            doubtful = doubtful.FindAll(topic =>
+            unverified = unverified.FindAll(topic =>
             {
                 List<string> found = Check(topic, described.GetValueOrDefault(topic.Id.Value), planner, readsRecords, tried == Tries - 1);
                 faults.AddRange(found);
@@ -112,7 +115,7 @@ internal sealed class BackupVerification(
     }
 
     /// <summary>
-    /// Returns the faults that may pass. Each topic's objects are read once: when it has no such fault, or in the last try.
+    /// Returns the faults that may be temporary. Each topic's objects are read once: when it has no such fault, or in the last try.
     /// </summary>
     private List<string> Check(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
     {
@@ -120,7 +123,7 @@ internal sealed class BackupVerification(
         if (stored is null || stored.Partitions < topic.Partitions.Length)
             return [$"{topic.Name}: the description of the cluster lacks it. The controller writes that again."];
         ILookup<int, CopyDescribed> before = AskLeaders(topic);
-        RestoredTopic planned = planner.Look(stored);
+        RestoredTopic planned = planner.PlanLatest(stored);
         ILookup<int, CopyDescribed> after = AskLeaders(topic);
         bool hasCopy = RemoteConfigs.IsRemote(_node.Metadata.Image, topic, _node.Self, _node.Settings)
             || before.Any(copies => copies.Any(copy => copy.CopiedTo > copy.LogStart));
@@ -132,19 +135,24 @@ internal sealed class BackupVerification(
         }
 
         if (faults.Count > 0 && !isLastTry) return faults;
+        CheckObjects(topic, planned, after, readsRecords);
+        return faults;
+    }
+
+    private void CheckObjects(TopicImage topic, RestoredTopic planned, ILookup<int, CopyDescribed> copies, bool readsRecords)
+    {
         List<(int Partition, RemoteRange Range)> objects =
             [.. planned.Partitions.SelectMany((partition, i) => partition.Chosen().Select(range => (i, range)))];
         int readers = (int)Math.Clamp(options.TransferBytes / options.RangeBytes, 1, options.Transfers);
-        string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, one =>
+        string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, item =>
         {
-            string? damage = readsRecords ? Reconciler.FindDamage(_store, new(topic.Id, one.Partition), one.Range, cancellation) : null;
-            lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + one.Range.Bytes };
+            string? damage = readsRecords ? Reconciler.FindDamage(_store, new(topic.Id, item.Partition), item.Range, cancellation) : null;
+            lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + item.Range.Bytes };
             return damage;
         });
         foreach (((int partition, RemoteRange range), string? damage) in objects.Zip(damages))
-            if (damage is not null) AddDamage(topic, partition, range, damage, after[partition].FirstOrDefault());
+            if (damage is not null) AddDamage(topic, partition, range, damage, copies[partition].FirstOrDefault());
         _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
-        return faults;
     }
 
     private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
@@ -154,12 +162,12 @@ internal sealed class BackupVerification(
     private IReadOnlyCollection<BarrierMark> AwaitUploads()
     {
         BackupBarrier barrier = new(backups, replicas, BarrierScope.StableRecords);
-        barrier.Await(options.CheckInterval, GoesOn, cancellation);
+        barrier.Await(options.CheckInterval, KeepsWaiting, cancellation);
         _progress = _progress with { Copying = 0 };
         if (barrier.AwaitsMetadata) _faults.Add("no controller answers, so it is unknown which topics the backup must have");
         return barrier.Open;
 
-        bool GoesOn()
+        bool KeepsWaiting()
         {
             _progress = _progress with { Copying = barrier.Open.Count };
             return _node.Time.GetElapsedTime(barrier.AdvancedAt) < options.UploadPatience;

@@ -37,7 +37,7 @@ public sealed class MemoryStore : IObjectStore
 
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) => Call(() =>
     {
-        if (_objects.TryGetValue(key, out byte[]? there)) return there.AsSpan().SequenceEqual(content.Span);
+        if (_objects.TryGetValue(key, out byte[]? existing)) return existing.AsSpan().SequenceEqual(content.Span);
         _objects.Add(key, content.ToArray());
         _written[key] = Clock();
         return true;

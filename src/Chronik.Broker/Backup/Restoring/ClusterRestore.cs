@@ -6,6 +6,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
+// The namespace differs from the folder, because the public ClusterRestore was released in it.
 namespace Chronik.Broker.Remote;
 
 /// <param name="IsDry">True to change nothing, and only return the plan.</param>
@@ -79,7 +80,7 @@ public sealed class ClusterRestore
 
     /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but the store blocks the caller's thread.</summary>
     internal Task<RestoreResult> Restore(RestoreRequest request) =>
-        request.From is { } location ? TryFromAsync(location, request) : TakeStoreAsync(request);
+        request.From is { } location ? RunTrialAsync(location, request) : TakeStoreAsync(request);
 
     /// <summary>A cluster below level 6 has not stored its default retention. That of the new cluster could delete the last copy.</summary>
     private static bool HasUnknownRetention(RestorePlan plan, RestoredTopic topic) =>
@@ -122,7 +123,7 @@ public sealed class ClusterRestore
         return topic with { Source = from is null ? null : SourceOf(restored, from) };
     }
 
-    private async Task<RestoreResult> TryFromAsync(string location, RestoreRequest request)
+    private async Task<RestoreResult> RunTrialAsync(string location, RestoreRequest request)
     {
         // First, so that a request cannot make a cluster in use contact any address.
         bool isRepeated = _metadata.Image.HasRestoreSources;
@@ -141,7 +142,8 @@ public sealed class ClusterRestore
         string self = _metadata.Image.ClusterId;
         LastOwner last = LastOwner.Of(_options.Store, Stopping);
         bool isOurs = last.Owner.ClusterId == self;
-        if (isOurs && last.Next > last.Number + 1)
+        bool isClosed = last.Next > last.Number + 1;
+        if (isOurs && isClosed)
             throw new ObjectStoreException($"{last.Store.Name} has newer records than this cluster: restore it into a new cluster");
         if (isOurs && last.Owner.Restores is null)
             throw new ObjectStoreException(
@@ -150,9 +152,14 @@ public sealed class ClusterRestore
         if (last.Owner.ClusterId == Predecessor) return await FollowTakeOverAsync(request, last).ConfigureAwait(false);
         if (isOurs && request.IsLatest && last.Owner.Restores!.RestoredTo is not null)
             throw new ObjectStoreException($"this cluster is restored to a restore point, so --latest is too late. {PlanNotes.CutAdvice}");
-        if (!isOurs && !request.IsDry) RequireUnused(); // This refusal need not wait.
-        // Before the plan, because the old cluster may copy its last records meanwhile.
-        if (!isOurs) await RequireStoppedAsync(request, last).ConfigureAwait(false);
+        if (!isOurs)
+        {
+            if (!request.IsDry) RequireUnused(); // First, because the next check takes several heartbeats.
+
+            // Before the plan, because the old cluster may copy its last records meanwhile.
+            await RequireStoppedAsync(request, last).ConfigureAwait(false);
+        }
+
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
             : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));

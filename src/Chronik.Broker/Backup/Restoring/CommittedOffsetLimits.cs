@@ -10,7 +10,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// Moves a group that has read beyond the restored records of a partition back to their end, which consumers see as the partition's end.
+/// Resets a group that has read beyond the restored records of a partition to their end, which consumers see as the partition's end.
 /// The group then skips no record, and has no lag.
 /// </summary>
 internal static class CommittedOffsetLimits
@@ -40,11 +40,13 @@ internal static class CommittedOffsetLimits
             if (commit.Offset <= limit.Value) continue;
             commit.Offset = limit.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
-            batch.Add(
-                nowMs, key, CoordinatorRecords.EncodeValue(commit, commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion));
-            if (++count < CommitsInBatch) continue;
+            short version = commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion;
+            batch.Add(nowMs, key, CoordinatorRecords.EncodeValue(commit, version));
+            count++;
+            if (count < CommitsInBatch) continue;
             yield return batch.Build();
-            (batch, count) = (new(), 0);
+            batch = new RecordBatchBuilder();
+            count = 0;
         }
 
         if (count > 0) yield return batch.Build();
@@ -81,8 +83,8 @@ internal static class CommittedOffsetLimits
         {
             if (batch.IsControl)
             {
-                if (TransactionMarkers.Read(batch) is not var (isCommit, _)
-                    || !_pending.Remove(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? ended)) return;
+                if (TransactionMarkers.Read(batch) is not var (isCommit, _)) return;
+                if (!_pending.Remove(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? ended)) return;
                 if (isCommit) ended.ForEach(Note);
                 return;
             }

@@ -32,9 +32,15 @@ internal static class KeptTopics
             HashSet<Guid> now = [];
             foreach (StoredTopic topic in cluster.Topics.Where(topic => isWanted(topic.Name)))
             {
-                if (!topics.TryGetValue(topic.Id, out KeptTopic? kept)) topics[topic.Id] = kept = new KeptTopic([(found.Written, topic)]);
+                if (!topics.TryGetValue(topic.Id, out KeptTopic? kept))
+                {
+                    kept = new KeptTopic([(found.Written, topic)]);
+                    topics[topic.Id] = kept;
+                }
+
                 if (!IsSame(kept.Latest, topic)) kept.Versions.Add((found.Written, topic));
-                (kept.DeletedAt, kept.IsOwn) = (null, found.Key.StartsWith(StoreKeys.ClustersOf(owner), StringComparison.Ordinal));
+                kept.DeletedAt = null;
+                kept.IsOwn = found.Key.StartsWith(StoreKeys.ClustersOf(owner), StringComparison.Ordinal);
                 now.Add(topic.Id);
             }
 
@@ -49,14 +55,23 @@ internal static class KeptTopics
     public static DateTimeOffset? FirstDeletion(RestoredTopic kept, List<StoredObject> objects)
     {
         ILookup<string, StoredObject> folders = objects.ToLookup(found => StoreKeys.FolderOf(found.Key));
-        return kept.Partitions.SelectMany((partition, number) =>
+        DateTimeOffset? first = null;
+        foreach ((int number, RestoredPartition partition) in kept.Partitions.Index())
         {
+            if (partition.Chosen().Count == 0) continue;
             PartitionId id = new(new TopicId(kept.Topic.Id), number);
-            return DeletionNote.Among(folders[StoreKeys.Partition(id)], id).Where(
-                note => partition.Chosen().Count > 0 && (note.LogStart is { } start ? start > partition.Begin : kept.Topic.IsCopyDeleted));
-        }).Min(note => (DateTimeOffset?)note.Object.Written);
+            foreach (DeletionNote note in DeletionNote.Among(folders[StoreKeys.Partition(id)], id))
+            {
+                bool deletesKeptRecords = note.LogStart is { } start ? start > partition.Begin : kept.Topic.IsCopyDeleted;
+                if (!deletesKeptRecords) continue;
+                if (first is null || note.Object.Written < first) first = note.Object.Written;
+            }
+        }
+
+        return first;
     }
 
-    private static bool IsSame(StoredTopic one, StoredTopic other) =>
-        one with { Configs = other.Configs } == other && one.Configs.SequenceEqual(other.Configs);
+    /// <summary>A record's equality would compare the configs by reference, so they are compared apart.</summary>
+    private static bool IsSame(StoredTopic first, StoredTopic second) =>
+        (first with { Configs = second.Configs }) == second && first.Configs.SequenceEqual(second.Configs);
 }

@@ -3,7 +3,7 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.Backup;
 
 /// <summary>The cluster that has used a store last. A restore and a take-over both replace it here.</summary>
-/// <param name="Next">The number of its successor. One more is taken if the cluster has closed the store.</param>
+/// <param name="Next">The number of its successor: Number + 1, unless the object that has closed the store has that number.</param>
 internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Owner, int Next)
 {
     /// <exception cref="ObjectStoreException">The store is empty, or does not answer.</exception>

@@ -10,18 +10,21 @@ internal static class LocalPart
     /// <param name="defaults">The values of the configs that the topic does not set.</param>
     public static RestoredPartition Choose(RestoredTopic topic, RestoredPartition plan, IReadOnlyDictionary<string, string>? defaults)
     {
-        (long ms, long bytes) = RemoteConfigs.LocalLimits(ValueOf);
-        // The store's clock decides, and the last range always comes: a cluster that still runs may replace its object.
+        (long retentionMs, long retentionBytes) = RemoteConfigs.LocalLimits(ValueOf);
+        // The last upload stands for the present time, so that no node's clock decides.
         long nowMs = topic.LatestUpload?.ToUnixTimeMilliseconds() ?? 0;
         IReadOnlyList<RemoteRange> ranges = plan.Chosen();
-        long left = ranges.Sum(range => range.Bytes);
+        long bytesLeft = ranges.Sum(range => range.Bytes);
         long? start = null;
-        for (int i = 0; i < ranges.Count - 1 && ranges[i].Next == ranges[i + 1].First && !ranges[i].IsRewritten; i++)
+
+        // The last range is always downloaded: a cluster that still runs may replace its object.
+        for (int i = 0; i < ranges.Count - 1; i++)
         {
-            if (!plan.MayName(ranges[i])) break;
-            left -= ranges[i].Bytes;
-            bool isOld = ms >= 0 && nowMs - ranges[i].MaxTimestamp > ms;
-            bool isSurplus = bytes >= 0 && left >= bytes;
+            bool precedesGap = ranges[i].Next != ranges[i + 1].First;
+            if (precedesGap || ranges[i].IsRewritten || !plan.MayReference(ranges[i])) break;
+            bytesLeft -= ranges[i].Bytes;
+            bool isOld = retentionMs >= 0 && nowMs - ranges[i].MaxTimestamp > retentionMs;
+            bool isSurplus = retentionBytes >= 0 && bytesLeft >= retentionBytes;
             if (!isOld && !isSurplus) break;
             start = ranges[i].Next.Value;
         }

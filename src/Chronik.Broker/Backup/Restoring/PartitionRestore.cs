@@ -8,20 +8,26 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
+/// <summary>The parts of a node that all its restores use.</summary>
+/// <param name="Status">Null if the node has no store of its own.</param>
+internal sealed record RestoreContext(NodeContext Node, IReplicaCalls Replicas, ObjectStoreStatus? Status, ILoggingAdapter Logger);
+
 /// <summary>
 /// Restores the records of a partition from the object store, one object at a time, on the partition's leader. The end of the log says
 /// which part comes next, so a new leader can continue.
 /// </summary>
 /// <param name="planOf">Returns the plan of any restored partition, for committed offsets.</param>
 internal sealed class PartitionRestore(
-    NodeContext node, IReplicaCalls replicas, Partition partition, SourceObjects objects, Func<TopicPartition, RestoredPartition?> planOf,
-    ObjectStoreStatus? status, ILoggingAdapter logger, CancellationToken cancellation)
+    RestoreContext context, Partition partition, SourceObjects objects, Func<TopicPartition, RestoredPartition?> planOf,
+    CancellationToken cancellation)
 {
     private const int ChunkBytes = 1 << 20;
     private const int FirstCoordinatorEpoch = 0;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly NodeContext _node = context.Node;
+    private readonly IReplicaCalls _replicas = context.Replicas;
     private readonly RestoredPartition _plan = objects.Plan;
     private readonly IReadOnlyList<RemoteRange> _ranges = objects.Plan.Chosen();
     private int _next; // The first range that the log does not have.
@@ -32,14 +38,14 @@ internal sealed class PartitionRestore(
     /// <summary>The size of the ranges after the log's end.</summary>
     public long BytesAfter(KafkaOffset end)
     {
-        MoveTo(end);
+        SeekTo(end);
         return _bytesLeft;
     }
 
     /// <summary>The memory that the part after the log's end needs.</summary>
     public long NextBytes(KafkaOffset end)
     {
-        MoveTo(end);
+        SeekTo(end);
         return _next < _ranges.Count ? _ranges[_next].Bytes : 0;
     }
 
@@ -47,18 +53,27 @@ internal sealed class PartitionRestore(
     /// <param name="end">Where the leader's log ends.</param>
     public void Continue(KafkaOffset end)
     {
-        MoveTo(end);
+        SeekTo(end);
         if (end >= _plan.End) Finish(end);
         else if (_next == _ranges.Count) AppendGap(end, _plan.End); // All records were deleted.
-        else if (_ranges[_next].Next.Value <= _plan.LocalStart) AppendHole(end, objects.Leave(_ranges[_next]), LastEpoch);
+        else if (_ranges[_next].Next.Value <= _plan.LocalStart) AppendHole(end, objects.LeaveInStore(_ranges[_next]), LastEpoch);
         else AppendRange(_ranges[_next], end);
     }
 
     /// <summary>The end goes back if another leader has replaced uncommitted entries.</summary>
-    private void MoveTo(KafkaOffset end)
+    private void SeekTo(KafkaOffset end)
     {
-        while (_next > 0 && _ranges[_next - 1].Next > end) _bytesLeft += _ranges[--_next].Bytes;
-        while (_next < _ranges.Count && _ranges[_next].Next <= end) _bytesLeft -= _ranges[_next++].Bytes;
+        while (_next > 0 && _ranges[_next - 1].Next > end)
+        {
+            _next--;
+            _bytesLeft += _ranges[_next].Bytes;
+        }
+
+        while (_next < _ranges.Count && _ranges[_next].Next <= end)
+        {
+            _bytesLeft -= _ranges[_next].Bytes;
+            _next++;
+        }
     }
 
     /// <summary>Ends the log as a take-over does: first the skipped offsets, then the markers of open transactions.</summary>
@@ -67,7 +82,7 @@ internal sealed class PartitionRestore(
         LeaderEpoch epoch = partition.Published.Epoch;
         end = AppendHole(end, _plan.Resume, epoch);
         foreach (byte[] marker in EndTransactions(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
-        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, node.NowMs))
+        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, _node.NowMs))
             end = AppendAt(end, commits, epoch);
         Complete();
     }
@@ -79,7 +94,9 @@ internal sealed class PartitionRestore(
     private void Complete()
     {
         RemoteLog remote = partition.Published.Remote;
-        (IReadOnlyList<RemoteRange> ranges, KafkaOffset end) = remote.IsEmpty ? objects.FindNamed() : ([], remote.End);
+        IReadOnlyList<RemoteRange> ranges = [];
+        KafkaOffset end = remote.End;
+        if (remote.IsEmpty) (ranges, end) = objects.FindReferenced();
         RemoteLogChange change = new() { ExpectedEnd = remote.End, End = end, Added = ranges, LogStart = _plan.Begin };
         if (_plan.LocalStart is not null && ranges.Count > 0)
         {
@@ -93,13 +110,13 @@ internal sealed class PartitionRestore(
         if (_plan.LocalStart is { } local) change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)) };
         if (!TryChange(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
         PartitionView view = partition.Published;
-        logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
+        context.Logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
     }
 
     /// <summary>The positions may be ahead of the restored records. A schedule without records has nothing to repeat.</summary>
     private RemoteLogChange WithPositions(RemoteLogChange change)
     {
-        if (node.Level < FeatureLevel.Recoverable) return change;
+        if (_node.Level < FeatureLevel.Recoverable) return change;
         long end = _plan.End.Value;
         ScheduleCursor? cursor = CursorOf(_plan.Positions?.Schedule, end);
         return change with
@@ -121,31 +138,31 @@ internal sealed class PartitionRestore(
         };
 
     private bool TryChange(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
-        replicas.ChangeRemoteLog(partition, change, cancellation) && replicas.Await(partition, isApplied, CommitTimeout, cancellation);
+        _replicas.ChangeRemoteLog(partition, change, cancellation) && _replicas.Await(partition, isApplied, CommitTimeout, cancellation);
 
     private void AppendRange(RemoteRange planned, KafkaOffset end)
     {
-        if (!node.Storage.HasRoom)
+        if (!_node.Storage.HasRoom)
             throw new OperationInterruptedException("the restore waits, because the disk is full up to chronik.storage.reserve-bytes");
         if (planned.First > end) end = AppendGap(end, planned.First);
         KafkaOffset next = planned.Next < _plan.End ? planned.Next : _plan.End;
-        (RemoteRange Range, RangeContent Content)? there = objects.Read(planned, end);
-        KafkaOffset begin = there?.Range.First < next ? there.Value.Range.First : next;
+        (RemoteRange Range, RangeContent Content)? stored = objects.Read(planned, end);
+        KafkaOffset begin = stored is { } found && found.Range.First < next ? found.Range.First : next;
         if (begin > end)
         {
             WarnOfLoss(end, begin, $"{objects.KeyOf(planned)} is not in the object store");
             end = AppendGap(end, begin);
         }
 
-        if (there?.Content is not { } content) return;
+        if (stored?.Content is not { } content) return;
         KafkaOffset reached = AppendAll(content.Batches[..content.PositionOf(next)], end);
         // The rest is a part of a batch without records that continues after this range.
         if (reached == end) AppendHole(end, next, LastEpoch);
-        status?.Restored(content.Batches.Length);
+        context.Status?.Restored(content.Batches.Length);
     }
 
     private void WarnOfLoss(KafkaOffset from, KafkaOffset to, string cause) =>
-        logger.Warning("{0} lacks the records {1} to {2}: {3}", partition.Name, from, to, cause);
+        context.Logger.Warning("{0} lacks the records {1} to {2}: {3}", partition.Name, from, to, cause);
 
     /// <summary>
     /// Fills a gap of missing records. The gap may also lack the markers of transactions that began earlier. So these transactions end
@@ -179,8 +196,8 @@ internal sealed class PartitionRestore(
             if (batch.NextOffset <= end) begin = next; // Already appended.
             else if (next - begin >= ChunkBytes || next == batches.Length)
             {
-                BufferSlice chunk = node.Buffers.Copy(batches.Span[begin..next]);
-                end = replicas.RestoreBatches(partition, chunk, cancellation)
+                BufferSlice chunk = _node.Buffers.Copy(batches.Span[begin..next]);
+                end = _replicas.RestoreBatches(partition, chunk, cancellation)
                     ?? throw new OperationInterruptedException($"{partition.Name} has another leader, which continues the restore");
                 begin = next;
             }
@@ -194,7 +211,7 @@ internal sealed class PartitionRestore(
 
     private void AwaitCommit(KafkaOffset end)
     {
-        if (!replicas.Await(partition, published => published.HighWatermark >= end, CommitTimeout, cancellation))
+        if (!_replicas.Await(partition, published => published.HighWatermark >= end, CommitTimeout, cancellation))
             throw new OperationInterruptedException($"{partition.Name} could not commit restored records, retrying later");
     }
 
@@ -213,13 +230,13 @@ internal sealed class PartitionRestore(
             KafkaOffset first = transactions.OpenSince(producerId);
             if (range.Next <= first && !areCutOff)
             {
-                range = _ranges.First(one => one.Next > first);
+                range = _ranges.First(planned => planned.Next > first);
                 aborts = objects.Read(range, first) is var (found, content) && found.First <= first ? content.Aborts : null;
             }
 
             bool isCommit = aborts is not null
                 && !aborts.Any(abort => abort.ProducerId == producerId && abort.First <= first && abort.Last >= first);
-            yield return TransactionMarkers.Build(producerId, epoch, isCommit, FirstCoordinatorEpoch, node.NowMs);
+            yield return TransactionMarkers.Build(producerId, epoch, isCommit, FirstCoordinatorEpoch, _node.NowMs);
         }
     }
 }

@@ -5,7 +5,10 @@ using Chronik.Storage;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>Ends a partition's plan before the first batch that the operator does not want. So versions of keys get no gaps.</summary>
+/// <summary>
+/// Cuts a partition's plan at the operator's limit of time or offset. All batches after the first unwanted one are left out, too, so that
+/// the versions of a key get no gaps.
+/// </summary>
 internal static class RestoreCut
 {
     /// <param name="untilMs">A batch with a later timestamp is not wanted.</param>
@@ -28,11 +31,12 @@ internal static class RestoreCut
 
         KafkaOffset Find(ReadOnlySpan<byte> batches, RemoteRange range)
         {
-            for (; batches.Length > 0; batches = batches[(int)new RecordBatchView(batches).Size..])
+            while (batches.Length > 0)
             {
                 RecordBatchView batch = new(batches);
-                if ((batch.RecordCount > 0 && batch.MaxTimestamp > untilMs) || batch.NextOffset.Value > untilOffset)
-                    return batch.BaseOffset;
+                bool isTooLate = batch.RecordCount > 0 && batch.MaxTimestamp > untilMs;
+                if (isTooLate || batch.NextOffset.Value > untilOffset) return batch.BaseOffset;
+                batches = batches[(int)batch.Size..];
             }
 
             return range.Next;

@@ -28,10 +28,12 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
     /// <summary>Returns a lane for each partition that is being restored, and forgets the others.</summary>
     public List<JobLane> LanesOf(List<Partition> restoring)
     {
-        foreach (Partition ended in _lanes.Keys.Except(restoring).Where(one => _lanes[one].State != LaneState.Running).ToList())
-            _lanes.Remove(ended);
+        List<Partition> ended = [.. _lanes.Keys.Except(restoring).Where(partition => _lanes[partition].State != LaneState.Running)];
+        foreach (Partition partition in ended) _lanes.Remove(partition);
         if (_lanes.Count == 0) CloseStores();
-        return restoring.ConvertAll(partition => _lanes.GetValueOrDefault(partition) ?? (_lanes[partition] = LaneFor(partition)));
+        foreach (Partition partition in restoring)
+            if (!_lanes.ContainsKey(partition)) _lanes[partition] = LaneFor(partition);
+        return restoring.ConvertAll(partition => _lanes[partition]);
     }
 
     private void CloseStores()
@@ -102,12 +104,15 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
         return RestoreOf(objects, OutlineOf);
 
         PartitionRestore RestoreOf(SourceObjects read, Func<TopicPartition, RestoredPartition?> planOf) =>
-            new(node, replicas, partition, read, planOf, status, logger, cancellation);
+            new(new RestoreContext(node, replicas, status, logger), partition, read, planOf, cancellation);
     }
 
     private IObjectStore Open(string location) => _stores.GetOrAdd(location, _ => new(() => StoreLocation.Open(location))).Value;
 
-    private RestoredPartition? OutlineOf(TopicPartition partition) =>
-        node.Metadata.Image.Topics.GetValueOrDefault(partition.Topic)?.RestoreSource?.Partitions.ElementAtOrDefault(partition.Partition)
-            is { } outline ? RestoredPartition.ReadOutline(outline) : null;
+    private RestoredPartition? OutlineOf(TopicPartition partition)
+    {
+        RestoreSource? source = node.Metadata.Image.Topics.GetValueOrDefault(partition.Topic)?.RestoreSource;
+        string? outline = source?.Partitions.ElementAtOrDefault(partition.Partition);
+        return outline is null ? null : RestoredPartition.ReadOutline(outline);
+    }
 }

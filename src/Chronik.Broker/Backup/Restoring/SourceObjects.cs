@@ -48,16 +48,16 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
     }
 
     /// <summary>Leaves a range in the store, where the restored log will name it. Returns how far the log can skip.</summary>
-    public virtual KafkaOffset Leave(RemoteRange range) => new(plan.LocalStart!.Value);
+    public virtual KafkaOffset LeaveInStore(RemoteRange range) => new(plan.LocalStart!.Value);
 
     /// <summary>The ranges that the restored log names, and where copying continues.</summary>
-    public virtual (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed() => ([], KafkaOffset.Zero);
+    public virtual (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindReferenced() => ([], KafkaOffset.Zero);
 
     protected virtual RangeContent Open(byte[] bytes, RemoteRange range) => RangeObject.Open(bytes, id, range);
 
     protected List<RemoteRange> List() => [.. StoreKeys.RangesAmong(store.List(StoreKeys.Partition(id), cancellation), id)];
 
-    protected bool IsLeft(RemoteRange range) => range.Next.Value <= plan.LocalStart;
+    protected bool StaysInStore(RemoteRange range) => range.Next.Value <= plan.LocalStart;
 
     protected RangeContent? TryRead(RemoteRange range)
     {
@@ -74,8 +74,9 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
     private bool IsRewritten(RemoteRange planned)
     {
         RangeList? newest = RangeList.Among(store.List(StoreKeys.Partition(id), cancellation), id).LastOrDefault();
-        return RangeList.TryRead(store, newest?.Object.Key, cancellation)?.Exists(range =>
-            range.IsRewritten && range.First < planned.Next && range.Next > planned.First && KeyOf(range) != KeyOf(planned)) == true;
+        if (RangeList.TryRead(store, newest?.Object.Key, cancellation) is not { } listed) return false;
+        IEnumerable<RemoteRange> overlapping = listed.Where(range => range.First < planned.Next && range.Next > planned.First);
+        return overlapping.Any(range => range.IsRewritten && KeyOf(range) != KeyOf(planned));
     }
 }
 
@@ -86,7 +87,7 @@ internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPar
     protected override string AdviceOnDamage => ReplaceOrDelete;
 
     /// <summary>Without ranges, the objects before the log's start must still be deleted.</summary>
-    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed()
+    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindReferenced()
     {
         List<RemoteRange> ranges = FindRemaining();
         return (ranges, ranges is [.., var last] ? last.Next : Plan.Begin);
@@ -95,15 +96,17 @@ internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPar
     /// <summary>The old cluster may have deleted objects since the plan was made, and a listing may not show that yet.</summary>
     private List<RemoteRange> FindRemaining()
     {
-        List<RemoteRange> planned = [.. Plan.Chosen().Where(Plan.MayName)];
-        if (planned.All(IsThere)) return planned;
-        List<RemoteRange> fixedPart = [.. planned.Take(planned.FindLastIndex(range => range.IsRewritten || IsLeft(range)) + 1)];
-        IEnumerable<RemoteRange> listed = List().Where(range => range.Next > Plan.Begin && Plan.MayName(range) && !Plan.HasCutOff(range));
-        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(fixedPart, planned.Union(listed).Where(IsThere)));
+        List<RemoteRange> planned = [.. Plan.Chosen().Where(Plan.MayReference)];
+        if (planned.All(IsAvailable)) return planned;
+        int lastFixed = planned.FindLastIndex(range => range.IsRewritten || StaysInStore(range));
+        List<RemoteRange> fixedPart = [.. planned.Take(lastFixed + 1)];
+        IEnumerable<RemoteRange> listed =
+            List().Where(range => range.Next > Plan.Begin && Plan.MayReference(range) && !Plan.HasCutOff(range));
+        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(fixedPart, planned.Union(listed).Where(IsAvailable)));
     }
 
-    /// <summary>The log names a range that was left in any case, so that the operator can put a missing object back.</summary>
-    private bool IsThere(RemoteRange range) => IsLeft(range) || Store.Exists(KeyOf(range), Cancellation);
+    /// <summary>A range that is not downloaded always counts, so that the operator can put a missing object back.</summary>
+    private bool IsAvailable(RemoteRange range) => StaysInStore(range) || Store.Exists(KeyOf(range), Cancellation);
 }
 
 /// <summary>The objects of another topic of this cluster. The restored topic gets its own, because those will be deleted.</summary>
@@ -115,7 +118,7 @@ internal sealed class OtherTopicObjects(
     /// <summary>A running producer begins the new topic with sequence 0. Under its own id, that batch could pass for a duplicate.</summary>
     private const long ProducerShift = 1L << 52;
 
-    public override KafkaOffset Leave(RemoteRange range)
+    public override KafkaOffset LeaveInStore(RemoteRange range)
     {
         if (TryRead(range) is not { } content) return range.Next;
         byte[] bytes = new byte[content.Batches.Length + RangeObject.FooterBytes(content.Aborts.Count)];
@@ -127,13 +130,13 @@ internal sealed class OtherTopicObjects(
     }
 
     /// <summary>An earlier leader may have copied objects that the other topic has deleted since.</summary>
-    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed()
+    public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindReferenced()
     {
-        if (Plan.LocalStart is null) return base.FindNamed();
+        if (Plan.LocalStart is null) return base.FindReferenced();
         HashSet<RemoteRange> listed = [.. StoreKeys.RangesAmong(Store.List(StoreKeys.Partition(target), Cancellation), target)];
 
         // A listing may lack the objects that were just written.
-        IEnumerable<RemoteRange> unlisted = Plan.Chosen().Where(IsLeft).Select(OwnRange)
+        IEnumerable<RemoteRange> unlisted = Plan.Chosen().Where(StaysInStore).Select(OwnRange)
             .Where(own => !listed.Contains(own) && Store.Exists(StoreKeys.Range(target, own), Cancellation));
         List<RemoteRange> copied = RemoteRanges.Choose(listed.Concat(unlisted));
         return (copied, copied.LastOrDefault().Next);

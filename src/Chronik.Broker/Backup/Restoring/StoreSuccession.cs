@@ -4,14 +4,14 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>
-/// After a take-over, takes the store from the old cluster once that writes no heartbeats. If it does write one, the take-over may be
-/// a trial with a copy of a folder. Then only 'chronik cluster restore' takes the store. So it is after a restart, which would forget that
-/// heartbeat.
-/// </summary>
+/// <summary>After a take-over, makes this cluster the store's owner once the old cluster has written no heartbeat for a while.</summary>
+/// <remarks>
+/// A new heartbeat shows that the old cluster still runs, so the take-over may be only a trial. This class then gives up, and only 'chronik
+/// cluster restore' takes the store. It also gives up after a restart, because it may have seen a heartbeat before.
+/// </remarks>
 internal sealed class StoreSuccession(NodeContext node, IObjectStore store, ObjectStoreOptions options)
 {
-    private (LastOwner Last, HashSet<string> Heartbeats, long Since)? _watched;
+    private Watch? _watch;
     private volatile bool _hasGivenUp = !node.Storage.Identity.IsTakingOver;
 
     public bool IsPossible => !_hasGivenUp && node.Level >= FeatureLevel.Recoverable;
@@ -21,17 +21,23 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
     {
         if (!IsPossible) return false;
         // A failed request begins the watch again, because the old cluster may not reach the store either.
-        (LastOwner Last, HashSet<string> Heartbeats, long Since)? watched = _watched;
-        _watched = null;
-        LastOwner last = watched?.Last ?? LastOwner.Of(store, cancellation);
+        Watch? watch = _watch;
+        _watch = null;
+        LastOwner last = watch?.Last ?? LastOwner.Of(store, cancellation);
         HashSet<string> heartbeats = [.. store.List(StoreKeys.HeartbeatsOf(last.Number), cancellation).Select(found => found.Key)];
-        (_, HashSet<string> known, long since) = watched ??= (last, heartbeats, node.Time.GetTimestamp());
+        watch ??= new Watch(last, heartbeats, node.Time.GetTimestamp());
+
+        bool isOtherCluster = last.Owner.ClusterId != node.Storage.Identity.Predecessor;
         // Below level 6, a running cluster writes no heartbeats.
-        _hasGivenUp = last.Owner.ClusterId != node.Storage.Identity.Predecessor || known.Count == 0 || !known.IsSupersetOf(heartbeats)
-            || store.Exists(StoreKeys.Owner(last.Next), cancellation);
-        _watched = watched;
-        if (_hasGivenUp || node.Time.GetElapsedTime(since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
+        bool mayStillRun = watch.Heartbeats.Count == 0 || !watch.Heartbeats.IsSupersetOf(heartbeats);
+        _hasGivenUp = isOtherCluster || mayStillRun || store.Exists(StoreKeys.Owner(last.Next), cancellation);
+        _watch = watch;
+        if (_hasGivenUp) return false;
+        if (node.Time.GetElapsedTime(watch.Since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
         last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, node.Level, options.Transfers, cancellation);
         return true;
     }
+
+    /// <summary>The store's owner and the keys of its heartbeats, at the timestamp when the watch began.</summary>
+    private sealed record Watch(LastOwner Last, HashSet<string> Heartbeats, long Since);
 }

@@ -45,7 +45,7 @@ internal sealed class TopicRestore(
     /// <summary>The topics that have records in the store.</summary>
     /// <param name="name">Null for all.</param>
     public List<KeptTopicAnswer> List(string? name) =>
-        [.. Find(name).Select(one => Describe(one.Topic, one.Objects)).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+        [.. Find(name).Select(kept => Describe(kept.Topic, kept.Objects)).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
 
     /// <summary>Returns the command that creates the topic, and its plan.</summary>
     /// <exception cref="ObjectStoreException">The request is refused, or the store does not answer.</exception>
@@ -55,8 +55,9 @@ internal sealed class TopicRestore(
         if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
         (KeptTopic kept, List<StoredObject> objects) = Choose(request);
         DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
-        RestoredTopic topic = Planner.LookKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
-        if (request.UntilOffsets.Keys.DefaultIfEmpty().Max() is int highest && highest >= topic.Partitions.Count)
+        RestoredTopic topic = Planner.PlanKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
+        int highest = request.UntilOffsets.Keys.DefaultIfEmpty().Max();
+        if (highest >= topic.Partitions.Count)
             throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
 
         notes.AddGaps(topic, knowsDeletions: true);
@@ -68,7 +69,7 @@ internal sealed class TopicRestore(
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
         if (request.Until is not null || request.UntilOffsets.Count > 0)
         {
-            RestoredTopic whole = Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept));
+            RestoredTopic whole = Planner.PlanKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept));
             notes.AddCuts(topic, i => EndsEarly(topic.Partitions[i], ObjectsOf(whole.Partitions[i], i)));
         }
 
@@ -102,7 +103,7 @@ internal sealed class TopicRestore(
         }
     }
 
-    /// <summary>The mistake may have been the retention itself. It would delete the records again.</summary>
+    /// <summary>Also turns retention off: it may have been the mistake, and would delete the records again.</summary>
     private static StoredTopic Renamed(StoredTopic topic, string name)
     {
         SortedDictionary<string, string> configs = new(topic.Configs, StringComparer.Ordinal)
@@ -138,16 +139,24 @@ internal sealed class TopicRestore(
         return (topic.DeletedAt ?? _storeTime.Value) is { } now ? now - KeepOf(topic) : DateTimeOffset.MinValue;
     }
 
-    private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name) =>
-        KeptTopics.Read(_store, owner, other => !TopicNames.IsInternal(other) && (name is null || other == name), cancellation)
-            .Select(topic => (Topic: topic, Objects: Planner.List(topic.Latest)))
-            .Where(one => one.Objects.Exists(found => StoreKeys.Parse(found.Key[StoreKeys.FolderOf(found.Key).Length..]) is not null));
+    /// <summary>The topics that have records in the store, each with its objects.</summary>
+    private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name)
+    {
+        foreach (KeptTopic topic in KeptTopics.Read(_store, owner, IsWanted, cancellation))
+        {
+            List<StoredObject> objects = Planner.List(topic.Latest);
+            bool hasRecords = objects.Exists(found => StoreKeys.Parse(StoreKeys.NameOf(found.Key)) is not null);
+            if (hasRecords) yield return (topic, objects);
+        }
+
+        bool IsWanted(string other) => !TopicNames.IsInternal(other) && (name is null || other == name);
+    }
 
     private (KeptTopic Topic, List<StoredObject> Objects) Choose(TopicRestoreRequest request)
     {
         const string Advice = "'chronik topic backups' lists what it has";
         List<(KeptTopic Topic, List<StoredObject> Objects)> found =
-            [.. Find(request.Name).Where(one => request.Id is null || one.Topic.Latest.Id == request.Id)];
+            [.. Find(request.Name).Where(kept => request.Id is null || kept.Topic.Latest.Id == request.Id)];
         string named = request.Id is { } id ? $"{request.Name} with the id {new TopicId(id)}" : request.Name;
         return found switch
         {
@@ -159,9 +168,11 @@ internal sealed class TopicRestore(
 
     private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
     {
-        RestoredTopic kept = Planner.LookKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
+        RestoredTopic kept = Planner.PlanKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
         // After the deletion of a topic, no leader deletes its older records first.
-        DateTimeOffset? until = (topic.DeletedAt + options.KeepDeleted) ?? (KeptTopics.FirstDeletion(kept, objects) + KeepOf(topic));
+        DateTimeOffset? until = topic.DeletedAt is { } deletedAt
+            ? deletedAt + options.KeepDeleted
+            : KeptTopics.FirstDeletion(kept, objects) + KeepOf(topic);
         return new KeptTopicAnswer(
             topic.Latest.Name, $"{new TopicId(topic.Latest.Id)}", NodeBackup.Describe(kept).Records, kept.LatestUpload?.ToUniversalTime(),
             topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? until?.ToUniversalTime() : null);

@@ -35,7 +35,8 @@ internal sealed class TrialScheduler
         if (_scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= ScanInterval)
         {
             _scannedAt = _node.Time.GetTimestamp();
-            List<Partition> restoring = [.. _partitions.All.Where(one => one.View.IsRestoring && RestoreJobs.IsTrial(_node, one))];
+            List<Partition> restoring =
+                [.. _partitions.All.Where(partition => partition.View.IsRestoring && RestoreJobs.IsTrial(_node, partition))];
             _restores.LanesOf(restoring).ForEach(_jobs.Offer);
         }
 
