@@ -41,7 +41,7 @@ internal sealed class BackupContext
     public StoreOwnership Ownership { get; }
 
     /// <summary>
-    /// The store's answers from before this timestamp are out of date: an operator may have deleted objects. The timestamp moves on once an
+    /// The store's answers from before this timestamp are out of date: an operator may have deleted objects. The timestamp advances once an
     /// hour, and after a verification that has found a fault.
     /// </summary>
     public long CheckedSince { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -34,7 +34,7 @@ internal sealed class BackupScheduler
     private readonly PartitionSteps _steps;
     private readonly RestoreJobs _restores;
     private readonly JobLane[] _storeLanes; // They use the store, so this cluster must own it.
-    private readonly JobLane[] _barrierLanes; // They ask other nodes, and confirm the ownership themselves before they write.
+    private readonly JobLane[] _barrierLanes; // They ask peers, and confirm the ownership themselves before they write.
     private long? _scannedAt;
     private volatile bool _isScanWanted;
 
@@ -128,7 +128,8 @@ internal sealed class BackupScheduler
             || Array.Exists(_storeLanes, lane => lane.State == LaneState.Running || lane.Next() is not null);
         _ownership.Observe(isStoreNeeded, isRestoring);
         _jobs.StartAtOnce(_ownership.Lane);
-        foreach (JobLane lane in _ownership.IsConfirmed ? [.. _storeLanes, .. _barrierLanes] : _barrierLanes) _jobs.StartAtOnce(lane);
+        JobLane[] lanes = _ownership.IsConfirmed ? [.. _storeLanes, .. _barrierLanes] : _barrierLanes;
+        foreach (JobLane lane in lanes) _jobs.StartAtOnce(lane);
     }
 
     private void Report(JobLane lane, Exception failure)

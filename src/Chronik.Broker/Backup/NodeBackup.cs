@@ -15,12 +15,12 @@ internal sealed class NodeBackup
     private readonly NodeContext _node;
     private readonly ClusterRestore _restore;
 
-    public NodeBackup(NodeContext node, LocalPartitions partitions, NodeRpcClient others, ClusterRestore restore)
+    public NodeBackup(NodeContext node, LocalPartitions partitions, NodeRpcClient peers, ClusterRestore restore)
     {
         _node = node;
         _restore = restore;
         Backups = new PartitionBackups(node, partitions);
-        Replicas = new ReplicaCalls(node, Backups, others);
+        Replicas = new ReplicaCalls(node, Backups, peers);
         node.ObjectStore?.Status.Measure = Backups.Measure;
         node.ObjectStore?.Status.Points = () => Backups.Points.News;
         // A topic that says "false" itself is left out on purpose.
@@ -37,12 +37,15 @@ internal sealed class NodeBackup
 
     private IEnumerable<TopicImage> Uncopied => RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
 
-    public static RestoredTopicAnswer Describe(RestoredTopic topic) => new(
-        topic.Topic.Name, topic.Partitions.Count, topic.Partitions.Sum(one => RemoteRanges.CountRecords(one.Chosen(), one.Begin, one.End)),
-        topic.Partitions.Sum(one => RemoteRanges.CountMissing(one.Chosen())), topic.LatestUpload?.ToUniversalTime())
+    public static RestoredTopicAnswer Describe(RestoredTopic topic)
     {
-        Cut = topic.Partitions.Sum(one => one.CutRecords ?? 0),
-    };
+        long records = topic.Partitions.Sum(partition => RemoteRanges.CountRecords(partition.Chosen(), partition.Begin, partition.End));
+        long missing = topic.Partitions.Sum(partition => RemoteRanges.CountMissing(partition.Chosen()));
+        return new RestoredTopicAnswer(topic.Topic.Name, topic.Partitions.Count, records, missing, topic.LatestUpload?.ToUniversalTime())
+        {
+            Cut = topic.Partitions.Sum(partition => partition.CutRecords ?? 0),
+        };
+    }
 
     public static void RequireLevel(MetadataImage image, string purpose, int level = FeatureLevel.Recoverable)
     {
@@ -90,7 +93,11 @@ internal sealed class NodeBackup
         HashSet<TopicId> ids = [.. topics.Select(IdOf)];
         return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout, needsPoint: false);
 
-        TopicId IdOf(TopicReference topic) => topic.Name is { } name ? image.Topics.GetValueOrDefault(name)?.Id ?? TopicId.None : topic.Id;
+        TopicId IdOf(TopicReference topic)
+        {
+            if (topic.Name is not { } name) return topic.Id;
+            return image.Topics.GetValueOrDefault(name)?.Id ?? TopicId.None;
+        }
     }
 
     /// <param name="name">Null for all topics.</param>

@@ -5,6 +5,7 @@ using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 
+// The namespace differs from the folder, because this public type was released in it.
 namespace Chronik.Broker.Remote;
 
 /// <summary>
@@ -128,13 +129,15 @@ public sealed class RemoteReader : IDisposable
     private CachedPart? Use(Partition partition, RemoteRange range, KafkaOffset offset)
     {
         if (_cache.Find(partition.Id, range, offset) is not { } part) return null;
-        if (part.Result.Task is not { IsCompleted: true, Result: { Content: null, At: var failed } })
+        Task<RangeRead> read = part.Result.Task;
+        bool hasFailed = read.IsCompleted && read.Result.Content is null;
+        if (!hasFailed)
         {
             _cache.Use(part);
             return part;
         }
 
-        if (_time.GetElapsedTime(failed) < FailurePause) return part;
+        if (_time.GetElapsedTime(read.Result.At) < FailurePause) return part;
         _cache.Remove(part);
         return Use(partition, range, offset);
     }

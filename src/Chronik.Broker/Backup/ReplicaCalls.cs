@@ -35,7 +35,7 @@ internal interface IReplicaCalls
     void ReportDamage(Partition partition, string reason);
 }
 
-internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, NodeRpcClient others) : IReplicaCalls
+internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, NodeRpcClient peers) : IReplicaCalls
 {
     private const int LongestPollMs = 16; // Dozens of jobs may wait at once.
 
@@ -71,11 +71,11 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, N
 
     public void ReportDamage(Partition partition, string reason) => partition.ReportDamage(reason);
 
-    /// <summary>This node always answers, and does so while the others do.</summary>
+    /// <summary>Asks the peers, and computes this node's own answer meanwhile.</summary>
     private List<T> Ask<T>(IRpcMessage request, Func<T> answerHere, IEnumerable<NodeId>? nodes, CancellationToken cancellation)
     {
         nodes ??= node.Metadata.Image.Brokers.Keys;
-        Task<object?[]> answers = Task.WhenAll(nodes.Where(id => id != node.Self).Select(id => others.AskAsync(id, request)));
+        Task<object?[]> answers = Task.WhenAll(nodes.Where(id => id != node.Self).Select(id => peers.AskAsync(id, request)));
         T own = answerHere();
         return [.. answers.WaitAsync(cancellation).GetAwaiter().GetResult().OfType<T>(), own];
     }

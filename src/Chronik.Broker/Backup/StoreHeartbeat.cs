@@ -10,7 +10,7 @@ namespace Chronik.Broker.Backup;
 internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownership, TimeProvider time, TimeSpan interval)
 {
     public const int WatchedIntervals = 3; // An election or a slow request may delay a heartbeat.
-    private const int LooksInInterval = 5;
+    private const int PollsInInterval = 5;
     private const int DeletedTogether = 30;
     private const long Never = long.MinValue;
 
@@ -19,7 +19,14 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
     private long _cleanAt; // Old heartbeats are deleted when the count passes it.
     private volatile StoreTime? _read;
 
-    public bool IsDue => Volatile.Read(ref _writtenAt) is var at && (at == Never || time.GetElapsedTime(at) >= interval);
+    public bool IsDue
+    {
+        get
+        {
+            long writtenAt = Volatile.Read(ref _writtenAt);
+            return writtenAt == Never || time.GetElapsedTime(writtenAt) >= interval;
+        }
+    }
 
     public bool IsCleaningDue => Volatile.Read(ref _count) > Volatile.Read(ref _cleanAt);
 
@@ -28,9 +35,9 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
         IObjectStore store, int owner, TimeProvider time, TimeSpan interval, CancellationToken cancellation)
     {
         HashSet<string> known = [.. Keys()];
-        for (int look = 0; known.Count > 0 && look < WatchedIntervals * LooksInInterval; look++)
+        for (int poll = 0; known.Count > 0 && poll < WatchedIntervals * PollsInInterval; poll++)
         {
-            await Task.Delay(interval / LooksInInterval, time, cancellation).ConfigureAwait(false);
+            await Task.Delay(interval / PollsInInterval, time, cancellation).ConfigureAwait(false);
             if (!known.IsSupersetOf(Keys())) return true;
         }
 

@@ -58,7 +58,8 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
 
         if (number > 1 && store.Exists(StoreKeys.Owner(number), cancellation)) return;
         bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(number), cancellation).Any();
-        if (!IsOwner || !isFree || !owner.TryWrite(store, number, cancellation)) FindLatest(cancellation);
+        bool isWrittenAgain = IsOwner && isFree && owner.TryWrite(store, number, cancellation);
+        if (!isWrittenAgain) FindLatest(cancellation);
     }
 
     /// <summary>Makes all nodes of this cluster leave the store as it is. A restore or a take-over can still take it.</summary>

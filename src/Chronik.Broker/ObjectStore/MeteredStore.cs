@@ -2,6 +2,7 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.ObjectStore;
 
+/// <summary>Counts the requests to a store, and their failures.</summary>
 internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status) : IObjectStore
 {
     public string Name => store.Name;

@@ -49,7 +49,12 @@ internal sealed class PartCache(long capacity, TimeProvider time)
     /// <summary>Adds a part that is about to be read.</summary>
     public void Add(CachedPart part)
     {
-        if (!_parts.TryGetValue(part.Key, out List<CachedPart>? parts)) _parts.Add(part.Key, parts = []);
+        if (!_parts.TryGetValue(part.Key, out List<CachedPart>? parts))
+        {
+            parts = [];
+            _parts.Add(part.Key, parts);
+        }
+
         parts.Add(part);
         _underWay++;
         Resize(part, RangePartReader.MemoryFor(part.Key.Range, part.WantedBytes));
@@ -68,20 +73,20 @@ internal sealed class PartCache(long capacity, TimeProvider time)
         part.Bytes = bytes;
         part.First = found?.First ?? part.First;
         part.Next = found?.Next ?? part.Next;
-        MoveTo(found is null ? _spare : _awaited, part);
+        Relink(found is null ? _spare : _awaited, part);
         MakeRoom();
     }
 
     /// <summary>Notes that a client needs a part.</summary>
     public void Use(CachedPart part)
     {
-        if (part.Node.List is not null) MoveTo(_awaited, part);
+        if (part.Node.List is not null) Relink(_awaited, part);
     }
 
     /// <summary>Notes that a client no longer needs a part.</summary>
     public void Release(CachedPart part)
     {
-        if (part.Node.List is not null) MoveTo(_spare, part);
+        if (part.Node.List is not null) Relink(_spare, part);
     }
 
     /// <summary>Drops a part that is no longer being read.</summary>
@@ -109,13 +114,13 @@ internal sealed class PartCache(long capacity, TimeProvider time)
     /// <summary>A client counts as gone if it pauses for long, or while others read as much as the cache holds.</summary>
     private void ReleaseAbandoned()
     {
-        while (_awaited.First?.Value is { } part && IsAbandoned(part)) MoveTo(_spare, part);
+        while (_awaited.First?.Value is { } part && IsAbandoned(part)) Relink(_spare, part);
 
         bool IsAbandoned(CachedPart part) =>
             _loaded - part.LastUse.Loaded > capacity || time.GetElapsedTime(part.LastUse.Timestamp) > MostIdle;
     }
 
-    private void MoveTo(LinkedList<CachedPart> list, CachedPart part)
+    private void Relink(LinkedList<CachedPart> list, CachedPart part)
     {
         Unlink(part);
         list.AddLast(part.Node);

@@ -1,6 +1,7 @@
 using Chronik.Model;
 using Chronik.ObjectStore;
 
+// The namespace differs from the folder, because this public type was released in it.
 namespace Chronik.Broker.Remote;
 
 /// <summary>The result of reading an object, or a part of it.</summary>

@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// Remembers when a partition's uncopied records arrived, from the scheduler's looks at its log. A record counts as old as the look before
-/// the one that found it, so no age is too small. Only the scheduler's thread calls it.
+/// Estimates when a partition's uncopied records arrived, by sampling the high watermark. A new record gets the time of the previous
+/// sample, so its age is never underestimated. Only the scheduler's thread calls it.
 /// </summary>
 internal sealed class BacklogAge(long firstLook)
 {
@@ -13,7 +13,7 @@ internal sealed class BacklogAge(long firstLook)
     private readonly List<Mark> _marks = []; // The oldest comes first.
     private long _lookedAt = firstLook;
 
-    /// <summary>Returns a timestamp at which the store had all records of that time.</summary>
+    /// <summary>Takes a sample. Returns the arrival time of the oldest uncopied record, or the present time if there is none.</summary>
     /// <param name="copiedTo">The store has the records before it.</param>
     /// <param name="end">The log's high watermark.</param>
     public long Look(KafkaOffset copiedTo, KafkaOffset end, long now)
@@ -34,6 +34,6 @@ internal sealed class BacklogAge(long firstLook)
         _marks.RemoveAt(first + 1);
     }
 
-    /// <summary>The records from the last mark up to an offset have arrived after a timestamp.</summary>
+    /// <summary>The records from the previous mark up to the offset Before arrived after the timestamp Since.</summary>
     private readonly record struct Mark(KafkaOffset Before, long Since);
 }

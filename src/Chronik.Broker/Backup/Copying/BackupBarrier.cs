@@ -23,8 +23,8 @@ internal enum BarrierScope
 }
 
 /// <summary>
-/// Finds out when the store has all that was written before this object was made. It notes where each partition ends when its leader first
-/// answers, and then asks again for the partitions that are not there yet. One thread at a time may poll it.
+/// Waits until the store has all that was written before the barrier was created. It notes where each partition ends when its leader first
+/// answers, and then polls the partitions that are not copied that far. One thread at a time may poll it.
 /// </summary>
 internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replicas, BarrierScope scope)
 {
@@ -96,22 +96,25 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
 
     /// <summary>Polls until the barrier is reached. False if the caller gives up.</summary>
     /// <param name="interval">The longest pause between two polls.</param>
-    /// <param name="goesOn">Called after each poll that has failed.</param>
-    public bool Await(TimeSpan interval, Func<bool> goesOn, CancellationToken cancellation)
+    /// <param name="keepsWaiting">Called after each poll that has failed.</param>
+    public bool Await(TimeSpan interval, Func<bool> keepsWaiting, CancellationToken cancellation)
     {
         while (!IsReached(cancellation))
         {
-            if (!goesOn()) return false;
+            if (!keepsWaiting()) return false;
             replicas.Pause(PauseWithin(interval / 50, interval), cancellation);
         }
 
         return true;
     }
 
-    private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest) => TimeSpan.FromTicks(
-        Math.Clamp(_node.Time.GetElapsedTime(_began).Ticks / PollsToDouble, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
+    private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest)
+    {
+        long ticks = _node.Time.GetElapsedTime(_began).Ticks / PollsToDouble;
+        return TimeSpan.FromTicks(Math.Clamp(ticks, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
+    }
 
-    /// <summary>Below level 6, other nodes may not know the request.</summary>
+    /// <summary>Below level 6, peers may not know the request.</summary>
     private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
         _node.Level < FeatureLevel.Recoverable ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
 
@@ -121,10 +124,12 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         bool asksController = Topics is null && scope != BarrierScope.BeforeStop && _node.Level >= FeatureLevel.Verifiable;
         if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
         (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
-        if (asksController && !(end.Value >= _metadataEnd)) return false;
+        bool hasCurrentMetadata = _metadataEnd is { } controllerEnd && end.Value >= controllerEnd;
+        if (asksController && !hasCurrentMetadata) return false;
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
-            if (Topics?.Contains(topic.Id) == false || !(IncludesState || IsCopied(image, topic))) continue;
+            if (Topics is not null && !Topics.Contains(topic.Id)) continue;
+            if (!IncludesState && !IsCopied(image, topic)) continue;
             for (int i = 0; i < topic.Partitions.Length; i++) Mark(new PartitionId(topic.Id, i), topic.Name);
         }
 
@@ -135,7 +140,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         void Mark(PartitionId id, string topic)
         {
             if (scope == BarrierScope.BeforeStop && local.Partitions.Find(id) is null) return;
-            if (Ends?.ContainsKey(id) == false) return;
+            if (Ends is not null && !Ends.ContainsKey(id)) return;
             _all[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope, Ends?[id]);
             _open[id] = _all[id];
         }

@@ -2,7 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>What a <see cref="BackupBarrier"/> wants of one partition: the state in its leader's first answer.</summary>
+/// <summary>One partition of a <see cref="BackupBarrier"/>. It is done when the store has the state of its leader's first answer.</summary>
 /// <param name="wantedEnd">If not null, it counts in place of the end in that answer.</param>
 internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierScope scope, long? wantedEnd)
 {
@@ -26,9 +26,16 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     public long? WantedEnd { get; private set; } = wantedEnd;
 
     /// <summary>The offsets that the store still lacks.</summary>
-    public long OffsetsLeft => NeedsRecords && id != PartitionId.Metadata ? Math.Max(0, WantedEnd - Last?.CopiedTo ?? 0) : 0;
+    public long OffsetsLeft
+    {
+        get
+        {
+            if (!NeedsRecords || id == PartitionId.Metadata) return 0;
+            return WantedEnd is { } end && Last is { } last ? Math.Max(0, end - last.CopiedTo) : 0;
+        }
+    }
 
-    /// <summary>Why the partition is not there yet; null if it is.</summary>
+    /// <summary>Why the barrier still waits for this partition; null if it is done.</summary>
     public string? Obstacle
     {
         get
@@ -42,8 +49,9 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
             if (lacksRecords) return $"the store lacks its offsets {last.CopiedTo} to {WantedEnd - 1}";
             if (scope is BarrierScope.Records or BarrierScope.StableRecords) return null;
             if (!_hasPositions) return "the store lacks the positions of its share groups or its schedule";
-            bool lacksDeletion = scope == BarrierScope.Everything && !(last.StoredStart >= _first!.LogStart);
-            return lacksDeletion ? "its last deletion waits until the store has all earlier records" : null;
+            if (scope != BarrierScope.Everything) return null;
+            bool isDeletionStored = last.StoredStart >= _first!.LogStart;
+            return isDeletionStored ? null : "its last deletion waits until the store has all earlier records";
         }
     }
 
@@ -53,7 +61,8 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
         if (!copy.IsRestoring)
         {
             _first ??= copy;
-            long end = scope is BarrierScope.StableRecords or BarrierScope.BeforeStop ? _first.StableEnd ?? _first.End : _first.End;
+            bool wantsOnlyStable = scope is BarrierScope.StableRecords or BarrierScope.BeforeStop;
+            long end = wantsOnlyStable && _first.StableEnd is { } stableEnd ? stableEnd : _first.End;
             WantedEnd = Math.Min(WantedEnd ?? end, copy.End); // With relaxed durability, a log may come back shorter.
         }
 

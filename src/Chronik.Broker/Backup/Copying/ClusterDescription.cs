@@ -22,8 +22,14 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     private long _count;
 
     /// <summary>False while the restored topics are not in the metadata yet.</summary>
-    public bool IsPossible(MetadataImage image) => image.ClusterId.Length > 0
-        && !(context.Ownership.Plan is { IsTakeOver: false } plan && image.NextProducerId < plan.NextProducerId);
+    public bool IsPossible(MetadataImage image)
+    {
+        if (image.ClusterId.Length == 0) return false;
+
+        // The command that creates the restored topics also raises the next producer id.
+        bool awaitsRestore = context.Ownership.Plan is { IsTakeOver: false } plan && image.NextProducerId < plan.NextProducerId;
+        return !awaitsRestore;
+    }
 
     /// <summary>Makes the store have the description of an image. Since level 7, it keeps deleted topics until they are released.</summary>
     /// <param name="end">The end of the log from which the image was built.</param>
@@ -37,9 +43,15 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
         StoredCluster cluster = Describe(image);
         if (keepsDeleted) cluster = WithDeleted(cluster, _last?.Topics ?? ReadLatestTopics(cancellation), released);
         byte[] bytes = StoredJson.ToBytes(cluster);
-        if (_last is { } last && last.Bytes.AsSpan().SequenceEqual(bytes) && (!isCheck || IsIntact(last, cancellation))) return last;
+        bool isUnchanged = _last is not null && _last.Bytes.AsSpan().SequenceEqual(bytes);
+        if (isUnchanged && (!isCheck || IsIntact(_last!, cancellation))) return _last;
         string key = StoreKeys.Cluster(context.Ownership.Number, end);
-        if (keepsDeleted) key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(++_count)}";
+        if (keepsDeleted)
+        {
+            _count++;
+            key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(_count)}";
+        }
+
         // The store may get the object although the call fails. So the next call must write, and must keep this one's topics.
         _last = new WrittenDescription(key, [], cluster.Topics);
         if (!_store.TryCreate(key, bytes, cancellation)) return null;

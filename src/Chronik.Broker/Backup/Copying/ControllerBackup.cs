@@ -87,11 +87,12 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         {
             if (_cleaning != due) return; // A new description has planned its own cleaning meanwhile.
             TimeSpan shortest = context.Options.CheckInterval;
-            _cleaning = wait is { } left ? (_node.Time.GetTimestamp(), left > shortest ? left : shortest) : null;
+            if (wait is { } left) _cleaning = (_node.Time.GetTimestamp(), left > shortest ? left : shortest);
+            else _cleaning = null;
         }
     }
 
-    /// <summary>On the job's thread. False if this cluster was started from an old copy of its folders.</summary>
+    /// <summary>On the job's thread. False if this cluster was started from outdated data directories.</summary>
     private bool TryBegin(Term term, CancellationToken cancellation)
     {
         if (term.HasBegun) return true;
@@ -108,9 +109,11 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         if (written.Key != term.Key) _cleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
         term.Key = written.Key;
         term.Points.Described = written.Topics;
-        term.Deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)))
-            .ToDictionary(id => id, id => term.Deleted.GetValueOrDefault(id, term.DescribedTo));
+        IEnumerable<Guid> deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)));
+        term.Deleted = deleted.ToDictionary(id => id, id => term.Deleted.GetValueOrDefault(id, term.DescribedTo));
         term.Released.IntersectWith(term.Deleted.Keys);
+
+        // While the description keeps a deleted topic, it shows the metadata only up to that deletion.
         DescribedMetadata? before = context.Backups.Described;
         bool isComplete = term.Deleted.Count == 0;
         long currentAt = isComplete || before?.Epoch != term.View.Epoch ? takenAt : before!.CurrentAt;
@@ -120,7 +123,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     /// <summary>One leadership of the metadata's log.</summary>
     private sealed record Term(Partition Log, PartitionView View, ClusterDescription Description, PointPublisher Points)
     {
-        /// <summary>True once the store is known to have nothing from this controller's future.</summary>
+        /// <summary>True once the <see cref="ControllerCheck"/> has passed.</summary>
         public bool HasBegun { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
         /// <summary>The end of the metadata's log at the last description.</summary>

@@ -19,11 +19,18 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     private long _objects;
 
     /// <summary>True if the log has dropped tombstones that the copy never got, as while copying was paused.</summary>
-    public static bool LacksTombstones(NodeContext node, PartitionView view) => node.Level >= FeatureLevel.Recoverable
-        && PartitionBackup.EndOf(view) is var end && end < view.Log.Cleaning.TombstonesTo && end < view.LastStableOffset;
+    public static bool LacksTombstones(NodeContext node, PartitionView view)
+    {
+        if (node.Level < FeatureLevel.Recoverable) return false;
+        KafkaOffset copiedTo = PartitionBackup.EndOf(view);
+        return copiedTo < view.Log.Cleaning.TombstonesTo && copiedTo < view.LastStableOffset;
+    }
 
-    public bool IsDue(PartitionBackup backup, PartitionView view) => view.Config.IsCopied && context.Node.Level >= FeatureLevel.Recoverable
-        && (LacksTombstones(context.Node, view) || HasErased(backup, view) || IsTooLarge(backup, view));
+    public bool IsDue(PartitionBackup backup, PartitionView view)
+    {
+        if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
+        return LacksTombstones(context.Node, view) || HasErased(backup, view) || IsTooLarge(backup, view);
+    }
 
     /// <summary>Begins a rewrite, or does its next step. False if it has to wait.</summary>
     public bool Continue(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
@@ -34,6 +41,8 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         bool isCurrent = view.Remote.End == rewrite.ExpectedEnd;
         if (isCurrent && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(backup, view, cancellation);
         if (isCurrent && from < rewrite.Until && TryAdvance(backup, view, from, cancellation)) return true;
+
+        // The rewrite is complete, or cannot continue. In both cases the store must be compared with the log again.
         bool hasReplaced = backup.Phase == BackupPhase.Replacing;
         backup.Invalidate();
         return hasReplaced;
@@ -43,13 +52,14 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     private static bool IsTooLarge(PartitionBackup backup, PartitionView view)
     {
         CleaningState cleaning = view.Log.Cleaning;
-        if (cleaning.ChangedTo <= view.LocalStartOffset || ReferenceEquals(backup.WeighedFor, cleaning)) return false;
+        if (cleaning.ChangedTo <= view.LocalStartOffset || ReferenceEquals(backup.SizeCheckedFor, cleaning)) return false;
         long bytes = view.Remote.Ranges.Where(range => PartitionBackup.IsLocal(range, view)).Sum(range => range.Bytes);
         if (bytes > Growth * view.Log.SizeBytes) return true;
-        backup.WeighedFor = cleaning;
+        backup.SizeCheckedFor = cleaning;
         return false;
     }
 
+    /// <summary>True if the copy still has records that the local log has erased, and the local log can replace all its objects.</summary>
     private static bool HasErased(PartitionBackup backup, PartitionView view) =>
         PartitionErasure.IsInCopy(view, backup.Partition.Erasure.CleanedTo) && PartitionBackup.IsLocal(view.Remote.Ranges[0], view);
 
@@ -68,7 +78,10 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         };
     }
 
-    /// <summary>Below level 7, an entry cannot say that an erasure is complete without replacing an object.</summary>
+    /// <summary>
+    /// The objects that an erasure may keep if they are unchanged. None below level 7, where an entry cannot say that an erasure is
+    /// complete without replacing an object.
+    /// </summary>
     private IEnumerable<RemoteRange> FindKeepable(PartitionBackup backup, PartitionView view)
     {
         bool isOnlyErasure = HasErased(backup, view) && backup.Missing.IsEmpty && !LacksTombstones(context.Node, view)

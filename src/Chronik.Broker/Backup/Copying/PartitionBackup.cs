@@ -73,7 +73,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// <summary>Not null in the phases <see cref="BackupPhase.Rewriting"/> and <see cref="BackupPhase.Replacing"/>.</summary>
     public RunningRewrite? Rewrite { get; private set; }
 
-    /// <summary>The deletions that may count for a restore.</summary>
+    /// <summary>The log as of the last deletion that the <see cref="DeletionGate"/> has released.</summary>
     public SettledLog Settled => _settled;
 
     /// <summary>The start of the log as the store has it.</summary>
@@ -106,7 +106,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public long? SawLaterEpochAt { get; set; }
 
     /// <summary>Keys of any partition's objects in which a verification has found damage.</summary>
-    public IReadOnlyList<string> Suspects { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    public IReadOnlyList<string> DamagedKeys { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>An object that is written, but not in the log.</summary>
     public RemoteRange? Unconfirmed { get; set; }
@@ -114,7 +114,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public BackupStep LastStep { get; set; }
 
     /// <summary>The state of the compaction for which the copy was small enough.</summary>
-    public object? WeighedFor { get; set; }
+    public object? SizeCheckedFor { get; set; }
 
     /// <summary>
     /// Where the next range begins. The log of a standby that took over during a snapshot may begin after the last range. Records that were
@@ -139,7 +139,9 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// <summary>True if a restore would bring deleted records back.</summary>
     public bool HasPendingDeletion(PartitionView view) => HasCopy(view) && StoredStart < view.LogStartOffset;
 
-    /// <summary>Records count as inherited if this leader has found them at its first look, or while copying was off.</summary>
+    /// <summary>
+    /// Updates <see cref="Backlog"/>. Records are "inherited" if they were there at this leader's first call, or while copying was off.
+    /// </summary>
     public void MeasureBacklog(PartitionView view, long now)
     {
         KafkaOffset from = view.Config.IsCopied ? UncopiedFrom(view) : view.HighWatermark;
@@ -151,7 +153,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         _backlog = new Backlog(_bytes, since, inheritedTo);
     }
 
-    /// <summary>True if the records did not have to hurry before.</summary>
+    /// <summary>Makes the records before an offset due for upload at once. False if they were due already.</summary>
     public bool Hurry(KafkaOffset end)
     {
         lock (_lock)
@@ -201,7 +203,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
 
     public void BeginReplacing() => _phase = BackupPhase.Replacing;
 
-    /// <summary>Lets the deletions up to a state of the log count.</summary>
+    /// <summary>Allows the store to learn of the deletions up to this state of the log.</summary>
     public void Settle(SettledLog log)
     {
         lock (_lock)
@@ -239,8 +241,9 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     }
 }
 
-/// <param name="Since">A timestamp at which the store had all records of that time, if none of them is inherited.</param>
-/// <param name="InheritedTo">The age of the records before it is unknown. Unknown before the first look.</param>
+/// <summary>The records of a partition that wait for their upload.</summary>
+/// <param name="Since">The timestamp at which the oldest of them arrived, unless it is inherited.</param>
+/// <param name="InheritedTo">The age of the records before this offset is not known. Unknown until the first measurement.</param>
 internal sealed record Backlog(long Bytes, long Since, KafkaOffset InheritedTo);
 
 /// <param name="At">Its timestamp.</param>

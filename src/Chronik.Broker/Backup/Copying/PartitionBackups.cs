@@ -35,14 +35,19 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     public static bool IsLed(PartitionView view) => view is { IsLeader: true, Failure: null };
 
     /// <summary>True from a verification that has found a fault until this partition is checked again.</summary>
-    public bool IsInDoubt(PartitionBackup backup, PartitionView view) =>
+    public bool NeedsRecheck(PartitionBackup backup, PartitionView view) =>
         backup.CheckedAt < CheckWantedAt && view.Remote.End > KafkaOffset.Zero;
 
-    public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !IsInDoubt(backup, view) && backup.IsWhole;
+    public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !NeedsRecheck(backup, view) && backup.IsWhole;
 
-    /// <summary>Only the scheduler calls this.</summary>
-    public PartitionBackup Of(Partition partition, PartitionView view) =>
-        Find(partition, view) ?? (_backups[partition.Id] = new PartitionBackup(partition, view.Epoch, node.Time.GetTimestamp()));
+    /// <summary>The backup for the view's epoch; it is created if needed. Only the scheduler calls this.</summary>
+    public PartitionBackup Of(Partition partition, PartitionView view)
+    {
+        if (Find(partition, view) is { } known) return known;
+        PartitionBackup created = new(partition, view.Epoch, node.Time.GetTimestamp());
+        _backups[partition.Id] = created;
+        return created;
+    }
 
     /// <summary>Forgets the replicas that have left this node.</summary>
     public void Prune()
@@ -69,7 +74,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     public CopiesDescribed Answer(DescribeCopies request)
     {
         if (request.Damaged is { Count: > 0 } keys)
-            foreach (PartitionBackup backup in _backups.Values) backup.Suspects = keys;
+            foreach (PartitionBackup backup in _backups.Values) backup.DamagedKeys = keys;
         bool wantsCheck = request.Checks || (request.Damaged is not null && Measure().LostObjects > 0);
         if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
         bool isHurried = wantsCheck || request.Flushes;
@@ -77,7 +82,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         foreach (PartitionId id in request.Topics.SelectMany(PartitionsOf))
         {
             long[]? ends = request.Ends?.GetValueOrDefault(id.Topic.Value);
-            long end = id.Partition < ends?.Length ? ends[id.Partition] : long.MaxValue;
+            long end = ends is not null && id.Partition < ends.Length ? ends[id.Partition] : long.MaxValue;
             if (end == DescribeCopies.NotAsked || partitions.Find(id) is not { } partition) continue;
             PartitionView view = partition.View;
             if (request.IncludesRestoring && IsRestoredHere(partition, view))
@@ -85,7 +90,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             if (!IsLed(view)) continue;
             PartitionBackup? backup = Find(partition, view);
             if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
-            if (request.Hurries) isHurried |= backup?.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value))) != false;
+            if (request.Hurries) isHurried |= backup is null || backup.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
             copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
         }
 
@@ -94,8 +99,12 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     }
 
     /// <summary>A follower, or a leader without its lease, may not have heard that the restore is over.</summary>
-    public static bool IsRestoredHere(Partition partition, PartitionView view) =>
-        view is { IsRestoring: true, Leader.IsSome: false } && partition is { Restore: not null, Lease: null or { IsValid: true } };
+    public static bool IsRestoredHere(Partition partition, PartitionView view)
+    {
+        bool isFollower = view.Leader.IsSome;
+        if (!view.IsRestoring || isFollower || partition.Restore is null) return false;
+        return partition.Lease is null or { IsValid: true };
+    }
 
     private IEnumerable<PartitionId> PartitionsOf(Guid topic)
     {
@@ -131,7 +140,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         };
     }
 
-    /// <summary>All that has no size counts as one byte, so that 0 means that the store has everything.</summary>
+    /// <summary>Positions and deletions have no size. They count as one byte, so that 0 means that the store has everything.</summary>
     private BackupLag Measure(PartitionBackup? backup, PartitionView view)
     {
         if (backup is null) return BackupLag.Unknown;
@@ -139,18 +148,18 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         KafkaOffset from = PartitionBackup.UncopiedFrom(view);
         bool hasBacklog = view.Config.IsCopied && from < view.HighWatermark;
         bool isUnchecked = PartitionBackup.HasCopy(view)
-            && (IsInDoubt(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
+            && (NeedsRecheck(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
         TimeSpan? positionsAge = PositionsAgeOf(backup, view);
         bool isKnown = !isUnchecked && positionsAge is not null;
         bool isWhole = isKnown && backup.Missing.IsEmpty;
         long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.Missing.Concat(backup.Lost).Sum(range => range.Bytes);
         bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || backup.HasPendingDeletion(view);
         TimeSpan recordsAge = hasBacklog ? node.Time.GetElapsedTime(backlog.Since) : TimeSpan.Zero;
-        TimeSpan doubtAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
+        TimeSpan incompleteAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
         return new BackupLag
         {
             Bytes = Math.Max(bytes, lacksAnything ? 1 : 0),
-            Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, doubtAge.Ticks), positionsAge?.Ticks ?? 0)),
+            Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, incompleteAge.Ticks), positionsAge?.Ticks ?? 0)),
             HasUnknownAge = !isWhole || (hasBacklog && from < backlog.InheritedTo),
             LostObjects = backup.Lost.Count,
             KnownPartitions = isKnown ? 1 : 0,
@@ -178,5 +187,5 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
 
 /// <param name="Epoch">The controller's.</param>
 /// <param name="End">The store's description has the metadata before this offset.</param>
-/// <param name="CurrentAt">The last timestamp at which these were all.</param>
+/// <param name="CurrentAt">The last timestamp at which the description had all metadata.</param>
 internal sealed record DescribedMetadata(LeaderEpoch Epoch, KafkaOffset End, long CurrentAt);

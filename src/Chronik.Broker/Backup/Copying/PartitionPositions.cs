@@ -19,8 +19,8 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
     }
 
     /// <summary>True while one of these deliveries or dead letters may not have reached its target. Positions pass them earlier.</summary>
-    public static bool IsAnyOpen(IEnumerable<Delivery> moves, PartitionView view) =>
-        moves.Any(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
+    public static bool IsAnyOpen(IEnumerable<Delivery> deliveries, PartitionView view) =>
+        deliveries.Any(delivery => view.Moves.Open.Values.Any(open => IsSame(delivery, open)));
 
     /// <summary>True if both have the same groups, and either both or none has a schedule.</summary>
     public bool HasReadersOf(PartitionPositions other) =>
@@ -42,16 +42,20 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
             RepeatsTo = cursor.RepeatsTo > cursor.Oldest ? cursor.RepeatsTo : null,
         };
 
-    /// <summary>A move keeps its time when it gets another producer id or target, or loses cancelled records.</summary>
-    private static bool IsSame(Delivery one, Delivery other) =>
-        new RecordBatchView(one.Batch).MaxTimestamp == new RecordBatchView(other.Batch).MaxTimestamp;
+    /// <summary>
+    /// Compares by timestamp: a delivery keeps it when it gets another producer id or target, or loses cancelled records.
+    /// </summary>
+    private static bool IsSame(Delivery first, Delivery second) =>
+        new RecordBatchView(first.Batch).MaxTimestamp == new RecordBatchView(second.Batch).MaxTimestamp;
 
-    /// <summary>Null if a restore would lack the deliveries, or if the schedule still waits for its time after the last one.</summary>
+    /// <summary>Null if the schedule's target is not copied, or if a restored schedule still waits for schedule.resume.at.</summary>
     private static ScheduleCursor? CursorOf(NodeContext node, PartitionId id, PartitionView view)
     {
         MetadataImage image = node.Metadata.Image;
         if (view.Config.Schedule is not { } schedule || !image.Topics.TryGetValue(schedule.Target, out TopicImage? target)) return null;
         if (!RemoteConfigs.IsCopied(image, target, node.Self, node.Settings)) return null;
-        return view.Moves.Cursor ?? (id.Partition < view.Config.RestoredPartitions ? null : ScheduleCursor.Start);
+        if (view.Moves.Cursor is { } cursor) return cursor;
+        bool isRestored = id.Partition < view.Config.RestoredPartitions;
+        return isRestored ? null : ScheduleCursor.Start;
     }
 }

@@ -74,7 +74,7 @@ internal sealed class PartitionSteps
         return new Job(cancellation => Run(step, backup, view, cancellation)) { Bytes = BytesOf(step, backup, view), IsChore = isChore };
     }
 
-    /// <summary>Draws the conclusions that need no request.</summary>
+    /// <summary>Updates the backup's state, as far as that needs no request to the store.</summary>
     private void Update(PartitionBackup backup, PartitionView view)
     {
         backup.MeasureBacklog(view, _context.Node.Time.GetTimestamp());
@@ -98,7 +98,7 @@ internal sealed class PartitionSteps
         if (backup.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
         if (backup.StoredStart < backup.Settled.Start) return BackupStep.NoteDeletion;
         if (backup.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
-        if (_context.Backups.IsInDoubt(backup, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
+        if (_context.Backups.NeedsRecheck(backup, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
         bool cleansFirst = view.Config.EraseMs is not null && backup.IsWhole && backup.LastStep != BackupStep.Clean;
         if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;

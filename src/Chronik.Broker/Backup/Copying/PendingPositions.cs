@@ -3,7 +3,9 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>The positions of one partition on their way to the store, during one leadership. The scheduler's thread changes them.</summary>
+/// <summary>
+/// Tracks the upload of a partition's share group and schedule positions, during one leadership. The scheduler's thread changes it.
+/// </summary>
 internal sealed class PendingPositions
 {
     private volatile Saved? _saved;
@@ -58,9 +60,9 @@ internal readonly record struct PositionSources(PartitionPositions Positions, lo
 
 /// <summary>Positions that are written once the store has the deliveries and dead letters that they have passed.</summary>
 /// <param name="TakenAt">The timestamp at which the log had them.</param>
-/// <param name="Moves">The moves that they have passed, and that may not have reached their targets.</param>
-internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<Delivery> Moves)
+/// <param name="Deliveries">The deliveries that the positions have passed, and that may not have reached their targets.</param>
+internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<Delivery> Deliveries)
 {
-    /// <summary>The barriers of these targets that are not reached yet; null until the moves have arrived.</summary>
+    /// <summary>The barriers of these targets that are not reached yet; null until the deliveries have arrived.</summary>
     public List<BackupBarrier>? Barriers { get; set; }
 }

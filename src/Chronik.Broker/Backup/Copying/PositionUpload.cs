@@ -22,7 +22,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     private readonly List<PositionWrite> _waiting = []; // For their barriers.
     private readonly Dictionary<TopicId, BackupBarrier> _newBarriers = []; // The partitions of one scan share them.
     private readonly List<string> _replaced = [];
-    private (MetadataImage Image, TopicImage[] Topics)? _letters;
+    private (MetadataImage Image, TopicImage[] Topics)? _deadLetterTopics;
     private long _count;
 
     public void BeginScan()
@@ -122,24 +122,32 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     {
         PendingPositions positions = backup.Positions;
         if (positions.SavedAt is { } at) positions.WereStored(at);
-        if (positions.Next is null && IsTime(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
+        if (positions.Next is null && IsWriteDue(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
         if (positions.Next is not { } next) return;
-        if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Moves, view)) return;
+        if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Deliveries, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
         if (next.Barriers.Count > 0) _waiting.Add(next);
     }
 
     /// <summary>A new group does not wait: without a position, it would skip its records after a restore.</summary>
-    private bool IsTime(PartitionBackup backup)
+    private bool IsWriteDue(PartitionBackup backup)
     {
         PendingPositions positions = backup.Positions;
-        if (positions.SavedAt is not { } savedAt || positions.StoredGroups?.SequenceEqual(GroupsOf(positions.Current)) != true) return true;
+        if (positions.SavedAt is not { } savedAt) return true;
+        bool hasSameGroups = positions.StoredGroups is { } stored && stored.SequenceEqual(GroupsOf(positions.Current));
+        if (!hasSameGroups) return true;
         return savedAt <= backup.Flush.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
     }
 
+    /// <summary>
+    /// The end and the epoch are stored only when they are far beyond what a restore would assume. They are rounded down, so that they
+    /// rarely cause a write.
+    /// </summary>
     private PositionSources SourcesOf(PartitionId id, PartitionView view)
     {
-        long knownEnd = Math.Max(view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value, _ownership.Plan?.Find(id).Resume.Value ?? 0);
+        long copiedTo = view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value;
+        long resumedAt = _ownership.Plan?.Find(id).Resume.Value ?? 0;
+        long knownEnd = Math.Max(copiedTo, resumedAt);
         long end = view.HighWatermark.Value;
         int epoch = view.Epoch.Value;
         return new PositionSources(
@@ -152,15 +160,20 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     private IEnumerable<TopicImage> TargetsOf(StoredPositions positions, PartitionView view)
     {
         MetadataImage image = _node.Metadata.Image;
-        if (_letters?.Image != image)
-            _letters = (image, [.. image.Topics.Values.Where(topic => topic.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
-        IEnumerable<TopicImage> targets = positions.ShareStarts is null ? [] : _letters!.Value.Topics;
+        if (_deadLetterTopics?.Image != image)
+            _deadLetterTopics = (image, [.. image.Topics.Values.Where(topic => topic.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
+        IEnumerable<TopicImage> targets = positions.ShareStarts is null ? [] : _deadLetterTopics!.Value.Topics;
         string? name = view.Config.Schedule?.Target;
         return name is not null && image.Topics.TryGetValue(name, out TopicImage? target) ? targets.Append(target) : targets;
     }
 
-    private BackupBarrier BarrierFor(TopicImage topic) => _newBarriers.GetValueOrDefault(topic.Id)
-        ?? (_newBarriers[topic.Id] = new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Topics = [topic.Id] });
+    private BackupBarrier BarrierFor(TopicImage topic)
+    {
+        if (_newBarriers.TryGetValue(topic.Id, out BackupBarrier? barrier)) return barrier;
+        barrier = new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Topics = [topic.Id] };
+        _newBarriers[topic.Id] = barrier;
+        return barrier;
+    }
 
     private void NoteWrite(PendingPositions positions, PositionWrite written, string key)
     {
@@ -173,7 +186,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         positions.WereStored(written.TakenAt);
     }
 
-    /// <summary>A partition that has written its positions during the listing knows better.</summary>
+    /// <summary>Skips partitions that have written their positions meanwhile, because the listing may be older than that.</summary>
     private void NoteListing(PartitionBackup[] unlisted, ILookup<string, string> stored)
     {
         foreach (PartitionBackup backup in unlisted.Where(backup => backup.Positions.StoredChecksum is null))

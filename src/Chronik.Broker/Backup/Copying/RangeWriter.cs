@@ -7,8 +7,8 @@ using Chronik.Storage;
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// Makes objects of committed batches of the local log, each in two steps, so that the caller can judge the range between. It belongs to
-/// one job.
+/// Makes objects from committed batches of the local log. Reading and writing are separate calls, so that the caller can check the range
+/// in between. Each job has its own writer.
 /// </summary>
 internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, PartitionBackup backup, PartitionView view) : IDisposable
 {
@@ -37,7 +37,9 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
 
         // A range begins inside a batch only if its first writer had compacted that batch away, so the lost object had a hole there.
         RecordBatchView first = new(_content);
-        (int dropped, KafkaOffset kept) = read.First < range.First ? ((int)first.Size, first.NextOffset) : (0, read.First);
+        bool beginsInsideBatch = read.First < range.First;
+        int dropped = beginsInsideBatch ? (int)first.Size : 0;
+        KafkaOffset kept = beginsInsideBatch ? first.NextOffset : read.First;
         byte[] holes = [.. RecoveryEnd.Holes(range.First, kept, first.LeaderEpoch).SelectMany(hole => hole)];
         Reserve(_length + holes.Length);
         _content.AsSpan(dropped.._length).CopyTo(_content.AsSpan(holes.Length));

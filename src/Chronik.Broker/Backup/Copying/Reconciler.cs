@@ -9,7 +9,7 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Compares a partition's objects with its log: when a leader begins, after a rewrite, and at intervals. It finds missing objects, writes
-/// the <see cref="RangeList"/>, and notices a cluster that was started from an old copy of its folders.
+/// the <see cref="RangeList"/>, and notices a cluster that was started from outdated data directories.
 /// </summary>
 internal sealed class Reconciler(BackupContext context)
 {
@@ -20,7 +20,7 @@ internal sealed class Reconciler(BackupContext context)
     private readonly StoreOwnership _ownership = context.Ownership;
     private long _lists;
 
-    /// <summary>True if an earlier leader's object has records that this log never got. It may be their only copy.</summary>
+    /// <summary>True if an earlier leader's object has records that this log never got. They may exist nowhere else.</summary>
     public static bool IsBeyondLog(RemoteRange range, PartitionView view) =>
         range.Next > view.LogStartOffset && range.Epoch.Value < view.Epoch.Value
         && range.Next > view.Epochs.EndOffsetFor(range.Epoch, view.Epoch, view.HighWatermark).End;
@@ -45,23 +45,30 @@ internal sealed class Reconciler(BackupContext context)
         PartitionId id = backup.Partition.Id;
         long began = _node.Time.GetTimestamp();
         List<StoredObject> objects = [.. _store.List(StoreKeys.Partition(id), cancellation)];
-        HashSet<RemoteRange> there = [.. StoreKeys.RangesAmong(objects, id)];
+        HashSet<RemoteRange> existing = [.. StoreKeys.RangesAmong(objects, id)];
         if (_node.Level >= FeatureLevel.Recoverable)
         {
-            if (MayBeOutdated(backup, view, there, cancellation)) return false;
+            if (MayBeOutdated(backup, view, existing, cancellation)) return false;
             WriteList(id, view, objects, cancellation);
         }
 
-        List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !there.Contains(range))];
+        List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !existing.Contains(range))];
         if (missing.Count <= UnlistedMax) missing.RemoveAll(range => _store.Exists(StoreKeys.Range(id, range), cancellation));
-        ILookup<bool, RemoteRange> isRepairable = missing.ToLookup(range => view.Config.IsCopied && PartitionBackup.IsLocal(range, view));
-        LogMissing(backup.Partition, [.. isRepairable[true]], [.. isRepairable[false]]);
-        IEnumerable<RemoteRange> damaged = backup.Suspects.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>()
+        List<RemoteRange> repairable = [];
+        List<RemoteRange> irreparable = [];
+        foreach (RemoteRange range in missing)
+        {
+            if (view.Config.IsCopied && PartitionBackup.IsLocal(range, view)) repairable.Add(range);
+            else irreparable.Add(range);
+        }
+
+        LogMissing(backup.Partition, repairable, irreparable);
+        IEnumerable<RemoteRange> damaged = backup.DamagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>()
             .Where(range => FindDamage(_store, id, range, cancellation) is not null);
-        ImmutableList<RemoteRange> lost = [.. isRepairable[false], .. damaged];
-        backup.HasFoundRanges = there.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
+        ImmutableList<RemoteRange> lost = [.. irreparable, .. damaged];
+        backup.HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
         backup.Stored(StartIn(objects, id, view));
-        backup.Checked(began, [.. isRepairable[true]], lost);
+        backup.Checked(began, [.. repairable], lost);
         return true;
     }
 
@@ -77,21 +84,25 @@ internal sealed class Reconciler(BackupContext context)
         return new KafkaOffset(Math.Min(noted.Concat(named).Append(planned).Max(), view.LogStartOffset.Value));
     }
 
-    /// <summary>A recovery also loses records, but it skips many epochs. Relaxed durability allows such a loss.</summary>
+    /// <summary>
+    /// True if an object shows that this cluster has forgotten committed records. A recovery and relaxed durability may lose records, too,
+    /// so they do not count.
+    /// </summary>
     private static bool IsForgotten(RemoteRange range, PartitionBackup backup, PartitionView view)
     {
         if (range.Epoch == view.Epoch) return !backup.HasWritten;
-        int next = view.Epochs.Starts.Select(start => start.Epoch.Value).FirstOrDefault(one => one > range.Epoch.Value, view.Epoch.Value);
-        return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view)
-            && next - range.Epoch.Value < RecoveryGaps.Epochs / 2;
+        IEnumerable<int> epochs = view.Epochs.Starts.Select(start => start.Epoch.Value);
+        int nextEpoch = epochs.FirstOrDefault(epoch => epoch > range.Epoch.Value, view.Epoch.Value);
+        bool precedesRecovery = nextEpoch - range.Epoch.Value >= RecoveryGaps.Epochs / 2;
+        return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view) && !precedesRecovery;
     }
 
     /// <summary>Closes the store if this cluster has written objects that it no longer knows of.</summary>
-    private bool MayBeOutdated(PartitionBackup backup, PartitionView view, HashSet<RemoteRange> there, CancellationToken cancellation)
+    private bool MayBeOutdated(PartitionBackup backup, PartitionView view, HashSet<RemoteRange> existing, CancellationToken cancellation)
     {
         if (RestoreJobs.IsTrial(_node, backup.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
         int formerEpoch = _ownership.FormerEpochOf(backup.Partition.Id, view);
-        List<RemoteRange> unknown = [.. there.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
+        List<RemoteRange> unknown = [.. existing.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
         if (!unknown.Exists(range => IsForgotten(range, backup, view)))
         {
             if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return false;
@@ -100,7 +111,9 @@ internal sealed class Reconciler(BackupContext context)
             backup.SawLaterEpochAt ??= _node.Time.GetTimestamp();
             TimeSpan seenFor = _node.Time.GetElapsedTime(backup.SawLaterEpochAt.Value);
             bool isSure = view.Replicas.Count == 1 || seenFor > context.Options.LateRequests;
-            if (!isSure || backup.Partition.View is not { IsLeader: true } now || now.Epoch != view.Epoch) return true;
+            if (!isSure) return true;
+            bool stillLeads = backup.Partition.View is { IsLeader: true } now && now.Epoch == view.Epoch;
+            if (!stillLeads) return true;
         }
 
         _ownership.Close($"it has newer records of {backup.Partition.Name} than the brokers", cancellation);
@@ -109,7 +122,8 @@ internal sealed class Reconciler(BackupContext context)
 
     private void WriteList(PartitionId id, PartitionView view, List<StoredObject> objects, CancellationToken cancellation)
     {
-        List<RemoteRange> wanted = [.. view.Remote.Ranges.Take(view.Remote.Ranges.FindLastIndex(range => range.IsRewritten) + 1)];
+        int lastRewritten = view.Remote.Ranges.FindLastIndex(range => range.IsRewritten);
+        List<RemoteRange> wanted = [.. view.Remote.Ranges.Take(lastRewritten + 1)];
         bool isCurrent = RangeList.Among(objects, id).LastOrDefault(list => list.Epoch <= view.Epoch.Value) is { } newest
             ? newest.Epoch > _ownership.FormerEpochOf(id, view) && IsWanted(RangeList.TryRead(_store, newest.Object.Key, cancellation))
             : wanted.Count == 0;

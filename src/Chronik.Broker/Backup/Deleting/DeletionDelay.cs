@@ -6,7 +6,9 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>Measures chronik.remote.keep-deleted with the store's own timestamps. Thread-safe.</summary>
+/// <summary>
+/// Decides how long unneeded objects stay in the store (chronik.remote.keep-deleted), by the store's own clock. Thread-safe.
+/// </summary>
 internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, StoreHeartbeat heartbeat, ObjectStoreOptions options)
 {
     private readonly ConcurrentDictionary<TopicId, bool> _restored = [];
@@ -42,7 +44,7 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
         static bool IsUndo(TopicImage topic) => topic.RestoreSource is { Store: null };
     }
 
-    /// <summary>How long objects must still stay that became unneeded when this one was written; zero if they may go.</summary>
+    /// <summary>The rest of the delay that began when an object, such as a deletion note, was written; zero if it is over.</summary>
     public TimeSpan LeftAfter(StoredObject written, CancellationToken cancellation) =>
         LeftAfter(written, options.KeepDeleted, cancellation);
 
@@ -59,5 +61,6 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
         return left <= TimeSpan.Zero ? TimeSpan.Zero : left + options.HeartbeatInterval;
     }
 
+    /// <summary>The topics that 'topic restore' has created, by the topic whose objects they read. Cached for one image.</summary>
     private sealed record Undos(MetadataImage Image, ILookup<TopicId, TopicImage> BySource);
 }

@@ -5,7 +5,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// Lets a deletion count for a restore only when the store has all records that were written before it, in any partition. Records are often
+/// Holds a deletion back from the store until the store has all records that were written before it, in any partition. Records are often
 /// deleted because others replace them: a coordinator's new state, a schedule's delivery, a client's output. A restore that knew only the
 /// deletion would bring back neither. Only the scheduler's thread calls this class.
 /// </summary>
@@ -37,7 +37,7 @@ internal sealed class DeletionGate(BackupContext context)
         IsUrgent = false;
     }
 
-    /// <summary>Notes a start of the log that does not count yet, and objects that the last restore point may need.</summary>
+    /// <summary>Queues a new log start offset, and objects that the last restore point may need.</summary>
     public void Observe(PartitionBackup backup, PartitionView view)
     {
         bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;

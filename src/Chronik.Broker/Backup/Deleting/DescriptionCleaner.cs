@@ -21,13 +21,13 @@ internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay de
         TimeSpan[] left = [.. all.Skip(1).Select(found => delay.LeftAfter(found, cancellation))];
         int replaced = left.TakeWhile(time => time == TimeSpan.Zero).Count();
         string[] keys = [.. all.Take(replaced + 1).Select(found => found.Key)];
-        if (keys.Length > 1 && Read(keys[^1]) is { } settled)
+        if (keys.Length > 1 && Read(keys[^1]) is { } oldestKept)
         {
-            HashSet<Guid> there =
-                [.. settled.Topics.Select(topic => topic.Id), .. context.Node.Metadata.Image.TopicsById.Keys.Select(id => id.Value)];
-            IEnumerable<Guid> gone = keys.SkipLast(1).Select(Read).OfType<StoredCluster>()
-                .SelectMany(older => older.Topics).Select(topic => topic.Id).Where(id => !there.Contains(id)).Distinct();
-            foreach (TopicId topic in gone.Select(id => new TopicId(id)))
+            HashSet<Guid> needed =
+                [.. oldestKept.Topics.Select(topic => topic.Id), .. context.Node.Metadata.Image.TopicsById.Keys.Select(id => id.Value)];
+            IEnumerable<StoredCluster> expired = keys.SkipLast(1).Select(Read).OfType<StoredCluster>();
+            IEnumerable<Guid> formerTopics = expired.SelectMany(cluster => cluster.Topics).Select(topic => topic.Id);
+            foreach (TopicId topic in formerTopics.Except(needed).Select(id => new TopicId(id)))
             {
                 if (delay.IsBeingRestored(topic, cancellation)) return context.Options.CleaningDelay;
                 DeleteTopic(topic, cancellation);

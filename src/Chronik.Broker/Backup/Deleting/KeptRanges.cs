@@ -14,41 +14,44 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
     /// <param name="objects">All objects of the partition.</param>
     /// <param name="unneeded">The ranges among them that the log will never name.</param>
     /// <returns>Also when to ask again; null if nothing waits.</returns>
-    public (List<string> Keys, TimeSpan? Wait) Sort(
+    public (List<string> Keys, TimeSpan? Wait) FindDeletable(
         PartitionBackup backup, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
         PartitionId partition = backup.Partition.Id;
         // The notes of a cluster that this one has replaced may be about other records with the same offsets.
         int formerEpoch = ownership.FormerEpochOf(partition, view);
-        ILookup<bool, DeletionNote> isOwn = DeletionNote.Among(objects, partition)
-            .Where(note => note.Epoch.Value <= view.Epoch.Value).ToLookup(note => note.Epoch.Value > formerEpoch);
-        List<Note> notes =
-        [
-            .. isOwn[true].Select(note => new Note(
-                note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], LeftAfter(note.Object))),
-        ];
+        List<Note> notes = [];
+        List<string> formerNoteKeys = [];
+        foreach (DeletionNote note in DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value <= view.Epoch.Value))
+        {
+            if (note.Epoch.Value <= formerEpoch) formerNoteKeys.Add(note.Object.Key);
+            else notes.Add(new Note(note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], LeftAfter(note.Object)));
+        }
+
         // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
         List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
         notes.RemoveAll(outdated.Contains);
         bool hasNewNote = WriteMissing(backup, notes, unneeded, cancellation);
 
-        List<Note> old = notes.FindAll(note => note.Left == TimeSpan.Zero);
-        KafkaOffset oldStart = StartIn(old);
+        List<Note> expired = notes.FindAll(note => note.Left == TimeSpan.Zero);
+        KafkaOffset expiredTo = StartIn(expired);
+
+        // A list may go once a later one is old enough.
         List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
-        int settled = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
-        if (settled > 0 && backup.HasPendingDeletion(view) && !BeginsInTime(lists[settled])) settled = 0;
+        int oldestKept = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
+        if (oldestKept > 0 && backup.HasPendingDeletion(view) && !BeginsInTime(lists[oldestKept])) oldestKept = 0;
         List<string> keys =
         [
-            .. unneeded.Where(range => range.Next <= oldStart || old.Exists(note => note.Unused.Contains(range)))
+            .. unneeded.Where(range => range.Next <= expiredTo || expired.Exists(note => note.Unused.Contains(range)))
                 .Select(range => StoreKeys.Range(partition, range)),
-            // The last old start stays, because an undo begins there. So does a restore, unless a younger note has a later start.
-            .. old.Where(note => note.LogStart is not { } start || start < oldStart).Select(note => note.Key),
+            // The latest expired start stays: 'topic restore' begins there. So does a restore, unless a younger note has a later start.
+            .. expired.Where(note => note.LogStart is not { } start || start < expiredTo).Select(note => note.Key),
             .. outdated.Select(note => note.Key),
-            .. isOwn[false].Select(note => note.Object.Key),
-            .. lists.Take(settled).Select(list => list.Object.Key),
+            .. formerNoteKeys,
+            .. lists.Take(oldestKept).Select(list => list.Object.Key),
         ];
-        // Only a listing has the timestamp of a new note.
-        return (keys, hasNewNote ? TimeSpan.Zero : notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
+        if (hasNewNote) return (keys, TimeSpan.Zero); // Only the next listing has the timestamp of a new note.
+        return (keys, notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
 
         TimeSpan LeftAfter(StoredObject written) => delay.LeftAfter(written, view.Config, cancellation);
 
@@ -64,11 +67,11 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
     {
         PartitionId partition = backup.Partition.Id;
         KafkaOffset start = backup.StoredStart;
-        bool hasMoved = start > StartIn(notes);
-        if (hasMoved) DeletionNote.WriteStart(store, partition, backup.Epoch, start, cancellation);
+        bool hasAdvanced = start > StartIn(notes);
+        if (hasAdvanced) DeletionNote.WriteStart(store, partition, backup.Epoch, start, cancellation);
         List<RemoteRange> unlisted = unneeded.FindAll(range => range.Next > start && !notes.Exists(note => note.Unused.Contains(range)));
         if (unlisted.Count > 0) DeletionNote.WriteUnused(store, partition, backup.Epoch, unlisted, cancellation);
-        return hasMoved || unlisted.Count > 0;
+        return hasAdvanced || unlisted.Count > 0;
     }
 
     /// <param name="Left">How long its objects must still stay.</param>

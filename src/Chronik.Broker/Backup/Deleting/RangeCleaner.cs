@@ -35,7 +35,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         if (backup.Pinned is { IsReleased: true }) return true;
         if (!_cleaned.TryGetValue(partition.Id, out Cleaned last) || last.State != StateOf(backup, view)) return true;
         if (view.Config.EraseMs is not null && MayHaveLateObjects(partition, last)) return true;
-        return last.Wait is { } wait ? _time.GetElapsedTime(last.At) >= wait : IsGivenUp(view) && mayRestart;
+        return last.Wait is { } wait ? _time.GetElapsedTime(last.At) >= wait : IsCopyTurnedOff(view) && mayRestart;
     }
 
     /// <summary>Makes the cleaning due, because the store may have changed.</summary>
@@ -57,8 +57,8 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
 
         if (!IsWantedAgain(view))
         {
-            if (!deletions.Try(() => DeleteUnnamed(backup, view, cancellation))) return false;
-            if (!IsGivenUp(view) || _cleaned[partition.Id].Wait is not null) return true;
+            if (!deletions.Try(() => DeleteUnreferenced(backup, view, cancellation))) return false;
+            if (!IsCopyTurnedOff(view) || _cleaned[partition.Id].Wait is not null) return true;
         }
 
         if (AwaitsLateRequests(partition)) return false;
@@ -84,7 +84,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         _cleaned[id] = new Cleaned(StateOf(backup, view), _time.GetTimestamp(), wait);
     }
 
-    private void DeleteUnnamed(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    private void DeleteUnreferenced(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
         Partition partition = backup.Partition;
         IObjectStore store = context.Store;
@@ -94,17 +94,20 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition.Id)];
         List<RemoteRange> unneeded = ranges.FindAll(range => MayDelete(partition.Id, range, view, cancellation));
         bool awaitsGate = unneeded.RemoveAll(range => !IsSettled(range, backup, view)) > 0;
-        bool isCopyGone = IsGivenUp(view) && unneeded.Count == 0; // It needs no more notes.
-        (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
-            ? _kept.Sort(backup, view, objects, unneeded, cancellation)
-            : (unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range)), null);
+        bool isCopyGone = IsCopyTurnedOff(view) && unneeded.Count == 0; // It needs no more notes.
+        List<string> keys;
+        TimeSpan? wait = null;
+        if (delay.Applies && !isCopyGone) (keys, wait) = _kept.FindDeletable(backup, view, objects, unneeded, cancellation);
+        else keys = unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range));
+
         awaitsGate |= TryPin(backup, view, keys);
         bool isHeld = keys.Count > 0 && !TryDelete(partition.Id, keys, cancellation);
         if (isHeld) wait = context.Options.PauseAfterFailure;
         if (!isHeld && !awaitsGate) partition.Erasure.Deleted(_time, wait);
         // Only a listing shows that the operator has deleted a leftover.
         bool hasLeftovers = NoteLeftovers(partition, view, ranges, cancellation);
-        if (hasLeftovers && !(wait < context.Options.PauseAfterFailure)) wait = context.Options.PauseAfterFailure;
+        bool isDueSoon = wait is { } left && left < context.Options.PauseAfterFailure;
+        if (hasLeftovers && !isDueSoon) wait = context.Options.PauseAfterFailure;
         _cleaned[partition.Id] = new Cleaned(StateOf(backup, view), _time.GetTimestamp(), wait);
     }
 
@@ -115,7 +118,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         bool usesPlan = view.Config.IsCopied && view.Remote.End.Value <= context.Ownership.Plan?.Find(backup.Partition.Id).Cut;
         bool mayBeCut = usesPlan || context.Backups.Points.Published.MayCut(backup.Partition, view);
         PinnedObjects? released = backup.Pinned is { IsReleased: true } earlier ? earlier : null;
-        HashSet<string> pinned = mayBeCut ? [.. keys.Where(key => released?.Contains(key) != true)] : [];
+        HashSet<string> pinned = mayBeCut ? [.. keys.Where(key => released is null || !released.Contains(key))] : [];
         if (pinned.Count == 0) backup.Pinned = null;
         else if (backup.Pinned == released) backup.Pinned = new PinnedObjects(pinned);
         Invalidate(backup.Partition.Id); // The cleaning stays due if the store refuses the other keys.
@@ -131,7 +134,9 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         return true;
     }
 
-    /// <summary>An object that a recovery has left behind also has older records. True if an erasure cannot reach these.</summary>
+    /// <summary>
+    /// Tells the erasure about objects that a recovery has left behind, because it cannot erase in them. True if there are any.
+    /// </summary>
     private bool NoteLeftovers(Partition partition, PartitionView view, List<RemoteRange> ranges, CancellationToken cancellation)
     {
         int formerEpoch = view.Config.EraseMs is null ? -1 : context.Ownership.FormerEpochOf(partition.Id, view);
@@ -141,7 +146,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         return leftovers.Count > 0;
     }
 
-    /// <summary>While a deletion does not count, a restore needs the objects that the log named before it.</summary>
+    /// <summary>False while a restore still needs the range, because the store has not learned of its deletion yet.</summary>
     private static bool IsSettled(RemoteRange range, PartitionBackup backup, PartitionView view)
     {
         if (!backup.HasPendingDeletion(view) || range.Next <= backup.StoredStart) return true;
@@ -149,10 +154,10 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         return settled.Start == backup.StoredStart && settled.MayDelete(range);
     }
 
-    /// <summary>A later leader may yet list its rewritten objects.</summary>
+    /// <summary>True if the log does not need the object. Those of a later leader stay: it may yet list its rewritten objects.</summary>
     private bool MayDelete(PartitionId id, RemoteRange range, PartitionView view, CancellationToken cancellation) =>
         view.Remote.MayDelete(range) && range.Epoch.Value <= view.Epoch.Value
-        && (IsGivenUp(view) || !IsLeftBehind(id, range, view, cancellation));
+        && (IsCopyTurnedOff(view) || !IsLeftBehind(id, range, view, cancellation));
 
     /// <summary>
     /// True for records that a recovery did not bring into the log. If the surviving node lacked the whole partition, the log begins after
@@ -160,11 +165,11 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     /// </summary>
     private bool IsLeftBehind(PartitionId id, RemoteRange range, PartitionView view, CancellationToken cancellation)
     {
-        bool wasLacked = view.Epoch.Value - range.Epoch.Value > RecoveryGaps.EpochsOfLostLog / 2
+        bool survivorLackedLog = view.Epoch.Value - range.Epoch.Value > RecoveryGaps.EpochsOfLostLog / 2
             && view.LogStartOffset - range.Next > RecoveryGaps.OffsetsOfLostLog / 2;
         if (range.Epoch.Value > context.Ownership.FormerEpochOf(id, view)) return false;
         if (range.Next > view.LogStartOffset && context.Ownership.Plan?.Find(id).HasCutOff(range) == true) return true;
-        if (wasLacked || Reconciler.IsBeyondLog(range, view) || MayEndInGap(range, view)) return true;
+        if (survivorLackedLog || Reconciler.IsBeyondLog(range, view) || MayEndInGap(range, view)) return true;
         return HasOtherRecords(id, range, view, cancellation);
     }
 
@@ -207,7 +212,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
 
     private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Ranges.IsEmpty;
 
-    private static bool IsGivenUp(PartitionView view) => !view.Config.IsRemote && view.Remote.Ranges.IsEmpty;
+    private static bool IsCopyTurnedOff(PartitionView view) => !view.Config.IsRemote && view.Remote.Ranges.IsEmpty;
 
     /// <summary>True when the topic must be copied again after its log has forgotten the store's objects.</summary>
     private static bool IsWantedAgain(PartitionView view) => view.Config.IsRemote && view.Remote.IsForgotten(view.LogStartOffset);

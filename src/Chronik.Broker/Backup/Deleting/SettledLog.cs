@@ -3,13 +3,16 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>A past state of a log. The store has all records that were written in the cluster before that time.</summary>
+/// <summary>
+/// A snapshot of a log whose deletions may take effect in the store, because the store has all records that the cluster had then. See
+/// <see cref="DeletionGate"/>.
+/// </summary>
 /// <param name="Remote">The ranges at that time; null if only the start is known.</param>
 internal sealed record SettledLog(KafkaOffset Start, RemoteLog? Remote)
 {
     private (int Epoch, long Count)? _lastRewrite;
 
-    /// <summary>True if the log had given up this range by then. The ranges of a later rewrite are unlisted too, but needed.</summary>
+    /// <summary>True if the log no longer needed this range at the snapshot. False for the ranges of a later rewrite.</summary>
     public bool MayDelete(RemoteRange range)
     {
         if (Remote is null || !Remote.MayDelete(range)) return false;

@@ -55,7 +55,7 @@ internal sealed class JobQueue(
             bool lacksMemory = job is not null && _bytes > 0 && _bytes + job.Bytes > limits.MemoryBytes;
             if (lacksMemory) return;
             JobLane lane = queue.Dequeue();
-            if (job is null) Rest(lane);
+            if (job is null) MakeIdle(lane);
             else Start(lane, job, isTransfer: true);
         }
     }
@@ -73,7 +73,7 @@ internal sealed class JobQueue(
                 continue;
             }
 
-            Rest(outcome.Lane);
+            MakeIdle(outcome.Lane);
             if (!outcome.HasAdvanced) continue;
             outcome.Job.Succeeded?.Invoke();
             if (outcome.IsTransfer) Offer(outcome.Lane);
@@ -87,7 +87,7 @@ internal sealed class JobQueue(
     public void ForgetIdleProblems()
     {
         foreach (JobLane lane in _problems.Keys.Where(lane => lane.State == LaneState.BackingOff && lane.Next() is null).ToList())
-            Rest(lane);
+            MakeIdle(lane);
     }
 
     private Job? DueJobOf(JobLane lane)
@@ -96,7 +96,7 @@ internal sealed class JobQueue(
             || (lane.State == LaneState.BackingOff && time.GetElapsedTime(lane.Since) >= lane.Backoff);
         if (!mayTry) return null;
         if (lane.Next() is { } job) return job;
-        Rest(lane);
+        MakeIdle(lane);
         return null;
     }
 
@@ -138,7 +138,7 @@ internal sealed class JobQueue(
         if (job.IsChore) _runningChores += change;
     }
 
-    private void Rest(JobLane lane)
+    private void MakeIdle(JobLane lane)
     {
         lane.State = LaneState.Idle;
         lane.Failures = 0;

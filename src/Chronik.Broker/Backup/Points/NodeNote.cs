@@ -7,7 +7,10 @@ using Chronik.Transactions;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>One node's part in an attempt at a restore point. It no longer changes once the point is published.</summary>
+/// <summary>
+/// What one node records about the partitions that it leads, during a <see cref="PointAttempt"/>. It no longer changes once the restore
+/// point is published.
+/// </summary>
 internal sealed class NodeNote
 {
     private readonly LocalPartitions _partitions;
@@ -23,7 +26,8 @@ internal sealed class NodeNote
         BeganAt = node.Time.GetTimestamp();
         foreach (Partition partition in partitions.All)
         {
-            if (partition.Id.Partition >= first.Topics!.GetValueOrDefault(partition.Id.Topic.Value)) continue;
+            bool isInPoint = partition.Id.Partition < first.Topics!.GetValueOrDefault(partition.Id.Topic.Value);
+            if (!isInPoint) continue;
             PartitionView view = partition.View;
             if (PartitionNote.CanBeTaken(partition, view)) _notes[partition.Id] = new PartitionNote(node, partition, view);
         }
@@ -34,13 +38,13 @@ internal sealed class NodeNote
     /// <summary>The point has all that this node had seen at this timestamp.</summary>
     public long BeganAt { get; }
 
-    /// <summary>The deletions that count once the point is published.</summary>
+    /// <summary>Each action releases a deletion that has waited for this point.</summary>
     public required IReadOnlyList<Action> Deletions { get; init; }
 
     public PartitionNote? Find(PartitionId id) => _notes.GetValueOrDefault(id);
 
     /// <summary>Does a step for each partition that this node still leads.</summary>
-    public List<NotedPartition> Take(PointRequest request)
+    public List<NotedPartition> RunStep(PointRequest request)
     {
         List<NotedPartition> done = [];
         bool isForCoordinators = request.Step is PointStep.Hold or PointStep.Release;

@@ -2,6 +2,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
+using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
@@ -23,7 +24,14 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
 
     public PointNews News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointNews.None;
 
-    public bool NeedsPoint => Published is var point && (point.IsOutdated || !point.Covers(Volatile.Read(ref _requestedAt)));
+    public bool NeedsPoint
+    {
+        get
+        {
+            PublishedPoint point = Published;
+            return point.IsOutdated || !point.Covers(Volatile.Read(ref _requestedAt));
+        }
+    }
 
     /// <summary>Asks for a point at once. Returns the timestamp that it must cover.</summary>
     public long Request()
@@ -40,12 +48,13 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
         if (node.Level < FeatureLevel.Verifiable) return new PointAnswer(node.Self, []);
         lock (_lock)
         {
-            if (request.Step == PointStep.Poll) return Hear(request.News!);
+            if (request.Step == PointStep.Poll) return AnswerPoll(request.News!);
             if (request.Step == PointStep.NotePositions && request.Id.IsAfter(_attempt?.Id ?? default)) Begin(request);
-            bool isRunning = _attempt?.Id == request.Id && _attempt != Published.Note;
-            return new PointAnswer(node.Self, isRunning ? _attempt!.Take(request) : []);
+            return new PointAnswer(node.Self, IsRunning(request.Id) ? _attempt!.RunStep(request) : []);
         }
     }
+
+    private bool IsRunning(PointId id) => _attempt?.Id == id && _attempt != Published.Note;
 
     private void Begin(PointRequest request)
     {
@@ -53,10 +62,10 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
         _attempt = new NodeNote(node, partitions, request, TellCoordinator) { Deletions = earlier };
     }
 
-    private PointAnswer Hear(PointNews news)
+    private PointAnswer AnswerPoll(PointNews news)
     {
         News = news;
-        if (_attempt?.Id == news.Id && _attempt != Published.Note)
+        if (IsRunning(news.Id))
         {
             Published = new PublishedPoint(node, _attempt);
             wake();

@@ -5,26 +5,31 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>One partition in an attempt at a restore point, at its leader. It no longer changes once the point is published.</summary>
+/// <summary>
+/// The offsets and positions that a leader records for its partition during a <see cref="PointAttempt"/>. They no longer change once the
+/// restore point is published.
+/// </summary>
 internal sealed class PartitionNote
 {
     private readonly PartitionId _id;
     private readonly LeaderEpoch _epoch;
     private readonly DeletionPause _pause = new();
     private readonly KafkaOffset _copiedTo;
-    private readonly bool _isCompactedAhead; // The copy then gets a rewrite that may pass the point, and no cut may go into a rewrite.
-    private List<Delivery> _moves;
+
+    // Compaction has passed the copy's end. The rewrite that follows may reach beyond the point, and a restore cannot cut inside it.
+    private readonly bool _isCompactedAhead;
+    private List<Delivery> _openDeliveries;
 
     public PartitionNote(NodeContext node, Partition partition, PartitionView view)
     {
         _id = partition.Id;
         _epoch = view.Epoch;
         _copiedTo = PartitionBackup.UncopiedFrom(view);
-        _moves = [.. view.Moves.Open.Values];
+        _openDeliveries = [.. view.Moves.Open.Values];
         Positions = PartitionPositions.Of(node, _id, view);
         if (view.IsRestoring) return;
         _isCompactedAhead = view.Config.IsCopied && view.Log.Cleaning.ChangedTo > _copiedTo;
-        Point = new PartitionPoint(view.LogStartOffset.Value, 0, 0) { IsPaused = !view.Config.IsCopied };
+        Point = new PartitionPoint(view.LogStartOffset.Value, StableEnd: 0, End: 0) { IsPaused = !view.Config.IsCopied };
         partition.DeletionPause = _pause;
     }
 
@@ -33,8 +38,8 @@ internal sealed class PartitionNote
 
     public PartitionPositions Positions { get; }
 
-    /// <summary>False while the positions have passed a move that has not arrived. The point then has older ones.</summary>
-    public bool HasPositions => _moves.Count == 0;
+    /// <summary>False while the positions have passed a delivery that has not arrived. The point then keeps older positions.</summary>
+    public bool HasPositions => _openDeliveries.Count == 0;
 
     public static bool CanBeTaken(Partition partition, PartitionView view) =>
         PartitionBackups.IsLed(view) || PartitionBackups.IsRestoredHere(partition, view);
@@ -45,7 +50,7 @@ internal sealed class PartitionNote
 
     public NotedPartition NotePositions(PartitionView view)
     {
-        if (!PartitionPositions.IsAnyOpen(_moves, view)) _moves = [];
+        if (!PartitionPositions.IsAnyOpen(_openDeliveries, view)) _openDeliveries = [];
         return new NotedPartition(_id.Topic.Value, _id.Partition)
         {
             Point = Point is not null && HasPositions ? Point with { Positions = Positions.ToStored() } : Point,

@@ -6,10 +6,10 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>The controller notes where all partitions end (docs/decisions/restore-points.md). It blocks.</summary>
+/// <summary>One attempt of the controller to record where all partitions end (docs/decisions/restore-points.md). It blocks.</summary>
 /// <remarks>
 /// <code>
-///   NotePositions   share groups and schedules; wait for the moves that they have passed
+///   NotePositions   share groups and schedules; wait for the deliveries that they have passed
 ///   Hold            no commit begins; wait until the others have their markers
 ///   NoteOffsets     the ends of __consumer_offsets
 ///   NoteEnds        all other ends, which thus have the output for each position and offset
@@ -40,12 +40,12 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
 
     /// <summary>The records that the store must get before the point is published.</summary>
     public IEnumerable<NeededRecords> Needed =>
-        from one in _ends
-        where one.Value.Point is { IsPaused: false }
-        select new NeededRecords(one.Key, _topics.NameOf(one.Key), _starts[one.Key].CopiedTo, one.Value.Point!.End);
+        from entry in _ends
+        where entry.Value.Point is { IsPaused: false }
+        select new NeededRecords(entry.Key, _topics.NameOf(entry.Key), _starts[entry.Key].CopiedTo, entry.Value.Point!.End);
 
     /// <summary>Null if there is an <see cref="Obstacle"/>.</summary>
-    /// <param name="previous">A partition with a blocked move keeps the positions of that point.</param>
+    /// <param name="previous">A partition with a blocked delivery keeps the positions of that point.</param>
     /// <param name="described">The topics that the description had before this attempt.</param>
     public RestorePoint? Note(RestorePoint? previous, IEnumerable<StoredTopic> described)
     {
@@ -60,21 +60,24 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
             Deleted = [.. described.Select(topic => topic.Id).Where(topic => !_topics.Exists(topic))],
         };
 
-        PartitionPoint? Join(PartitionId partition) => _ends[partition].Point is { } ends
-            ? ends with { Positions = _starts[partition].Point!.Positions ?? previous?.Find(partition)?.Positions }
-            : _topics.OutlineOf(partition);
+        PartitionPoint? Join(PartitionId partition)
+        {
+            if (_ends[partition].Point is not { } ends) return _topics.OutlineOf(partition); // It is being restored.
+            return ends with { Positions = _starts[partition].Point!.Positions ?? previous?.Find(partition)?.Positions };
+        }
     }
 
     private bool TryNotePositions()
     {
         PointRequest request = new(PointStep.NotePositions, id) { Topics = _topics.Counts };
-        for (int look = 1; ; look++)
+        for (int check = 1; ; check++)
         {
             IReadOnlyList<PointAnswer> answers = context.Replicas.AskForPoint(request, _leaders, cancellation);
             _leaders = [.. answers.Where(answer => answer.Partitions.Count > 0).Select(answer => answer.Node)];
             if (Collect(request.Step, answers, NoLeader) is not { } noted) return false;
             _starts = noted;
-            if (look == DeliveryChecks || !noted.Values.Any(one => one.Point is { Positions: null })) return true;
+            bool awaitsDeliveries = noted.Values.Any(partition => partition.Point is { Positions: null });
+            if (check == DeliveryChecks || !awaitsDeliveries) return true;
             context.Replicas.Pause(context.Options.CheckInterval / DeliveryChecks, cancellation);
         }
     }
@@ -108,7 +111,10 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         return true;
     }
 
-    /// <summary>A commit before the hold may have written to a new partition. And the points of a later controller must be later.</summary>
+    /// <summary>
+    /// False if the partitions have changed: a commit before the hold may have written to a new one. Also false if another node has become
+    /// the controller, because its points must be later than this one.
+    /// </summary>
     private bool HasSameTopics()
     {
         PartitionView view = metadata.View;
@@ -131,14 +137,14 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
     private Dictionary<PartitionId, NotedPartition>? Collect(PointStep step, IReadOnlyList<PointAnswer> answers, string cause)
     {
         Dictionary<PartitionId, NotedPartition> noted = [];
-        foreach (NotedPartition one in answers.SelectMany(answer => answer.Partitions))
+        foreach (NotedPartition entry in answers.SelectMany(answer => answer.Partitions))
         {
-            PartitionId partition = new(new TopicId(one.Topic), one.Partition);
-            if (!noted.TryAdd(partition, one)) Fail(partition, "its leader has just changed");
-            if (one.Obstacle is { } obstacle) Fail(partition, obstacle);
+            PartitionId partition = new(new TopicId(entry.Topic), entry.Partition);
+            if (!noted.TryAdd(partition, entry)) Fail(partition, "its leader has just changed");
+            if (entry.Obstacle is { } obstacle) Fail(partition, obstacle);
         }
 
-        foreach (PartitionId partition in _topics.PartitionsIn(step).Where(one => !noted.ContainsKey(one))) Fail(partition, cause);
+        foreach (PartitionId partition in _topics.PartitionsIn(step).Where(entry => !noted.ContainsKey(entry))) Fail(partition, cause);
         return Obstacle is null ? noted : null;
     }
 

@@ -37,7 +37,8 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     public Job? NextPoll()
     {
         if (_published is not { } published) return null;
-        bool isRecent = _polled is var (told, at) && told == published && _time.GetElapsedTime(at) < context.Options.CheckInterval / 2;
+        bool isRecent = _polled is { } last && last.Published == published
+            && _time.GetElapsedTime(last.At) < context.Options.CheckInterval / 2;
         bool isNeededHere = _dueSince is null && context.Backups.Points.NeedsPoint;
         if (isRecent && !isNeededHere) return null;
         _polled = (published, _time.GetTimestamp());
@@ -91,7 +92,8 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
 
     private Job Attempt()
     {
-        PointId id = new(epoch.Value, ++_attempts);
+        _attempts++;
+        PointId id = new(epoch.Value, _attempts);
         IReadOnlyList<StoredTopic> described = Described;
         long began = _time.GetTimestamp();
         RestorePoint? point = null;
@@ -103,7 +105,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = _holdLimit };
             RestorePoint? noted = attempt.Note(_newest, described);
             pause = attempt.Pause;
-            _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(GoesOn);
+            _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
             if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return true;
             noted!.Write(context.Store, context.Ownership.Number, cancellation);
             deletions.Try(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
@@ -112,7 +114,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         }
     }
 
-    private bool GoesOn(PointObstacle? awaited)
+    private bool KeepsWaiting(PointObstacle? awaited)
     {
         _obstacle = awaited;
         return metadata.Published is { IsLeader: true } view && view.Epoch == epoch && context.Ownership.IsOwner;

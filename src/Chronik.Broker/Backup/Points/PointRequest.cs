@@ -5,7 +5,7 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>The numbers go to other nodes. <see cref="PointAttempt"/> explains the order.</summary>
+/// <summary>The steps of a <see cref="PointAttempt"/>. The numbers are sent to peers, so they must not change.</summary>
 internal enum PointStep
 {
     /// <summary>Tells the news, and asks whether the node needs the next point.</summary>

@@ -12,23 +12,23 @@ internal sealed class PointUpload(BackupContext context, IReadOnlyList<NeededRec
 {
     private readonly BackupBarrier _barrier = new(context.Backups, context.Replicas, BarrierScope.Records)
     {
-        Topics = needed.Select(one => one.Id.Topic).ToHashSet(),
-        Ends = needed.ToDictionary(one => one.Id, one => one.To),
+        Topics = needed.Select(records => records.Id.Topic).ToHashSet(),
+        Ends = needed.ToDictionary(records => records.Id, records => records.To),
     };
 
     private PointObstacle? Slowest => _barrier.Slowest is { } mark ? new PointObstacle($"{mark.Name}", mark.Obstacle!) : null;
 
     /// <summary>Returns why the point must be given up; null once the store has all its records.</summary>
-    /// <param name="goesOn">Gets the partition that the point waits for.</param>
-    public PointObstacle? Run(Func<PointObstacle?, bool> goesOn)
+    /// <param name="keepsWaiting">Gets the partition that the point waits for.</param>
+    public PointObstacle? Run(Func<PointObstacle?, bool> keepsWaiting)
     {
-        if (!_barrier.Await(context.Options.CheckInterval, () => goesOn(Slowest), cancellation)) return Slowest;
-        return needed.FirstOrDefault(one => !IsStored(one)) is { } lost
+        if (!_barrier.Await(context.Options.CheckInterval, () => keepsWaiting(Slowest), cancellation)) return Slowest;
+        return needed.FirstOrDefault(records => !IsStored(records)) is { } lost
             ? new PointObstacle(lost.Name, "its records were deleted before their copy, or copying was turned off")
             : null;
     }
 
-    /// <summary>A leader calls deleted records copied. Only the store knows whether it got them first.</summary>
+    /// <summary>A leader also reports deleted records as copied. For those, only a listing shows whether the store got them.</summary>
     private bool IsStored(NeededRecords records)
     {
         if (_barrier.LastAnswerOf(records.Id) is not { IsWhole: true } last || last.CopiedTo < records.To) return false;

@@ -6,7 +6,7 @@ namespace Chronik.Broker.Backup;
 /// <summary>Asks for a restore point with all that is acknowledged now, and blocks until the store has it. On any node.</summary>
 internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options)
 {
-    private const int LooksInCheck = 10;
+    private const int PollsInCheck = 10;
 
     private readonly NodePoints _points = backups.Points;
     private readonly TimeProvider _time = backups.Node.Time;
@@ -14,14 +14,14 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
     public string Obstacle => $"the restore point waits for {_points.News.Obstacle?.ToString() ?? "the controller or the store"}";
 
     /// <summary>False if the caller gives up. Below level 7 there is nothing to wait for.</summary>
-    public bool Await(Func<bool> goesOn, CancellationToken cancellation)
+    public bool Await(Func<bool> keepsWaiting, CancellationToken cancellation)
     {
         if (backups.Node.Level < FeatureLevel.Verifiable) return true;
         long requestedAt = _points.Request();
         while (!_points.Published.Covers(requestedAt))
         {
-            if (!goesOn()) return false;
-            replicas.Pause(options.CheckInterval / LooksInCheck, cancellation);
+            if (!keepsWaiting()) return false;
+            replicas.Pause(options.CheckInterval / PollsInCheck, cancellation);
         }
 
         return true;
@@ -32,9 +32,9 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
     {
         long began = _time.GetTimestamp();
         (string Obstacle, long Since) last = (Obstacle, began);
-        return Await(GoesOn, cancellation);
+        return Await(KeepsWaiting, cancellation);
 
-        bool GoesOn()
+        bool KeepsWaiting()
         {
             if (Obstacle != last.Obstacle) last = (Obstacle, _time.GetTimestamp());
             return _time.GetElapsedTime(last.Since) < options.PointPatience && _time.GetElapsedTime(began) < options.UploadPatience;

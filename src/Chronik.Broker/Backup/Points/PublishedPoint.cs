@@ -7,12 +7,15 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>Compares the partitions that a node leads with the newest restore point in which the node took part. Thread-safe.</summary>
+/// <summary>
+/// The newest restore point in which this node took part. It compares the node's partitions with that point, to decide when the next one is
+/// due. Thread-safe.
+/// </summary>
 /// <param name="note">Null if the node has taken part in none. A partition without a note counts as empty at the point.</param>
 internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
 {
     private const int EarlyPointsInInterval = 20;
-    private const int ChecksAhead = 5; // A point comes just before the uploads would come by themselves, or each would come twice.
+    private const int ChecksAhead = 5; // A point causes uploads. It comes just before the regular ones, and so replaces them.
 
     private static readonly PartitionPoint Empty = new(0, 0, 0);
 
@@ -50,7 +53,7 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         {
             PartitionView view = partition.Published;
             bool isBehind = IsBehind(partition, view);
-            hasChanged |= isBehind || (Applies(view) && view.HighWatermark.Value > EndsOf(partition, view)?.End);
+            hasChanged |= isBehind || HasNewRecords(partition, view);
             hasNewcomer |= isBehind && IsNew(partition, view);
         }
 
@@ -70,6 +73,9 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         if (!ends.IsPaused) return ends;
         return view.Config.IsCopied ? Empty : null;
     }
+
+    private bool HasNewRecords(Partition partition, PartitionView view) =>
+        Applies(view) && EndsOf(partition, view) is { } ends && view.HighWatermark.Value > ends.End;
 
     private bool IsBehind(Partition partition, PartitionView view) =>
         Applies(view) && (MayCut(partition, view) || LacksPositions(partition, view));
