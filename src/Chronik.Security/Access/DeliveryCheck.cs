@@ -7,9 +7,9 @@ namespace Chronik.Security;
 internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigResource, string> targets)
 {
     /// <summary>The topics and groups whose targets matter.</summary>
-    public static ConfigResource[] SourcesOf(IEnumerable<AclNeed> needs) => [.. needs.Where(Directs).Select(SourceOf)];
+    public static ConfigResource[] SourcesOf(IEnumerable<AclNeed> needs) => [.. needs.Where(CanCauseDeliveries).Select(SourceOf)];
 
-    /// <summary>The topics whose sources matter.</summary>
+    /// <summary>The topics to be created. A schedule or a group may still name them as its target.</summary>
     public static string[] CreatedBy(IEnumerable<AclNeed> needs) => [.. needs.Where(Creates).Select(need => need.Name)];
 
     /// <summary>The needs, and Write on the targets of their schedules.</summary>
@@ -17,35 +17,43 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
         [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).Select(WriteOnTarget).OfType<AclNeed>())];
 
     /// <summary>Most settings of a group need nothing on its topic for letters, so that permission gets only a note.</summary>
-    public IEnumerable<string> Notes(AclNeed[] needs) => needs.Select(need => (need.Type, WriteOnTarget(need)) switch
-    {
-        (AclResourceType.Topic, { } write) => $"{need.Name} is a schedule, so it also needs Write on its target {write.Name}",
-        (_, { } write) when !check.Decide(write).IsAllowed =>
-            $"sending letters or copies to {write.Name} by errors.deadletterqueue.* is refused: that also needs Write on the topic",
-        (AclResourceType.Group, null) when Directs(need) => $"setting {DeadLetterConfigs.Topic} also needs Write on that topic",
-        _ => null,
-    }).OfType<string>().Distinct();
+    public IEnumerable<string> Notes(AclNeed[] needs) => needs.Select(NoteOn).OfType<string>().Distinct();
 
     /// <summary>Why brokers refuse a need although the ACLs allow it; null if they do not.</summary>
     public string? Obstacle(AclNeed need)
     {
         if (!Creates(need) || !check.Decide(need).IsAllowed) return null;
 
-        // The caller has seen the sources, so the reason may name them.
-        TargetNames names = new(
-            check.Acls, (client, one) => one.Operation == AclOperation.Describe || (check with { Client = client }).Decide(one).IsAllowed);
-        return names.Refusal(check.Client, need.Name, targets.Where(link => link.Value == need.Name).Select(link => link.Key));
+        IEnumerable<ConfigResource> sources = targets.Where(link => link.Value == need.Name).Select(link => link.Key);
+        return new TargetNames(check.Acls, Allows).Refusal(check.Client, need.Name, sources);
+
+        // Describe always counts as allowed: the caller has seen the sources, so the reason may name them.
+        bool Allows(Client client, AclNeed wanted) =>
+            wanted.Operation == AclOperation.Describe || (check with { Client = client }).Decide(wanted).IsAllowed;
     }
 
     private static bool Creates(AclNeed need) => need is { Operation: AclOperation.Create, Type: AclResourceType.Topic };
 
-    private static bool Directs(AclNeed need) =>
+    private static bool CanCauseDeliveries(AclNeed need) =>
         need is { Operation: AclOperation.Write or AclOperation.AlterConfigs, Type: AclResourceType.Topic or AclResourceType.Group };
 
     private static ConfigResource SourceOf(AclNeed need) =>
         new(need.Type == AclResourceType.Topic ? ConfigResourceKind.Topic : ConfigResourceKind.Group, need.Name);
 
-    private AclNeed? WriteOnTarget(AclNeed need) => Directs(need) && targets.TryGetValue(SourceOf(need), out string? target)
+    private string? NoteOn(AclNeed need)
+    {
+        if (WriteOnTarget(need) is not { } write)
+        {
+            bool configuresGroup = need.Type == AclResourceType.Group && CanCauseDeliveries(need);
+            return configuresGroup ? $"setting {DeadLetterConfigs.Topic} also needs Write on that topic" : null;
+        }
+
+        if (need.Type == AclResourceType.Topic) return $"{need.Name} is a schedule, so it also needs Write on its target {write.Name}";
+        if (check.Decide(write).IsAllowed) return null;
+        return $"sending letters or copies to {write.Name} by errors.deadletterqueue.* is refused: that also needs Write on the topic";
+    }
+
+    private AclNeed? WriteOnTarget(AclNeed need) => CanCauseDeliveries(need) && targets.TryGetValue(SourceOf(need), out string? target)
         ? new AclNeed(AclOperation.Write, AclResourceType.Topic, target)
         : null;
 }

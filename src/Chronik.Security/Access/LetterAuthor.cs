@@ -3,8 +3,9 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>
-/// A share group may read any topic later, so no check of its settings can cover its copies. The settings record their author instead, and
-/// a letter gets a copy only while that user may read the record. See docs/decisions/move-permissions.md.
+/// The client that has configured a share group's dead letters, stored as "PRINCIPAL from HOST". The group may read any topic later, so a
+/// check at that time is not enough: a dead letter includes the original record only while this client may read it.
+/// See docs/decisions/move-permissions.md.
 /// </summary>
 internal static class LetterAuthor
 {

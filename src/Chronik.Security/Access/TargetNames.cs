@@ -34,13 +34,19 @@ internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> all
         return $"{name} still sends its records to {topic}. To let them in, {grant}. To keep them out, {removal} first";
     }
 
-    /// <summary>A rule for all names belongs to an operator or a tool, and says nothing about teams.</summary>
-    private IEnumerable<Client> OwnersOf(AclNeed control, Client creator) =>
-        from rule in acls.Select(new AclFilter(control.Type, control.Name, AclPatternType.Match))
-        where rule.Permission == AclPermission.Allow && rule.ResourceName != AclRule.AnyName
-        where rule.Operation == control.Operation || rule.Operation == AclOperation.All
-        let owner = rule.Principal == AclRule.AnyUser ? creator : new Client(Principal.Parse(rule.Principal), rule.Host)
-        where allows(owner, control)
-        from host in acls.Of(owner.Principal.Text, AclResourceType.Topic).Select(own => own.Host).Append(owner.Host).Distinct()
-        select owner with { Host = host };
+    /// <summary>The clients whom an ACL gives control of the source, once for each address that their ACLs on topics name.</summary>
+    private IEnumerable<Client> OwnersOf(AclNeed control, Client creator)
+    {
+        foreach (AclRule rule in acls.Select(new AclFilter(control.Type, control.Name, AclPatternType.Match)))
+        {
+            // A rule for all names belongs to an operator or a tool, and says nothing about teams.
+            if (rule.Permission != AclPermission.Allow || rule.ResourceName == AclRule.AnyName) continue;
+            if (rule.Operation != control.Operation && rule.Operation != AclOperation.All) continue;
+            Client owner = rule.Principal == AclRule.AnyUser ? creator : new Client(Principal.Parse(rule.Principal), rule.Host);
+            if (!allows(owner, control)) continue;
+
+            IEnumerable<string> hosts = acls.Of(owner.Principal.Text, AclResourceType.Topic).Select(topicRule => topicRule.Host);
+            foreach (string host in hosts.Append(owner.Host).Distinct()) yield return owner with { Host = host };
+        }
+    }
 }
