@@ -6,20 +6,29 @@ namespace Chronik.Clients;
 internal static class TerminalText
 {
     /// <summary>For a name, a cell or a line of the log: it cannot begin another row or column, or turn its neighbours around.</summary>
-    public static string Escape(string text) => Escape(text, static (all, at) =>
-        char.IsControl(all[at]) || all[at] is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069'));
+    public static string Escape(string text) => Escape(text, static (all, at) => char.IsControl(all[at]) || ChangesLayout(all[at]));
 
     /// <summary>Tabs and ends of lines stay. A carriage return within a line would overwrite that line.</summary>
     public static string EscapeKeepingLines(string text) => Escape(text, static (all, at) =>
         char.IsControl(all[at]) && all.AsSpan(at) is not (['\t' or '\n', ..] or ['\r', '\n', ..]));
 
-    private static string Escape(string text, Func<string, int, bool> isCommand)
+    /// <summary>Unicode's line and paragraph separators, and its controls for the direction of text.</summary>
+    private static bool ChangesLayout(char character) => character is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
+
+    private static string Escape(string text, Func<string, int, bool> mustEscape)
     {
         StringBuilder? escaped = null;
         for (int i = 0; i < text.Length; i++)
         {
-            if (isCommand(text, i)) (escaped ??= new(text[..i])).Append(EscapeOf(text[i]));
-            else escaped?.Append(text[i]);
+            if (mustEscape(text, i))
+            {
+                escaped ??= new StringBuilder(text[..i]);
+                escaped.Append(EscapeOf(text[i]));
+            }
+            else
+            {
+                escaped?.Append(text[i]);
+            }
         }
 
         return escaped?.ToString() ?? text;

@@ -14,9 +14,9 @@ internal sealed class NodeConsole : IDisposable
     {
         _host = host;
         _samples = new Samples(() => NodeCounters.Of(host.Node, host.GatewayMetrics, host.Storage), TimeProvider.System);
-        ClusterSamples heard = new(TimeProvider.System);
-        View = new ClusterView(host.Node, heard);
-        host.Node.Answers = new NodeReporter(host, this, _samples, heard).AnswerAsync;
+        ClusterSamples clusterSamples = new(TimeProvider.System);
+        View = new ClusterView(host.Node, clusterSamples);
+        host.Node.Answers = new NodeReporter(host, this, _samples, clusterSamples).AnswerAsync;
     }
 
     public ClusterView View { get; }

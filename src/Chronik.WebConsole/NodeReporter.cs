@@ -8,7 +8,7 @@ using Chronik.Model;
 namespace Chronik.WebConsole;
 
 /// <summary>Answers requests of the console about this node. The console may be open on any node.</summary>
-internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
+internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples clusterSamples)
 {
     private const int TransfersMax = 100;
     private const string HttpEndpoint = "HTTP";
@@ -26,7 +26,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
         NodeAnswer answer = request.About switch
         {
             NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
-            NodeRequest.Heard => new NodeAnswer { Heard = heard.Tell() },
+            NodeRequest.Heard => new NodeAnswer { Heard = clusterSamples.Tell() },
             NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
             NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
             NodeRequest.Logs => new NodeAnswer
@@ -69,9 +69,9 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
             Samples = samples.Series.Newest(Math.Max(0, newest)),
             Transfers =
             [
-                .. _node.SnapshotTransfers.Take(TransfersMax).Select(one => new TransferReport(
-                    one.Partition.ToString(), one.Peer.Value, one.IsSending, one.IsWaiting, one.BytesDone, one.BytesTotal,
-                    one.Remaining?.TotalSeconds)),
+                .. _node.SnapshotTransfers.Take(TransfersMax).Select(transfer => new TransferReport(
+                    transfer.Partition.ToString(), transfer.Peer.Value, transfer.IsSending, transfer.IsWaiting,
+                    transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds)),
             ],
         };
     }

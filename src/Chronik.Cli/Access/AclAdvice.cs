@@ -11,6 +11,8 @@ internal static class AclAdvice
     {
         List<string> commands = [];
         AclCheck repaired = check;
+
+        // A deny rule wins over every allow rule, so the advice first deletes each one that applies.
         while (refused.Select(repaired.Decide).FirstOrDefault(IsDenial).Rule is { } denial)
         {
             commands.Add(ShellCommand.About(["acl", "delete"], AclSets.NameOf(denial.Principal), AclArguments.OfDeleting(denial)));

@@ -56,12 +56,12 @@ internal static class AclCheckCommand
         // An obstacle names its own cure, so the advice covers only the refusals by ACLs.
         AclNeed[] refused = [.. verdict.Refused.Where(permission => permission.Obstacle is null).Select(permission => permission.Need)];
         List<string> notes = [.. verdict.Caveats, .. verdict.DeliveryNotes];
-        if (links.Doubt is not null) notes.Add(links.Doubt);
-        if (await UserNames.DoubtAsync(cluster, principal.Name) is { } doubt) notes.Add(doubt);
+        if (links.Warning is not null) notes.Add(links.Warning);
+        if (await UserNames.WarningAsync(cluster, principal.Name) is { } warning) notes.Add(warning);
         if (selection.LacksGroup) notes.Add("a consumer in a group also needs Read on it; --group checks that");
         if (selection.Host is null && verdict.HostsThatDiffer.Length > 0)
             notes.Add($"the answer is different from {string.Join(", ", verdict.HostsThatDiffer)}; --host names the client's address");
-        if (refused.Length > 0) notes.AddRange(Unknowns(settings, check, refused));
+        if (refused.Length > 0) notes.AddRange(HiddenSettingNotes(settings, check, refused));
         AclNearMisses nearMisses = new(rules, client);
         PermissionRow[] rows = [.. verdict.Permissions.Select(permission => RowOf(permission, nearMisses.Of(permission.Need)))];
         string[] advice = [.. AclAdvice.For(principal, selection, refused, check)];
@@ -87,7 +87,7 @@ internal static class AclCheckCommand
             .Select(operation => new AclNeed(operation, target.Type, target.Name));
 
     /// <summary>The settings that could still allow what the rules refuse.</summary>
-    private static IEnumerable<string> Unknowns(AclSettings settings, AclCheck check, AclNeed[] refused)
+    private static IEnumerable<string> HiddenSettingNotes(AclSettings settings, AclCheck check, AclNeed[] refused)
     {
         if (settings.SuperUsers is null)
             yield return $"the broker does not show you {AclSettings.SuperUsersKey}; a super user may do everything";

@@ -48,7 +48,8 @@ internal static class AclCommands
             IReadOnlyList<AclRule> rules = selection.RulesFor(principal, permission);
             await AclChanges.CreateAsync(session.Cluster, rules);
             Show(session, rules);
-            if (await UserNames.DoubtAsync(session.Cluster, AclSets.NameOf(principal)) is { } doubt) session.Note($"warning: {doubt}");
+            if (await UserNames.WarningAsync(session.Cluster, AclSets.NameOf(principal)) is { } warning)
+                session.Note($"warning: {warning}");
         });
         return command;
     }

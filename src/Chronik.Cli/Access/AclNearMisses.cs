@@ -17,14 +17,16 @@ internal sealed class AclNearMisses(IReadOnlyList<AclRule> rules, Client client)
     {
         AclRule[] allows = [.. rules.Where(rule => rule.Permission == AclPermission.Allow && rule.ResourceType == need.Type)];
         AclRule[] own = [.. allows.Where(IsOwn)];
-        AclRule[] elsewhere =
+        AclRule[] wrongResource =
             [.. own.Where(rule => Grants(rule with { ResourceName = AclRule.AnyName, PatternType = AclPatternType.Literal }))];
-        string? similarName = Nearest.To(need.Name, elsewhere.Select(rule => rule.ResourceName));
-        return own.Where(rule => Grants(rule with { Host = AclRule.AnyName }))
-            .Concat(allows.Where(rule => IsOfSimilarUser(rule) && Grants(rule with { Principal = AclRule.AnyUser })))
-            .Concat(elsewhere.Where(rule => rule.ResourceName == similarName))
-            .Concat(own.Where(rule => Grants(rule with { Operation = AclOperation.All })))
-            .Concat(elsewhere).Distinct().Take(NearMissesShown);
+        string? similarName = Nearest.To(need.Name, wrongResource.Select(rule => rule.ResourceName));
+        IEnumerable<AclRule> wrongHost = own.Where(rule => Grants(rule with { Host = AclRule.AnyName }));
+        IEnumerable<AclRule> mistypedUser =
+            allows.Where(rule => IsOfSimilarUser(rule) && Grants(rule with { Principal = AclRule.AnyUser }));
+        IEnumerable<AclRule> mistypedResource = wrongResource.Where(rule => rule.ResourceName == similarName);
+        IEnumerable<AclRule> wrongOperation = own.Where(rule => Grants(rule with { Operation = AclOperation.All }));
+        return wrongHost.Concat(mistypedUser).Concat(mistypedResource).Concat(wrongOperation).Concat(wrongResource)
+            .Distinct().Take(NearMissesShown);
 
         bool Grants(AclRule rule) => OnlyRules.Decide(AclTable.Empty.Add(rule), client, need.Operation, need.Type, need.Name).IsAllowed;
     }

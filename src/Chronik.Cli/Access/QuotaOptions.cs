@@ -26,7 +26,7 @@ internal sealed class QuotaOptions
     public QuotaEntity Read(Session session)
     {
         QuotaEntity entity = new(_user.Read(session), _client.Read(session), _ip.Read(session));
-        bool namesClients = (entity.User ?? entity.ClientId) is not null;
+        bool namesClients = entity.User is not null || entity.ClientId is not null;
         if (!namesClients && entity.Address is null)
             throw Usage("a quota needs --user, --client, --ip, --default-user, --default-client or --default-ip");
         if (namesClients && entity.Address is not null) throw Usage("the quota of an IP address cannot name a user or a client");

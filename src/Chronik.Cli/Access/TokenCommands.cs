@@ -48,7 +48,8 @@ internal static class TokenCommands
 
     private static Command Renew(Runner run)
     {
-        (Argument<string?> id, Option<string> file) = (Id(), HmacFile());
+        Argument<string?> id = Id();
+        Option<string> file = HmacFile();
         Option<string> period = Duration("--for", "How long the token works from now on, such as 12h (the broker's limit)");
         Command command = new("renew", "Lets a token work longer") { id, file, period };
         run.Set(command, async session =>
@@ -62,7 +63,8 @@ internal static class TokenCommands
 
     private static Command Expire(Runner run)
     {
-        (Argument<string?> id, Option<string> file) = (Id(), HmacFile());
+        Argument<string?> id = Id();
+        Option<string> file = HmacFile();
         Option<string> period = Duration("--in", "How long the token still works, such as 10m (not at all)");
         Command command = new("expire", "Ends a token") { id, file, period, run.Yes };
         run.Set(command, async session =>

@@ -13,12 +13,12 @@ internal static class UserNames
         AclSets.NameOf(user) is { Length: > 0 } name ? name : throw new CommandException("the user's name is empty", ExitCodes.Usage);
 
     /// <summary>A warning if the name looks misspelled, or null. Users with certificates or OAuth need no password.</summary>
-    public static async Task<string?> DoubtAsync(KafkaCluster cluster, string name)
+    public static async Task<string?> WarningAsync(KafkaCluster cluster, string name)
     {
         if (name == AclRule.AnyName) return null;
         string[] known = await KnownAsync(cluster);
         if (known.Contains(name)) return null;
-        string? similar = Array.Find(known, one => one.Equals(name, StringComparison.OrdinalIgnoreCase)) ?? Nearest.To(name, known);
+        string? similar = Array.Find(known, user => user.Equals(name, StringComparison.OrdinalIgnoreCase)) ?? Nearest.To(name, known);
         return similar is null ? null : $"there is no user {name} with a password; did you mean {similar}?";
     }
 

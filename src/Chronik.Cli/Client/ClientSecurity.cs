@@ -16,7 +16,7 @@ internal sealed class ClientSecurity : IDisposable
     public const string Description = "A Kafka client's settings: security.protocol, sasl.jaas.config and others";
 
     private readonly ClientProperties _properties;
-    private readonly SslStreamCertificateContext? _own;
+    private readonly SslStreamCertificateContext? _clientCertificate;
     private readonly TrustStore? _trusted;
     private readonly ClientTlsKeys? _keys;
     private readonly X509Certificate2Collection _keyStore = [];
@@ -38,7 +38,7 @@ internal sealed class ClientSecurity : IDisposable
         (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(
             keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), SkipIn("keystore", warn));
         _keyStore = [own, .. chain];
-        _own = SslStreamCertificateContext.Create(own, chain, offline: true);
+        _clientCertificate = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
 
     /// <summary>The login; null when there is none.</summary>
@@ -88,7 +88,7 @@ internal sealed class ClientSecurity : IDisposable
     /// <summary>How to connect to a host with TLS. A refused certificate ends the handshake with an exception that says why.</summary>
     public SslClientAuthenticationOptions TlsFor(string host)
     {
-        ClientTls tls = new(_trusted, _own, "ssl.truststore.location")
+        ClientTls tls = new(_trusted, _clientCertificate, "ssl.truststore.location")
         {
             ChecksHost = _keys!.ChecksHost,
             AdviceForHost = $"Use a name that it has; an empty {ClientTlsKeys.HostCheck} turns this check off.",
@@ -139,7 +139,9 @@ internal sealed class ClientSecurity : IDisposable
         return reader.ReadToEnd();
     }
 
-    private byte[]? PemOf(string textKey, string fileKey) => _properties.Find(textKey) is { } text ? Encoding.UTF8.GetBytes(text)
-        : _properties.Find(fileKey) is { } file ? File.ReadAllBytes(Path.Combine(_folder, file))
-        : null;
+    private byte[]? PemOf(string textKey, string fileKey)
+    {
+        if (_properties.Find(textKey) is { } text) return Encoding.UTF8.GetBytes(text);
+        return _properties.Find(fileKey) is { } file ? File.ReadAllBytes(Path.Combine(_folder, file)) : null;
+    }
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Chronik.Cli;
 
-/// <summary>On Linux, .NET needs OpenSSL even for a hash. Without it, .NET aborts the process, so the program must look first.</summary>
+/// <summary>Checks that OpenSSL is installed. On Linux, .NET needs it even for a hash, and aborts the process without it.</summary>
 internal static class OpenSsl
 {
     private const string Advice =
@@ -21,7 +21,10 @@ internal static class OpenSsl
         if (Problem is { } problem) throw new CommandException(problem);
     }
 
-    internal static string? Find(Func<string, bool> loads) =>
-        Versions.Prepend(Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE"))
-            .Any(version => version is not null && loads($"libssl.so.{version}")) ? null : Advice;
+    internal static string? Find(Func<string, bool> loads)
+    {
+        IEnumerable<string?> versions = Versions.Prepend(Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE"));
+        bool isInstalled = versions.Any(version => version is not null && loads($"libssl.so.{version}"));
+        return isInstalled ? null : Advice;
+    }
 }

@@ -15,9 +15,9 @@ internal static class BackupText
             yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores, status.Partitions.Leaderless)}";
         if (status.Backup is not { } backup) yield break;
         bool lacksLeaders = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
-        string doubt = "";
-        if (lacksLeaders) doubt = "; some partitions have no leader that answers";
-        else if (backup.UnknownPartitions > 0) doubt = $"; the state of {Words.Count(backup.UnknownPartitions, "partition")} is unknown";
+        string caveat = "";
+        if (lacksLeaders) caveat = "; some partitions have no leader that answers";
+        else if (backup.UnknownPartitions > 0) caveat = $"; the state of {Words.Count(backup.UnknownPartitions, "partition")} is unknown";
         string age = backup switch
         {
             { PendingBytes: > 0, LostObjects: 0, HasUnknownAge: false } => $"is {Math.Max(1, Math.Ceiling(backup.SecondsBehind))} s behind",
@@ -27,7 +27,7 @@ internal static class BackupText
             { State: BackupState.UpToDate } when !lacksLeaders => "is up to date",
             _ => "may be behind",
         };
-        yield return $"backup: {backup.Store} {age}{doubt}";
+        yield return $"backup: {backup.Store} {age}{caveat}";
         if (Restorable(backup.RestorableTo, backup.HeldBackBy) is { } point) yield return $"backup: {point}";
         foreach (string warning in backup.Warnings ?? []) yield return $"backup: {warning}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
@@ -42,17 +42,20 @@ internal static class BackupText
     {
         long bytes = restores.Sum(topic => topic.BytesLeft);
         string bound = restores.Sum(topic => topic.Measured) < waiting ? "at least " : "";
-        string problem = restores.FirstOrDefault(topic => topic.Problem is not null) is { } one ? $"; {one.Topic}: {one.Problem}" : "";
+        RestoreStatus? failing = restores.FirstOrDefault(topic => topic.Problem is not null);
+        string problem = failing is null ? "" : $"; {failing.Topic}: {failing.Problem}";
         return (bytes > 0 ? $", {bound}{ClusterText.Size(bytes)} left" : "") + problem;
     }
 
-    public static string OfCluster(RestoreAnswer answer, bool isLatest) => answer is { Topics.Count: 0, Notes.Count: > 0 }
-        ? string.Join('\n', answer.Notes)
-        : $"The object store has these topics of the cluster {answer.ClusterId}:\n\n"
-            + $"{string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"))}\n"
-            + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
-            + $"{Point(answer, isLatest)}\n{(answer.RestoredTo is null ? "Later" : "Uncopied")} records are lost. "
-            + "Transactions that were still open are aborted.";
+    public static string OfCluster(RestoreAnswer answer, bool isLatest)
+    {
+        if (answer is { Topics.Count: 0, Notes.Count: > 0 }) return string.Join('\n', answer.Notes);
+        string topics = string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"));
+        string notes = string.Concat(answer.Notes?.Select(note => note + "\n") ?? []);
+        string lost = answer.RestoredTo is null ? "Later" : "Uncopied";
+        return $"The object store has these topics of the cluster {answer.ClusterId}:\n\n{topics}\n{notes}"
+            + $"{RestorePointText(answer, isLatest)}\n{lost} records are lost. Transactions that were still open are aborted.";
+    }
 
     public static string OfTopic(RestoreAnswer answer, bool isDry) =>
         string.Join('\n', [$"{(isDry ? "would create" : "creating")} {Line(answer.Topics[0])}", .. answer.Notes ?? []]);
@@ -108,7 +111,7 @@ internal static class BackupText
         return $"restorable to {Utc(known)}{(heldBackBy is null ? "" : $"; the next restore point waits for {heldBackBy}")}";
     }
 
-    private static string Point(RestoreAnswer answer, bool isLatest)
+    private static string RestorePointText(RestoreAnswer answer, bool isLatest)
     {
         if (answer.RestoredTo is not { } time)
         {

@@ -113,9 +113,9 @@ internal sealed class ClusterClient : IDisposable
         HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null,
         Func<T, Task>? eachLine = null, bool takesConflict = false)
     {
-        TimeSpan most = timeout ?? RequestTimeout;
+        TimeSpan timeLimit = timeout ?? RequestTimeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(most);
+        limit.CancelAfter(timeLimit);
         string body;
         bool isGranted;
         bool isUnavailable;
@@ -136,9 +136,12 @@ internal sealed class ClusterClient : IDisposable
         catch (Exception e) when (e is HttpRequestException or HttpIOException or OperationCanceledException)
         {
             stop.ThrowIfCancellationRequested();
-            string reason = e is not OperationCanceledException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
-                : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
-                : $"no connection within {HttpClients.ConnectTimeout.TotalSeconds} s";
+            string reason = e switch
+            {
+                OperationCanceledException when limit.IsCancellationRequested => $"no answer within {timeLimit.TotalSeconds:0} s",
+                OperationCanceledException => $"no connection within {HttpClients.ConnectTimeout.TotalSeconds} s",
+                _ => e.GetBaseException().Message.ReplaceLineEndings(" "),
+            };
             Uri node = _http.BaseAddress!;
             bool isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
             string advice = isClosed && node.Scheme == Uri.UriSchemeHttp ? $"; if it has TLS, use --http https://{node.Authority}" : "";
@@ -160,10 +163,11 @@ internal sealed class ClusterClient : IDisposable
         {
             using StreamReader reader = new(await response.Content.ReadAsStreamAsync(limit.Token));
             string last = "";
-            for (; await reader.ReadLineAsync(limit.Token) is { } line; last = line)
+            while (await reader.ReadLineAsync(limit.Token) is { } line)
             {
                 await eachLine!(JsonSerializer.Deserialize(line, type)!);
-                limit.CancelAfter(most);
+                limit.CancelAfter(timeLimit);
+                last = line;
             }
 
             return last;

@@ -8,8 +8,8 @@ namespace Chronik.Cli;
 internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 {
     private const string DefaultHttp = "127.0.0.1:9644";
-    private const string Waits = "--wait";
-    private const string LeavesAtOnce = "--no-wait";
+    private const string WaitFlag = "--wait";
+    private const string NoWaitFlag = "--no-wait";
 
     private readonly Option<string> _http = new("--http")
     {
@@ -17,9 +17,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         HelpName = "HOST:PORT",
     };
 
-    private readonly Option<bool> _leaves = new(LeavesAtOnce) { Description = "Return at once; the operation continues" };
+    private readonly Option<bool> _noWait = new(NoWaitFlag) { Description = "Return at once; the operation continues" };
 
-    private readonly Option<bool> _waits = new(Waits) { Description = "Wait until it is done; the default, except for add and can-stop" };
+    private readonly Option<bool> _wait = new(WaitFlag) { Description = "Wait until it is done; the default, except for add and can-stop" };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
@@ -54,7 +54,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         Arity = ArgumentArity.ExactlyOne,
     };
 
-    private readonly Argument<int?> _next = new("N")
+    private readonly Argument<int?> _newNode = new("N")
     {
         Description = "The id of the new broker (the next one)",
         CustomParser = ReadId,
@@ -62,11 +62,11 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     };
 
     /// <summary>The options of the commands that use HTTP. They may stand before or after the verb.</summary>
-    private Option[] HttpOptions => [_http, _leaves, _waits, _timeout];
+    private Option[] HttpOptions => [_http, _noWait, _wait, _timeout];
 
     public Option DryRun => _dry;
 
-    public Option NoWait => _leaves;
+    public Option NoWait => _noWait;
 
     public Option Timeout => _timeout;
 
@@ -94,7 +94,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         Verb("can-stop", "Ends with 0 if all partitions work without a broker, else with 3; --wait asks until they do",
             run => run.CanStopAsync(), _node),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
-            run => run.AddAsync(), _next),
+            run => run.AddAsync(), _newNode),
         Verb("drain", "Moves all leaders and replicas of a broker to others; it gets no new ones",
             run => run.EmptyAsync(), _node, _cancel),
         Verb("remove", "Drains a broker, removes it from the cluster and stops it; also replaces a dead broker's replicas",
@@ -151,7 +151,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         {
             // The commands below "topic" have its --timeout.
             double seconds = parsed.GetValue(parsed.GetResult(common.Timeout) is { Implicit: false } ? common.Timeout : _timeout);
-            string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is Waits or LeavesAtOnce);
+            string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is WaitFlag or NoWaitFlag);
+            bool waitsByDefault = name is not ("add" or "can-stop");
             using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
             try
             {
@@ -159,11 +160,11 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
                 ClusterRun run = new(client, terminal.Text, terminal.Errors, stop)
                 {
                     Verb = name,
-                    Node = parsed.GetValue(_node) ?? parsed.GetValue(_next),
+                    Node = parsed.GetValue(_node) ?? parsed.GetValue(_newNode),
                     IsDry = parsed.GetValue(_dry),
                     Cancels = parsed.GetValue(_cancel),
                     IsJson = parsed.GetValue(common.Json),
-                    Waits = wait is null ? name is not ("add" or "can-stop") : wait == Waits,
+                    Waits = wait is null ? waitsByDefault : wait == WaitFlag,
                     Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
                 };
                 return await action(run, parsed);

@@ -35,9 +35,9 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         ClusterStatus status = await client.StatusAsync(stop);
         FailureReport failures =
             status.Level < FeatureLevel.RecordAware ? new([], [], More: 0, IsIncomplete: false) : await client.FailuresAsync(stop);
-        JsonNode both = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
-        both["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
-        await ShowAsync(both, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status) + FailureText.Of(failures));
+        JsonNode json = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
+        json["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
+        await ShowAsync(json, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status) + FailureText.Of(failures));
 
         // Scripts wait for the exit code 0 to know that there is a controller, so failed records do not change it.
         return status.Problem is null ? ExitCodes.Done : throw new CommandException(status.Problem);
@@ -68,18 +68,20 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     {
         long began = TimeProvider.System.GetTimestamp();
         StopAnswer answer = await AskToStopAsync();
-        string? said = null;
-        while (!answer.Ok && Waits && !(TimeProvider.System.GetElapsedTime(began) >= Timeout))
+        string? lastPrinted = null;
+        while (!answer.Ok && Waits && !HasTimedOut())
         {
             string text = RiskText.Of(answer);
-            if (text != said) await errors.WriteLineAsync(text);
-            said = text;
+            if (text != lastPrinted) await errors.WriteLineAsync(text);
+            lastPrinted = text;
             await Task.Delay(Following.Interval, stop);
             answer = await AskToStopAsync();
         }
 
         await ShowAsync(answer, ClusterJson.Default.StopAnswer, RiskText.Of);
         return answer.Ok ? ExitCodes.Done : ExitCodes.NotDone;
+
+        bool HasTimedOut() => Timeout is { } timeout && TimeProvider.System.GetElapsedTime(began) >= timeout;
     }
 
     /// <param name="topic">Null for all.</param>

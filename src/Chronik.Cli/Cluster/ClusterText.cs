@@ -14,7 +14,7 @@ internal static class ClusterText
     {
         StringBuilder text = new();
         PartitionCounts count = status.Partitions;
-        string controller = Or(status.Controller.IsSome, status.Controller.ToString(), "none");
+        string controller = status.Controller.IsSome ? status.Controller.ToString() : "none";
         text.AppendLine(CultureInfo.InvariantCulture, $"cluster {status.ClusterId}, level {status.Level}, controller {controller}");
         text.AppendLine(
             CultureInfo.InvariantCulture,
@@ -24,7 +24,11 @@ internal static class ClusterText
         if (status.Quorum is { } quorum)
         {
             IEnumerable<string> members = quorum.Members.Select(member =>
-                $"{member.Node}{Or(member.IsVoter, string.Empty, " (listens)")}{Or(member.Lag > 0, $" lacks {member.Lag}", string.Empty)}");
+            {
+                string role = member.IsVoter ? string.Empty : " (listens)";
+                string lag = member.Lag > 0 ? $" lacks {member.Lag}" : string.Empty;
+                return $"{member.Node}{role}{lag}";
+            });
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"metadata: led by {quorum.Leader} in epoch {quorum.Epoch}, members {string.Join(", ", members)}");
@@ -45,7 +49,7 @@ internal static class ClusterText
         foreach (NodeStatus node in status.Nodes)
         {
             if (node.DiskProblem is { } problem) text.AppendLine(CultureInfo.InvariantCulture, $"node {node.Id}: {problem}");
-            if (node.Standby is { } standby) text.AppendLine($"standby {node.Id} {Copy(standby)}");
+            if (node.Standby is { } standby) text.AppendLine($"standby {node.Id} {ProgressOf(standby)}");
         }
 
         foreach (MoveStatus move in status.Moves)
@@ -68,7 +72,8 @@ internal static class ClusterText
         }
 
         IEnumerable<PartitionTrouble> worstFirst =
-            status.UnderReplicated.OrderBy(one => one.Leader.IsSome).ThenBy(one => TopicNames.IsInternal(one.Topic));
+            status.UnderReplicated.OrderBy(partition => partition.Leader.IsSome)
+                .ThenBy(partition => TopicNames.IsInternal(partition.Topic));
         foreach (PartitionTrouble trouble in worstFirst.Take(TroublesShown))
         {
             text.AppendLine(
@@ -107,7 +112,7 @@ internal static class ClusterText
         _ => string.Create(CultureInfo.InvariantCulture, $", about {seconds / 3600:0.0} h"),
     };
 
-    private static string Copy(StandbyStatus standby)
+    private static string ProgressOf(StandbyStatus standby)
     {
         string missing = standby.RecordsBehind > 0 ? $"; {standby.RecordsBehind} records are missing" : string.Empty;
         return standby.SecondsBehind is { } seconds
@@ -119,7 +124,7 @@ internal static class ClusterText
     [
         node.Id.ToString(),
         node.State + (node.Stuck > 0 ? $" ({node.Stuck} stuck)" : string.Empty),
-        node.DataCenter is null || node.Rack is null ? node.DataCenter ?? node.Rack ?? "-" : $"{node.DataCenter}/{node.Rack}",
+        LocationOf(node),
         Number(node.Leaders),
         Number(node.PreferredLeaders),
         Number(node.Replicas),
@@ -129,7 +134,11 @@ internal static class ClusterText
         node.Kafka,
     ];
 
-    private static string Or(bool condition, string yes, string no) => condition ? yes : no;
+    private static string LocationOf(NodeStatus node)
+    {
+        if (node.DataCenter is not null && node.Rack is not null) return $"{node.DataCenter}/{node.Rack}";
+        return node.DataCenter ?? node.Rack ?? "-";
+    }
 
     private static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -20,7 +20,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     {
         int? all = null;
         bool wasEmpty = false;
-        return FollowAsync(Step, Silent);
+        return FollowAsync(Step, WhenUnanswered);
 
         Step Step(ClusterStatus status)
         {
@@ -38,14 +38,14 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
             wasEmpty = broker is { Replicas: 0, Leaders: 0 };
             if (wasEmpty)
             {
-                return removes
-                    ? new(null, $"broker {node} is empty, and is being removed")
-                    : new(ExitCodes.Done, broker.State == "standby"
-                        ? $"broker {node} is a standby: it leads nothing and has no vote; status shows how far its copy is"
-                        : $"broker {node} is empty: it has no replicas and leads nothing");
+                if (removes) return new(null, $"broker {node} is empty, and is being removed");
+                return new(ExitCodes.Done, broker.State == "standby"
+                    ? $"broker {node} is a standby: it leads nothing and has no vote; status shows how far its copy is"
+                    : $"broker {node} is empty: it has no replicas and leads nothing");
             }
 
-            if (broker.Stuck > 0 && broker.Replicas == broker.Stuck && broker.Leaders == 0 && status.Moves.Count == 0)
+            bool hasOnlyStuckReplicas = broker.Stuck > 0 && broker.Replicas == broker.Stuck;
+            if (hasOnlyStuckReplicas && broker.Leaders == 0 && status.Moves.Count == 0)
             {
                 return new(
                     ExitCodes.NotDone,
@@ -62,7 +62,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         }
 
         // The operator may remove the very broker that answers this command. When it is done, that broker stops, and nothing answers.
-        Step? Silent(ClusterStatus last) => removes && wasEmpty && last.AnsweredBy.Value == node
+        Step? WhenUnanswered(ClusterStatus last) => removes && wasEmpty && last.AnsweredBy.Value == node
             ? new(ExitCodes.Done, $"broker {node} is removed: it was empty, and has stopped")
             : null;
     }
@@ -104,7 +104,8 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     /// <summary>Follows until every restored partition has a leader.</summary>
     public Task<int> RestoreAsync() => FollowAsync(status =>
     {
-        (int all, int leaderless) = (status.Partitions.All, status.Partitions.Leaderless);
+        int all = status.Partitions.All;
+        int leaderless = status.Partitions.Leaderless;
         return leaderless == 0
             ? new(ExitCodes.Done, "all partitions are restored and serve clients")
             : Restoring($"{all - leaderless} of {all} partitions are restored", status.Restores ?? [], leaderless);
@@ -129,7 +130,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     }
 
     private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores, int waiting) =>
-        new(null, text + BackupText.Left(restores, waiting), IsSaidOnce: restores.Any(restore => restore.Problem is not null));
+        new(null, text + BackupText.Left(restores, waiting), IsPrintedOnce: restores.Any(restore => restore.Problem is not null));
 
     private static Step BalanceStep(ClusterStatus status)
     {
@@ -170,36 +171,37 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     {
         if (!run.Waits) return ExitCodes.Done;
         long began = TimeProvider.System.GetTimestamp();
-        long answered = began;
+        long lastAnswerAt = began;
         ClusterStatus? last = null;
-        Step? said = null;
+        Step? previous = null;
         try
         {
             while (true)
             {
-                Step now;
+                Step current;
                 try
                 {
                     TimeSpan? left = run.Timeout - TimeProvider.System.GetElapsedTime(began);
                     ClusterStatus status = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
-                    answered = TimeProvider.System.GetTimestamp();
+                    lastAnswerAt = TimeProvider.System.GetTimestamp();
                     // A starting node's status lacks brokers and partitions, which would look like finished work.
                     bool isStarting = status.IsStarting || status.Nodes.Count == 0;
                     if (isStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
                     last = status;
-                    now = step(last);
+                    current = step(last);
                 }
-                catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(answered) < SilenceTimeout)
+                catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(lastAnswerAt) < SilenceTimeout)
                 {
-                    now = (last is null ? null : silent?.Invoke(last)) ?? new(null, e.Message);
+                    Step? conclusion = last is null ? null : silent?.Invoke(last);
+                    current = conclusion ?? new(null, e.Message);
                 }
 
-                if (!now.IsSaidOnce || now != said) await SayAsync(now);
-                said = now;
-                if (now.ExitCode is { } code) return code;
+                if (!current.IsPrintedOnce || current != previous) await PrintAsync(current);
+                previous = current;
+                if (current.ExitCode is { } code) return code;
                 if (run.Timeout is { } timeout && TimeProvider.System.GetElapsedTime(began) >= timeout)
                 {
-                    await SayAsync(new(ExitCodes.NotDone, $"not done in {timeout.TotalSeconds} s; {GoesOn}"));
+                    await PrintAsync(new(ExitCodes.NotDone, $"not done in {timeout.TotalSeconds} s; {ContinuationHint}"));
                     return ExitCodes.NotDone;
                 }
 
@@ -208,12 +210,12 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         }
         catch (OperationCanceledException)
         {
-            await SayAsync(new(ExitCodes.Interrupted, GoesOn));
+            await PrintAsync(new(ExitCodes.Interrupted, ContinuationHint));
             return ExitCodes.Interrupted;
         }
     }
 
-    private string GoesOn => run.Verb switch
+    private string ContinuationHint => run.Verb switch
     {
         "add" => "the node can still join",
         BackupCommands.TopicRestore => "it continues; chronik cluster status shows it, and deleting the new topic cancels it",
@@ -222,9 +224,9 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         var verb => $"it continues; chronik cluster {verb}{(run.Node is { } node ? $" {node}" : string.Empty)} --cancel cancels it",
     };
 
-    private Task SayAsync(Step step) => run.ShowAsync(
+    private Task PrintAsync(Step step) => run.ShowAsync(
         new FollowLine(step.ExitCode is not null, step.ExitCode, step.Text), Json.Default.FollowLine, line => line.Message);
 
     /// <param name="ExitCode">Null while the operation continues.</param>
-    private sealed record Step(int? ExitCode, string Text, bool IsSaidOnce = false);
+    private sealed record Step(int? ExitCode, string Text, bool IsPrintedOnce = false);
 }

@@ -12,7 +12,9 @@ internal sealed class CommonOptions(Terminal terminal)
     public const string DefaultBrokers = "127.0.0.1:9092";
     private const double DefaultTimeout = 30;
 
-    private (ParseResult? Parsed, Profile? Profile, bool HasYielded) _chosen;
+    private ParseResult? _profileReadFor;
+    private Profile? _profile;
+    private bool _mustReportSkippedProfile;
 
     public ProfileStore Profiles { get; } = new(terminal.Variables);
 
@@ -56,10 +58,11 @@ internal sealed class CommonOptions(Terminal terminal)
     public Profile? ProfileOf(ParseResult parsed)
     {
         // A command reads its profile once. Otherwise another `profile use` could pair one profile's address with another's login.
-        if (_chosen.Parsed == parsed) return _chosen.Profile;
-        Profile? profile = Choose(parsed, out bool hasYielded);
-        _chosen = (parsed, profile, hasYielded);
-        return profile;
+        if (_profileReadFor == parsed) return _profile;
+        _profile = Choose(parsed, out bool skipsLocalProfile);
+        _profileReadFor = parsed;
+        _mustReportSkippedProfile = skipsLocalProfile;
+        return _profile;
     }
 
     /// <summary>Null if nothing names brokers.</summary>
@@ -79,8 +82,8 @@ internal sealed class CommonOptions(Terminal terminal)
     public ClientSecurity? SecurityOf(ParseResult parsed, TextWriter warnings)
     {
         Profile? profile = ProfileOf(parsed);
-        if (_chosen.HasYielded) warnings.WriteLine($"chronik: note: {LocalProfile.HasYielded}");
-        _chosen.HasYielded = false; // Once is enough.
+        if (_mustReportSkippedProfile) warnings.WriteLine($"chronik: note: {LocalProfile.HasYielded}");
+        _mustReportSkippedProfile = false; // Once is enough.
         if (parsed.GetValue(Config) is not { } file) return profile is null ? null : ClientSecurity.Of(profile, warnings);
         try
         {
@@ -106,17 +109,17 @@ internal sealed class CommonOptions(Terminal terminal)
         return 0;
     }
 
-    private Profile? Choose(ParseResult parsed, out bool hasYielded)
+    private Profile? Choose(ParseResult parsed, out bool skipsLocalProfile)
     {
-        hasYielded = false;
+        skipsLocalProfile = false;
         if (parsed.GetValue(ProfileName) is { } given) return Profiles.Get(given);
         bool namesHttp = parsed.Tokens.Any(token => token is { Type: TokenType.Option, Value: "--http" });
         if (namesHttp || (parsed.GetValue(Brokers) ?? Variable(BrokersVariable)) is not null) return null;
         if (Variable(ProfileVariable) is { } named) return Profiles.Get(named);
         if (Profiles.Selection is not { } selection) return null;
         Profile selected = Profiles.Get(selection.Name);
-        hasYielded = new LocalProfile(Profiles, LocalProfile.IsListening).Yields(selection, selected);
-        return hasYielded ? null : selected;
+        skipsLocalProfile = new LocalProfile(Profiles, LocalProfile.IsListening).Yields(selection, selected);
+        return skipsLocalProfile ? null : selected;
     }
 
     // An empty variable names no cluster, and the command fails. It must not go to the selected one by a script's mistake.

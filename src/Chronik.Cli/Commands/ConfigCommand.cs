@@ -8,7 +8,7 @@ namespace Chronik.Cli;
 /// <summary><c>chronik topic config</c>, <c>group config</c> and <c>cluster config</c>: show and change settings.</summary>
 internal static class ConfigCommand
 {
-    private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PropagationTimeout = TimeSpan.FromSeconds(1);
 
     public static Command Create(Runner run)
     {
@@ -96,7 +96,7 @@ internal static class ConfigCommand
         while (true)
         {
             SettingRow[] rows = [.. (await ReadAsync(session, owner)).Where(row => wanted.Exists(one => one.Name == row.Name))];
-            if (rows.All(IsNew) || Stopwatch.GetElapsedTime(changed) > SpreadTimeout) return rows;
+            if (rows.All(IsNew) || Stopwatch.GetElapsedTime(changed) > PropagationTimeout) return rows;
             await Task.Delay(RetryTimeout.Backoff, session.Stop);
         }
 

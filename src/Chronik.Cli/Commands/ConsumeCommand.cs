@@ -51,9 +51,9 @@ internal sealed class ConsumeCommand(Runner run)
         string[] topics = [.. session.Get(_topics).Distinct()];
         Position? position = session.Get(_from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
-        long most = session.Get(_count) ?? long.MaxValue;
+        long maxRecords = session.Get(_count) ?? long.MaxValue;
         using SchemaLookup schemas = new(session, _registry);
-        RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: topics.Length > 1, most);
+        RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: topics.Length > 1, maxRecords);
         if (_share.GroupOf(session, topics, [_from, _group, _partitions, _print.Filter]) is { } shareGroup)
         {
             await new ShareReading(session, topics[0], output, _share.AnswerOf(session))
@@ -62,7 +62,8 @@ internal sealed class ConsumeCommand(Runner run)
         }
 
         bool isOfAllPartitions = session.Get(_group) is null && session.Get(_partitions) is null or [];
-        Reading reading = new(output, position, session.Get(_follow) || position == Position.End, session.Get(_group), isOfAllPartitions);
+        ReadOptions reading =
+            new(output, position, session.Get(_follow) || position == Position.End, session.Get(_group), isOfAllPartitions);
 
         // A mistake in the last topic must not show only after the first one is printed and committed.
         List<Source> sources = [];
@@ -74,7 +75,7 @@ internal sealed class ConsumeCommand(Runner run)
         output.Explain(hasReadAll: isWhole && !session.Stop.IsCancellationRequested);
     }
 
-    private async Task<int[]> ChooseAsync(Session session, string topic, Reading reading)
+    private async Task<int[]> ChooseAsync(Session session, string topic, ReadOptions reading)
     {
         MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(topic);
         int[] wanted = described.Choose(session.Get(_partitions));
@@ -85,26 +86,26 @@ internal sealed class ConsumeCommand(Runner run)
     }
 
     /// <summary>Each topic has its own connections, and its own member in a group. A failure or the last record ends all of them.</summary>
-    private static async Task ReadTogetherAsync(Session session, List<Source> sources, Reading reading)
+    private static async Task ReadTogetherAsync(Session session, List<Source> sources, ReadOptions reading)
     {
-        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(session.Stop);
+        using CancellationTokenSource stopAll = CancellationTokenSource.CreateLinkedTokenSource(session.Stop);
         await Task.WhenAll(sources.Select(async source =>
         {
             bool mayOthersGoOn = false;
             try
             {
-                using Session own = session.Fork(over.Token);
+                using Session own = session.Fork(stopAll.Token);
                 await ReadInTurnAsync(own, [source], reading);
                 mayOthersGoOn = !reading.Output.HasEnough;
             }
             finally
             {
-                if (!mayOthersGoOn) await over.CancelAsync();
+                if (!mayOthersGoOn) await stopAll.CancelAsync();
             }
         }));
     }
 
-    private static async Task ReadInTurnAsync(Session session, List<Source> sources, Reading reading)
+    private static async Task ReadInTurnAsync(Session session, List<Source> sources, ReadOptions reading)
     {
         try
         {
@@ -116,7 +117,7 @@ internal sealed class ConsumeCommand(Runner run)
         }
     }
 
-    private static async Task ReadAsync(Session session, Source source, Reading reading)
+    private static async Task ReadAsync(Session session, Source source, ReadOptions reading)
     {
         (string topic, int[] partitions) = source;
         Consumer consumer = new(session.Cluster, topic, reading.Output) { ReadsAllPartitions = reading.IsOfAllPartitions };
@@ -133,5 +134,5 @@ internal sealed class ConsumeCommand(Runner run)
     private sealed record Source(string Topic, int[] Partitions);
 
     /// <summary>The choices that hold for all topics.</summary>
-    private sealed record Reading(RecordOutput Output, Position? Position, bool IsEndless, string? Group, bool IsOfAllPartitions);
+    private sealed record ReadOptions(RecordOutput Output, Position? Position, bool IsEndless, string? Group, bool IsOfAllPartitions);
 }

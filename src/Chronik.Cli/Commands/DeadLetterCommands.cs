@@ -59,11 +59,13 @@ internal sealed class DeadLetterCommands(Runner run)
         OpenSsl.Require();
         LetterChoice choice = new(await RangeAsync(session), session.Get(_group), includesHandled);
         LetterMarks marks = await LetterMarks.ReadAsync(session.Cluster, choice.Topic);
-        if (marks.Doubt is { } doubt) session.Note(doubt);
-        (bool hasRecords, bool hasLetters) = (false, !marks.IsEmpty);
+        if (marks.Warning is { } warning) session.Note(warning);
+        bool hasRecords = false;
+        bool hasLetters = !marks.IsEmpty;
         await foreach (DeadLetter letter in choice.ReadAsync(session.Cluster, marks))
         {
-            (hasRecords, hasLetters) = (true, hasLetters || letter.Origin is not null);
+            hasRecords = true;
+            hasLetters = hasLetters || letter.Origin is not null;
             yield return letter;
         }
 
@@ -107,15 +109,16 @@ internal sealed class DeadLetterCommands(Runner run)
     private Task ResendAsync(Session session)
     {
         ResendOptions options = new(session.Get(_trust) ?? [], session.Get(_overwrite), session.Get(_dismiss));
-        return HandleAsync(session, ("Send", "Would send", "Sent"), (choice, isDry) =>
+        return HandleAsync(session, new Wording("Send", "Would send", "Sent"), (choice, isDry) =>
             LetterResend.RunAsync(session.Cluster, choice with { IncludesHandled = session.Get(_again) }, options, isDry));
     }
 
     private Task DismissAsync(Session session) => HandleAsync(
-        session, ("Dismiss", "Would dismiss", "Dismissed"), (choice, isDry) => LetterDismissal.RunAsync(session.Cluster, choice, isDry));
+        session, new Wording("Dismiss", "Would dismiss", "Dismissed"),
+        (choice, isDry) => LetterDismissal.RunAsync(session.Cluster, choice, isDry));
 
-    private async Task HandleAsync(
-        Session session, (string Ask, string Dry, string Done) verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
+    /// <param name="handle">Handles the letters; its flag asks for a dry run. One always comes first, to word the question.</param>
+    private async Task HandleAsync(Session session, Wording verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
     {
         OpenSsl.Require();
         bool isMany = session.Get(_all) || session.Get(_from) is not null;
@@ -133,11 +136,13 @@ internal sealed class DeadLetterCommands(Runner run)
             outcome = await handle(choice, false);
         }
 
-        session.Say(outcome.Summary is null
-            ? choice.NoneOpen
-            : $"{(session.Get(_dry) ? verb.Dry : verb.Done)} {outcome.Summary}.\n{outcome.Consequences}");
+        string action = session.Get(_dry) ? verb.Dry : verb.Done;
+        session.Say(outcome.Summary is null ? choice.NoneOpen : $"{action} {outcome.Summary}.\n{outcome.Consequences}");
         foreach (string warning in outcome.Warnings) session.Note(warning);
         await session.Terminal.Text.FlushAsync(session.Stop);
         CommandException.ThrowIfAny(outcome.Refusals);
     }
+
+    /// <summary>The forms of a verb for the question, the dry run and the result.</summary>
+    private sealed record Wording(string Ask, string Dry, string Done);
 }

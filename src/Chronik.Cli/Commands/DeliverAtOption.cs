@@ -28,9 +28,10 @@ internal sealed class DeliverAtOption : Option<string?>
         if (delay is null && time < DateTimeOffset.Now) session.Note($"{text} has passed, so the records are delivered at once");
         return record =>
         {
-            byte[] due = Encoding.UTF8.GetBytes($"{((DateTimeOffset.Now + delay) ?? time).ToUnixTimeMilliseconds()}");
+            DateTimeOffset dueAt = delay is null ? time : DateTimeOffset.Now + delay.Value;
+            byte[] due = Encoding.UTF8.GetBytes($"{dueAt.ToUnixTimeMilliseconds()}");
             const string Header = ScheduleHeaders.DeliverAt;
-            return record with { Headers = [.. record.Headers.Where(one => one.Key != Header), new(Header, due)] };
+            return record with { Headers = [.. record.Headers.Where(header => header.Key != Header), new(Header, due)] };
         };
     }
 }

@@ -118,7 +118,8 @@ internal static class GroupCommands
         Command command = new("delete-offsets", "Deletes a group's offsets of a topic that it no longer reads") { group, topic, run.Yes };
         run.Set(command, async session =>
         {
-            (string name, string read) = (session.Get(group), session.Get(topic));
+            string name = session.Get(group);
+            string read = session.Get(topic);
             session.Confirm(TerminalText.Escape($"Delete the offsets that {name} has in {read}?"));
             await OffsetDeletion.DeleteAsync(session.Cluster, name, read);
             session.Say(TerminalText.Escape($"The offsets of {name} in {read} are deleted"));

@@ -14,13 +14,14 @@ internal sealed class GroupReading(
 
     private readonly RetryTimeout _retries = session.Cluster.NewRetryTimeout(); // For the coordinator.
     private Dictionary<int, long> _committed = [];
-    private bool _hasBegun;
+    private bool _hasCheckedPosition;
 
     /// <summary>Reads to the end of the partitions, or without end. Always leaves the group afterwards.</summary>
     public async Task RunAsync()
     {
-        using KafkaCluster own = new(session.Dialer, session.Timeout, CancellationToken.None); // Ctrl-C must not prevent the last commit.
-        GroupMember member = new(own, group, topic, instance: null);
+        // Ctrl-C must not prevent the last commit.
+        using KafkaCluster groupCluster = new(session.Dialer, session.Timeout, CancellationToken.None);
+        GroupMember member = new(groupCluster, group, topic, instance: null);
         try
         {
             while (!await TryReadAsync(member)) await Task.Delay(RetryTimeout.Backoff, session.Stop);
@@ -39,7 +40,7 @@ internal sealed class GroupReading(
             await ReadAsync(member);
             return true;
         }
-        catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true }) // That one has used up --timeout.
+        catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true }) // Those have used up --timeout.
         {
             _retries.Fail(e.Message); // Another broker may coordinate the group now.
             return false;
@@ -51,13 +52,13 @@ internal sealed class GroupReading(
         bool isOver = false;
         while (!isOver)
         {
-            int[] mine = await member.JoinAsync().WaitAsync(session.Stop);
-            _committed = new(await member.CommittedAsync(mine));
+            int[] assigned = await member.JoinAsync().WaitAsync(session.Stop);
+            _committed = new(await member.CommittedAsync(assigned));
             _retries.Reset();
-            if (mine.Length > 0 && !_hasBegun) await BeginAsync();
+            if (assigned.Length > 0 && !_hasCheckedPosition) await NoteIgnoredPositionAsync();
             try
             {
-                if (mine.Length > 0) await ReadAsync(member, mine);
+                if (assigned.Length > 0) await ReadAsync(member, assigned);
                 else if (isEndless) await WaitAsync(member);
             }
             catch (OperationCanceledException) when (session.Stop.IsCancellationRequested)
@@ -72,31 +73,37 @@ internal sealed class GroupReading(
         }
     }
 
-    private async Task BeginAsync()
+    private async Task NoteIgnoredPositionAsync()
     {
-        _hasBegun = true;
+        _hasCheckedPosition = true;
         if (position is null || _committed.Values.All(offset => offset < 0)) return;
         await session.Terminal.Errors.WriteLineAsync(
             $"{group} continues at its committed offsets: --offset is only for partitions without one. "
             + $"`chronik group reset {group} --to POSITION` changes them.");
     }
 
-    private async Task ReadAsync(GroupMember member, int[] mine)
+    private async Task ReadAsync(GroupMember member, int[] assigned)
     {
         // Records that were printed, but whose offsets could not be committed, are not printed again.
-        Dictionary<int, long> start = _committed
-            .Select(one => KeyValuePair.Create(one.Key, Math.Max(one.Value, consumer.Next.GetValueOrDefault(one.Key, -1))))
-            .Where(one => one.Value >= 0).ToDictionary();
-        int[] fresh = [.. mine.Except(start.Keys)];
-        foreach (IGrouping<Position, int> same in fresh.GroupBy(one => one < partitionCount ? position ?? Position.Start : Position.Start))
+        Dictionary<int, long> start = [];
+        foreach ((int partition, long committed) in _committed)
+        {
+            long next = Math.Max(committed, consumer.Next.GetValueOrDefault(partition, -1));
+            if (next >= 0) start[partition] = next;
+        }
+
+        int[] withoutOffset = [.. assigned.Except(start.Keys)];
+        foreach (IGrouping<Position, int> same in withoutOffset.GroupBy(StartPositionOf))
         {
             foreach ((int partition, long offset) in await same.Key.ResolveAsync(session.Cluster, topic, [.. same]))
                 start[partition] = offset;
         }
 
-        Dictionary<int, long>? ends = isEndless ? null : await ConsumeCommand.EndsAsync(session, topic, mine);
+        Dictionary<int, long>? ends = isEndless ? null : await ConsumeCommand.EndsAsync(session, topic, assigned);
         await consumer.ReadAsync(start, ends, async () => await CommitAsync(member) && await member.HeartbeatIfDueAsync());
     }
+
+    private Position StartPositionOf(int partition) => partition < partitionCount && position is { } chosen ? chosen : Position.Start;
 
     // Other members read all partitions at the moment.
     private async Task WaitAsync(GroupMember member)
@@ -108,7 +115,7 @@ internal sealed class GroupReading(
     private async Task<bool> CommitAsync(GroupMember member)
     {
         KeyValuePair<int, long>[] read =
-            [.. consumer.Next.Where(one => _committed.TryGetValue(one.Key, out long committed) && committed != one.Value)];
+            [.. consumer.Next.Where(next => _committed.TryGetValue(next.Key, out long committed) && committed != next.Value)];
         if (read.Length == 0) return true;
         if (!await member.CommitAsync(read)) return false;
         foreach ((int partition, long offset) in read) _committed[partition] = offset;

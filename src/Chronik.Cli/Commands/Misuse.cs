@@ -8,22 +8,23 @@ namespace Chronik.Cli;
 /// <summary>Says in one line why a command line is not understood.</summary>
 internal static class Misuse
 {
-    private const string Lists = "; --help lists them";
+    private const string HelpHint = "; --help lists them";
 
     /// <summary>Returns null if the command line is understood, asks for help, or lacks a command: then the help is shown.</summary>
     public static string? Of(ParseResult parsed, string[] args)
     {
         if (parsed.Action is HelpAction) return null;
-        CommandResult at = parsed.CommandResult;
-        string name = NameOf(at);
+        CommandResult current = parsed.CommandResult;
+        string name = NameOf(current);
         int dashes = Array.IndexOf(args, "--");
-        int names = dashes < 0 ? 0 : args.Length - dashes - 1; // Not options.
-        string[] words = [.. at.Tokens.Select(token => token.Value), .. parsed.UnmatchedTokens];
+        int wordsAfterDashes = dashes < 0 ? 0 : args.Length - dashes - 1; // Not options.
+        string[] words = [.. current.Tokens.Select(token => token.Value), .. parsed.UnmatchedTokens];
         string? unmatched = parsed.UnmatchedTokens is [var first, ..] ? first : null;
-        bool lacksCommand = at.Command.Subcommands.Count > 0;
-        if (lacksCommand && unmatched is not (null or ['-', ..])) return NoCommand(at, unmatched);
-        if (words.SkipLast(names).FirstOrDefault(word => word is ['-', _, ..]) is { } given) return NoOption(at, given.Split('=')[0]);
-        if (unmatched is not null) return TooMuch(at, unmatched);
+        bool lacksCommand = current.Command.Subcommands.Count > 0;
+        if (lacksCommand && unmatched is not null && !unmatched.StartsWith('-')) return NoCommand(current, unmatched);
+        string? given = words.SkipLast(wordsAfterDashes).FirstOrDefault(word => word.Length > 1 && word.StartsWith('-'));
+        if (given is not null) return NoOption(current, given.Split('=')[0]);
+        if (unmatched is not null) return ExtraWord(current, unmatched);
         ParseError? error = parsed.Errors.FirstOrDefault(one => !lacksCommand || one.SymbolResult is not CommandResult);
         if (error is null) return null;
         return error.SymbolResult switch
@@ -37,31 +38,31 @@ internal static class Misuse
 
     /// <summary>The command's name with those above it, such as "topic list".</summary>
     public static string NameOf(CommandResult command) =>
-        string.Join(' ', Above(command).Reverse().Skip(1).Select(one => one.Command.Name));
+        string.Join(' ', SelfAndParents(command).Reverse().Skip(1).Select(one => one.Command.Name));
 
-    private static string NoCommand(CommandResult at, string word)
+    private static string NoCommand(CommandResult current, string word)
     {
-        string command = $"{NameOf(at)} {word}";
-        string advice = Hints.ForCommand(command) ?? SuggestionOr(Lists, word, at.Command.Subcommands.Select(one => one.Name));
+        string command = $"{NameOf(current)} {word}";
+        string advice = Hints.ForCommand(command) ?? SuggestionOr(HelpHint, word, current.Command.Subcommands.Select(one => one.Name));
         return $"there is no command {command}{advice}";
     }
 
-    private static string NoOption(CommandResult at, string option)
+    private static string NoOption(CommandResult current, string option)
     {
-        string name = NameOf(at);
+        string name = NameOf(current);
         if (Hints.ForOption(name, option) is { } hint) return $"there is no option {option}{hint}";
-        IEnumerable<Command> neighbours = at.Command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands);
-        return neighbours.SelectMany(NamesOfOptions).Contains(option)
-            ? $"{name} has no {option}"
-            : $"there is no option {option}{SuggestionOr(Lists, option, Above(at).SelectMany(one => NamesOfOptions(one.Command)))}";
+        IEnumerable<Command> neighbours = current.Command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands);
+        if (neighbours.SelectMany(NamesOfOptions).Contains(option)) return $"{name} has no {option}";
+        IEnumerable<string> known = SelfAndParents(current).SelectMany(level => NamesOfOptions(level.Command));
+        return $"there is no option {option}{SuggestionOr(HelpHint, option, known)}";
     }
 
     // The word may be a password, which no message repeats.
-    private static string TooMuch(CommandResult at, string word) => NamesOfOptions(at.Command).Contains(Passwords.Option)
-        ? $"{NameOf(at)} has a word too many. It asks for the password, or reads it from {Passwords.Option}"
-        : $"{NameOf(at)} does not take {word}";
+    private static string ExtraWord(CommandResult current, string word) => NamesOfOptions(current.Command).Contains(Passwords.Option)
+        ? $"{NameOf(current)} has a word too many. It asks for the password, or reads it from {Passwords.Option}"
+        : $"{NameOf(current)} does not take {word}";
 
-    private static IEnumerable<CommandResult> Above(CommandResult command)
+    private static IEnumerable<CommandResult> SelfAndParents(CommandResult command)
     {
         for (CommandResult? one = command; one is not null; one = one.Parent as CommandResult) yield return one;
     }

@@ -42,7 +42,8 @@ internal static class ProduceCommand
             topic, file, key, separator, headers, partition, compression, deliverAt,
         };
         RegistryOption registry = new();
-        (EncodingOptions keyEncoding, EncodingOptions valueEncoding) = (new(isKey: true), new(isKey: false));
+        EncodingOptions keyEncoding = new(isKey: true);
+        EncodingOptions valueEncoding = new(isKey: false);
         foreach (Option option in valueEncoding.All.Concat(keyEncoding.All).Append(registry)) command.Add(option);
         run.Set(command, async session =>
         {
@@ -51,19 +52,19 @@ internal static class ProduceCommand
             if (session.IsJson && session.Get(separator) is not null)
                 throw new CommandException("--key-separator is for text; with --json each line names its key", ExitCodes.Usage);
             ReadOnlyMemory<byte>? fixedKey = session.Get(key) is { } text ? Encoding.UTF8.GetBytes(text) : (ReadOnlyMemory<byte>?)null;
-            KeyValuePair<string, byte[]?>[] all =
+            KeyValuePair<string, byte[]?>[] fixedHeaders =
             [
                 .. (session.Get(headers) ?? []).Select(header => ConfigCommand.Split(header, "a header is given as NAME=VALUE"))
                     .Select(pair => KeyValuePair.Create(pair.Name, (byte[]?)Encoding.UTF8.GetBytes(pair.Value))),
             ];
-            string? between = session.Get(separator) is { Length: > 0 } typed ? Separator.Parse(typed) : null;
+            string? keySeparator = session.Get(separator) is { Length: > 0 } typed ? Separator.Parse(typed) : null;
             Func<NewRecord, NewRecord> stamp = await deliverAt.StamperAsync(session, session.Get(topic));
-            int? number = session.Get(partition);
+            int? fixedPartition = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
             SchemaEncoder? keys = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
             SchemaEncoder? values = await valueEncoding.EncoderAsync(session, registry, session.Get(topic));
             MetadataResponse.MetadataResponseTopic target = await FindOrCreateAsync(session, session.Get(topic));
-            if (number is { } one) target.Choose([one]);
+            if (fixedPartition is { } chosen) target.Choose([chosen]);
             Producer producer = await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!));
             string end = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
             if (session.Get(file) is null && session.Terminal.IsInputTyped)
@@ -72,18 +73,18 @@ internal static class ProduceCommand
             try
             {
                 PipeReader lines = await UnicodeText.OpenAsync(input, session.Stop);
-                await ReaderOf(session, between, values).ReadAsync(lines, producer, async record =>
+                await ReaderOf(session, keySeparator, values).ReadAsync(lines, producer, async record =>
                 {
-                    NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. all] };
-                    await producer.AddAsync(await EncodeAsync(stamp(whole)), number);
+                    NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. fixedHeaders] };
+                    await producer.AddAsync(await EncodeAsync(stamp(whole)), fixedPartition);
                     progress.Add(1);
                 }, session.Stop);
             }
             catch (ClientException e)
             {
                 string reason = e.Message[^1] is '.' or '?' ? e.Message : $"{e.Message}.";
-                string doubt = producer.Doubtful > 0 ? $"; the next {producer.Doubtful} may be written or not" : string.Empty;
-                throw new CommandException($"{reason} Records written: {producer.Written}{doubt}.", CommandException.ExitCodeOf(e));
+                string uncertain = producer.Doubtful > 0 ? $"; the next {producer.Doubtful} may be written or not" : string.Empty;
+                throw new CommandException($"{reason} Records written: {producer.Written}{uncertain}.", CommandException.ExitCodeOf(e));
             }
 
             async ValueTask<NewRecord> EncodeAsync(NewRecord record)
@@ -107,9 +108,9 @@ internal static class ProduceCommand
         KafkaError error = await AskAsync(create: false);
         if (error != KafkaError.UnknownTopicOrPartition) return await session.Cluster.TopicAsync(name);
         // Brokers answer UNKNOWN_TOPIC_OR_PARTITION while they create a topic, but also if they never will.
-        TimeSpan most = session.Timeout < CreationTimeout ? session.Timeout : CreationTimeout;
+        TimeSpan timeout = session.Timeout < CreationTimeout ? session.Timeout : CreationTimeout;
         long start = Stopwatch.GetTimestamp();
-        while (error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable && Stopwatch.GetElapsedTime(start) < most)
+        while (error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable && Stopwatch.GetElapsedTime(start) < timeout)
         {
             error = await AskAsync(create: true);
             if (error != KafkaError.None) await Task.Delay(RetryTimeout.Backoff, session.Stop);

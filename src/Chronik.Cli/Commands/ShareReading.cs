@@ -16,18 +16,18 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
     private volatile Exception? _failure;
     private bool _hasPrinted;
 
-    /// <summary>The records then stay locked until the member leaves. Released earlier, they would come again up to their limit.</summary>
-    private bool IsLooking => answer == JobAnswer.Release;
+    /// <summary>With --release, records stay locked until the member leaves. Otherwise the broker would redeliver them at once.</summary>
+    private bool IsPeeking => answer == JobAnswer.Release;
 
-    /// <param name="most">How many records to print; null for all.</param>
+    /// <param name="maxRecords">How many records to print; null for all.</param>
     /// <param name="isEndless">Whether to wait when the group has no record for this member.</param>
-    public async Task RunAsync(string group, long? most, bool isEndless)
+    public async Task RunAsync(string group, long? maxRecords, bool isEndless)
     {
-        if (IsLooking && (isEndless || most is not (> 0 and <= int.MaxValue)))
+        if (IsPeeking && (isEndless || maxRecords is not (> 0 and <= int.MaxValue)))
             throw CommandException.Usage("--release uses up one delivery of each record: limit them with -n, and leave out --follow");
         await session.Cluster.TopicAsync(topic);
-        int atOnce = IsLooking ? (int)most!.Value : RecordsAtOnce;
-        ShareOptions options = new(topic, group, atOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = most };
+        int atOnce = IsPeeking ? (int)maxRecords!.Value : RecordsAtOnce;
+        ShareOptions options = new(topic, group, atOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = maxRecords };
         ShareConsumer consumer = new(session.Dialer, session.Timeout, options, Warn, Report);
         using CancellationTokenSource stop = new();
         Task running = consumer.RunAsync(stop.Token);
@@ -55,7 +55,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
             if (consumer.Jobs.TryTake(out Task changed) is { } job)
             {
                 Print(job.Record);
-                if (!IsLooking) consumer.Jobs.End(job, answer);
+                if (!IsPeeking) consumer.Jobs.End(job, answer);
                 ResetRetries();
             }
             else if (isDrained && !isEndless) return;

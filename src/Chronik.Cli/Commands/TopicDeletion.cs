@@ -37,7 +37,8 @@ internal static class TopicDeletion
         {
             if (!session.Get(regex) && session.Get(dry)) throw new CommandException("--dry-run needs --regex", ExitCodes.Usage);
             string[] topics = session.Get(regex) ? await MatchAsync(session.Cluster, session.Get(names)) : session.Get(names);
-            foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, topics)) session.Note(TerminalText.Escape(warning));
+            foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, topics))
+                session.Note(TerminalText.Escape(warning));
             if (session.Get(dry)) session.Show(topics, TopicNamesJson.Default.StringArray, TableOf);
             else await DeleteAsync(session, topics, session.Get(regex));
         });

@@ -14,11 +14,8 @@ internal sealed class LocalCluster(string folder)
     public string Folder => folder;
 
     /// <summary>All nodes that were ever started.</summary>
-    public IEnumerable<LocalNode> Nodes => Directory.Exists(folder)
-        ? Directory.GetDirectories(folder).Select(Path.GetFileName)
-            .Select(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id : 0)
-            .Where(id => id > 0).Order().Select(Node)
-        : [];
+    public IEnumerable<LocalNode> Nodes =>
+        Directory.Exists(folder) ? Directory.GetDirectories(folder).Select(NodeIdOf).Where(id => id > 0).Order().Select(Node) : [];
 
     public bool Exists => File.Exists(ExpectFile);
 
@@ -75,7 +72,8 @@ internal sealed class LocalCluster(string folder)
     public string? RegistryOf(LocalNode node)
     {
         string address = Address(_registryPort, node.Id);
-        return BrokerCommand.WithRegistryAt(address, ReadOptions()).SequenceEqual(ReadOptions()) ? null : $"http://{address}";
+        bool isAddressInserted = !BrokerCommand.WithRegistryAt(address, ReadOptions()).SequenceEqual(ReadOptions());
+        return isAddressInserted ? $"http://{address}" : null;
     }
 
     private string[] ReadOptions()
@@ -83,6 +81,10 @@ internal sealed class LocalCluster(string folder)
         string file = UsesSavedOptions ? OptionsFile : NewOptionsFile;
         return File.Exists(file) ? File.ReadAllLines(file) : [];
     }
+
+    /// <summary>Returns 0 if the folder's name is not a number.</summary>
+    private static int NodeIdOf(string path) =>
+        int.TryParse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id : 0;
 
     private static string Address(int first, int id) => $"127.0.0.1:{first + id - 1}";
 

@@ -5,6 +5,7 @@ using Chronik.Storage;
 
 namespace Chronik.Cli;
 
+/// <summary>One node of a local cluster: its addresses, its files and its process.</summary>
 internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, string http)
 {
     private const int LastLines = 5;

@@ -20,13 +20,13 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
     /// <summary>Starts a node that writes its output to a file.</summary>
     public static LocalProcess Start(string log, string[] arguments)
     {
-        string self = Environment.ProcessPath!;
-        string[] itself = Path.GetFileNameWithoutExtension(self) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
+        string executable = Environment.ProcessPath!;
+        string[] assemblyArgument = Path.GetFileNameWithoutExtension(executable) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
         string? other = Environment.GetEnvironmentVariable("CHRONIK");
-        string[] node = other is { Length: > 0 } ? [other, .. arguments] : [self, .. itself, .. arguments];
+        string[] node = other is { Length: > 0 } ? [other, .. arguments] : [executable, .. assemblyArgument, .. arguments];
         ProcessStartInfo start = OperatingSystem.IsWindows()
             ? WindowsShell.StartInfo(node, log)
-            : new ProcessStartInfo(self, [.. itself, LocalCommand.Name, Verb, log, .. node]);
+            : new ProcessStartInfo(executable, [.. assemblyArgument, LocalCommand.Name, Verb, log, .. node]);
         using Process process = Process.Start(start)!;
         return new LocalProcess(process.Id, StartTimeOf(process.Id));
     }

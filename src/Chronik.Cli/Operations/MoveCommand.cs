@@ -7,9 +7,9 @@ namespace Chronik.Cli;
 /// <summary><c>chronik partition move</c>: gives partitions other replicas.</summary>
 internal static class MoveCommand
 {
-    private const long LeastRate = 1024;
+    private const long MinRate = 1024;
     private const string Forms = "partition move needs TOPIC PARTITION BROKERS, such as `orders 0 1,2,3`, or only --plan FILE";
-    private const string Later = "Run this command again without --no-wait: it follows the move, and then removes the throttle.";
+    private const string ThrottleAdvice = "Run this command again without --no-wait: it follows the move, and then removes the throttle.";
 
     public static Command Create(Runner run)
     {
@@ -30,10 +30,10 @@ internal static class MoveCommand
             Description = "The most that a broker copies in a second, such as 50MB. It is removed after the move",
             HelpName = "SIZE",
         };
-        Option<bool> leaves = new("--no-wait") { Description = "Return at once; the move continues" };
+        Option<bool> noWait = new("--no-wait") { Description = "Return at once; the move continues" };
         Command command = new("move", "Moves partitions to other brokers, or changes their number of replicas. Ctrl-C only stops following")
         {
-            topic, partition, brokers, plan, throttle, leaves,
+            topic, partition, brokers, plan, throttle, noWait,
         };
         run.Set(command, async session =>
         {
@@ -48,12 +48,12 @@ internal static class MoveCommand
                 },
                 _ => throw new CommandException(Forms, ExitCodes.Usage),
             };
-            await MoveAsync(session, await PartitionMoves.PlanAsync(session.Cluster, wanted), rate, !session.Get(leaves));
+            await MoveAsync(session, await PartitionMoves.PlanAsync(session.Cluster, wanted), rate, !session.Get(noWait));
         });
         return command;
     }
 
-    private static long RateOf(string size) => HoconUnits.Size(size) is >= LeastRate and long rate
+    private static long RateOf(string size) => HoconUnits.Size(size) is >= MinRate and long rate
         ? rate
         : throw new CommandException($"--throttle {size}: must be a size of at least 1KiB, such as 50MB", ExitCodes.Usage);
 
@@ -66,7 +66,8 @@ internal static class MoveCommand
         List<string> failures = [.. refused.Values];
         if (waits) failures.AddRange(await FollowAsync(session, started, rate is not null));
         if (rate is not null) await MoveThrottle.RemoveAsync(session.Cluster, waits ? moves : moves.Except(started));
-        if (rate is not null && !waits && started.Length > 0) await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {Later}");
+        if (rate is not null && !waits && started.Length > 0)
+            await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {ThrottleAdvice}");
         CommandException.ThrowIfAny(failures);
         if (session.Terminal.IsOutputRead) session.Say(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
     }

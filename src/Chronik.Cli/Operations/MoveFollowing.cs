@@ -16,23 +16,23 @@ internal static class MoveFollowing
     /// <returns>A message for each partition whose move was cancelled or replaced, or whose topic was deleted.</returns>
     public static async Task<IEnumerable<string>> FollowAsync(Session session, IReadOnlyList<PartitionMove> moves)
     {
-        HashSet<TopicPartition> mine = [.. moves.Select(move => move.Key)];
+        HashSet<TopicPartition> followed = [.. moves.Select(move => move.Key)];
         long lastMoving = Stopwatch.GetTimestamp();
-        long told = lastMoving;
+        long lastReport = lastMoving;
         while (true)
         {
-            PartitionMove[] moving = [.. (await PartitionMoves.ListAsync(session.Cluster)).Where(move => mine.Contains(move.Key))];
+            PartitionMove[] moving = [.. (await PartitionMoves.ListAsync(session.Cluster)).Where(move => followed.Contains(move.Key))];
             if (moving.Length == 0)
             {
-                List<string> astray = await AstrayAsync(session.Cluster, moves);
-                if (astray.Count == 0 || Stopwatch.GetElapsedTime(lastMoving) > MetadataDelay) return astray;
+                List<string> failures = await FailuresAsync(session.Cluster, moves);
+                if (failures.Count == 0 || Stopwatch.GetElapsedTime(lastMoving) > MetadataDelay) return failures;
             }
             else
             {
-                if (session.Terminal.AreErrorsSeen && Stopwatch.GetElapsedTime(told) >= ProgressInterval)
+                if (session.Terminal.AreErrorsSeen && Stopwatch.GetElapsedTime(lastReport) >= ProgressInterval)
                 {
-                    await TellAsync(session, moving, moves.Count);
-                    told = Stopwatch.GetTimestamp();
+                    await ReportProgressAsync(session, moving, moves.Count);
+                    lastReport = Stopwatch.GetTimestamp();
                 }
 
                 lastMoving = Stopwatch.GetTimestamp();
@@ -42,7 +42,7 @@ internal static class MoveFollowing
         }
     }
 
-    private static async Task TellAsync(Session session, PartitionMove[] moving, int all)
+    private static async Task ReportProgressAsync(Session session, PartitionMove[] moving, int all)
     {
         IEnumerable<string> named = (await PartitionMoves.MeasureAsync(session.Cluster, [.. moving.Take(MovesNamed)]))
             .Select(move => move.Percent is { } percent ? $"{move.Key} {percent}%" : $"{move.Key}");
@@ -50,17 +50,17 @@ internal static class MoveFollowing
         await session.Terminal.Errors.WriteLineAsync($"{all - moving.Length} of {all} moved; copying {string.Join(", ", named)}{more}");
     }
 
-    private static async Task<List<string>> AstrayAsync(KafkaCluster cluster, IReadOnlyList<PartitionMove> moves)
+    private static async Task<List<string>> FailuresAsync(KafkaCluster cluster, IReadOnlyList<PartitionMove> moves)
     {
         Dictionary<TopicPartition, List<int>> replicas = await PartitionMoves.ReplicasAsync(cluster, moves.Select(move => move.Topic));
-        List<string> astray = [];
+        List<string> failures = [];
         foreach (PartitionMove move in moves)
         {
-            if (!replicas.TryGetValue(move.Key, out List<int>? now)) astray.Add($"{move.Key}: the topic was deleted");
+            if (!replicas.TryGetValue(move.Key, out List<int>? now)) failures.Add($"{move.Key}: the topic was deleted");
             else if (!now.SequenceEqual(move.To))
-                astray.Add($"{move.Key}: the move was cancelled or replaced; the replicas are on {string.Join(',', now)}");
+                failures.Add($"{move.Key}: the move was cancelled or replaced; the replicas are on {string.Join(',', now)}");
         }
 
-        return astray;
+        return failures;
     }
 }

@@ -9,7 +9,7 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly bool _isShown = isWanted && terminal.AreErrorsSeen;
-    private long _told = Stopwatch.GetTimestamp();
+    private long _lastShownAt = Stopwatch.GetTimestamp();
     private string _shown = "";
 
     public long Records { get; private set; }
@@ -17,10 +17,10 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
     public void Add(long records)
     {
         Records += records;
-        if (!_isShown || Stopwatch.GetElapsedTime(_told) < Interval) return;
+        if (!_isShown || Stopwatch.GetElapsedTime(_lastShownAt) < Interval) return;
         _shown = Words.Count(Records, "record");
         terminal.Overwrite(_shown);
-        _told = Stopwatch.GetTimestamp();
+        _lastShownAt = Stopwatch.GetTimestamp();
     }
 
     public void Dispose()

@@ -15,7 +15,7 @@ internal sealed class Terminal : IDisposable
         Input = input;
         Output = output;
         _errors = errors;
-        Errors = new HarmlessWriter(errors) { NewLine = "\n" };
+        Errors = new EscapingWriter(errors) { NewLine = "\n" };
         _text = new StreamWriter(output, Utf8, leaveOpen: true) { NewLine = "\n" };
     }
 
@@ -25,7 +25,7 @@ internal sealed class Terminal : IDisposable
     public Stream Output { get; }
 
     /// <summary>Writes text to the same output. Programs get it unchanged, because it may be JSON or a schema.</summary>
-    public TextWriter Text => field ??= IsOutputRead ? new HarmlessWriter(_text) { NewLine = "\n" } : _text;
+    public TextWriter Text => field ??= IsOutputRead ? new EscapingWriter(_text) { NewLine = "\n" } : _text;
 
     public TextWriter Errors { get; }
 

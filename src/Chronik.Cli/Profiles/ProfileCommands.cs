@@ -117,7 +117,8 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
         command.SetAction(parsed =>
         {
             Profile? profile = parsed.GetValue(name) is { } given ? Store.Get(given) : null;
-            if (parsed.GetValue(none) == (profile is not null)) throw Usage("profile use needs either a NAME or --none");
+            bool hasExactlyOneChoice = parsed.GetValue(none) ? profile is null : profile is not null;
+            if (!hasExactlyOneChoice) throw Usage("profile use needs either a NAME or --none");
             string brokers = profile?.Brokers ?? CommonOptions.DefaultBrokers;
             Select(parsed, profile?.Name, $"{profile?.ToString() ?? "no profile"} is selected: commands go to {brokers}");
         });

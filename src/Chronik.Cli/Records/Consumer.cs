@@ -31,7 +31,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
         Deadline nextTick = Deadline.In(TickInterval);
         while (!HasEnough)
         {
-            while (ends is null && ReadsAllPartitions && _next.Count < _fetcher.PartitionCount) _next[_next.Count] = 0;
+            if (ends is null && ReadsAllPartitions) AddNewPartitions();
             Dictionary<int, long> open = _next.Where(one => ends is null || one.Value < ends[one.Key]).ToDictionary();
             if (open.Count == 0) return;
             Print(await _fetcher.FetchAsync(open), isEndless: ends is null);
@@ -41,9 +41,15 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
         }
     }
 
+    private void AddNewPartitions()
+    {
+        // Partitions are numbered from 0 without gaps, so the count is the number of the next one.
+        while (_next.Count < _fetcher.PartitionCount) _next[_next.Count] = 0;
+    }
+
     private void Print(IReadOnlyList<FetchedPartition> answers, bool isEndless)
     {
-        lock (output.Turn)
+        lock (output.PrintLock)
         {
             foreach (FetchedPartition answer in answers)
                 _next[answer.Partition] = answer.Read((in _, in record) => Print(answer.Partition, record));

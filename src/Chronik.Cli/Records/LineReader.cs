@@ -10,7 +10,7 @@ namespace Chronik.Cli;
 internal sealed class LineReader(string? separator, bool skipsBlanks = false) : RecordReader
 {
     private readonly byte[]? _separator = separator is null ? null : Encoding.UTF8.GetBytes(separator);
-    private byte _end = (byte)'\n';
+    private byte _lineEnd = (byte)'\n';
     private long _searched; // How many bytes of the line were already searched for its end.
 
     protected override bool TryRead(
@@ -20,7 +20,7 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
         refusal = null;
         while (!rest.IsEmpty)
         {
-            SequencePosition? end = rest.Slice(_searched).PositionOf(_end);
+            SequencePosition? end = rest.Slice(_searched).PositionOf(_lineEnd);
             if (end is null && !isOver)
             {
                 _searched = rest.Length;
@@ -30,15 +30,15 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
             _searched = 0;
             if (end is null && _separator is not null && Line == 1 && rest.PositionOf((byte)'\r') is not null)
             {
-                _end = (byte)'\r'; // As on old Macs. Without keys, the whole text is one value, such as an HL7 message.
-                end = rest.PositionOf(_end);
+                _lineEnd = (byte)'\r'; // As on old Macs. Without keys, the whole text is one value, such as an HL7 message.
+                end = rest.PositionOf(_lineEnd);
             }
 
             ReadOnlyMemory<byte> line = Whole(end is { } found ? rest.Slice(0, found) : rest);
             rest = end is { } last ? rest.Slice(rest.GetPosition(1, last)) : rest.Slice(rest.End);
             if (end is not null && line.Span.EndsWith("\r"u8)) line = line[..^1];
-            int at = _separator is null ? -1 : line.Span.IndexOf(_separator);
-            if (_separator is not null && at < 0)
+            int keyLength = _separator is null ? -1 : line.Span.IndexOf(_separator);
+            if (_separator is not null && keyLength < 0)
             {
                 Line++;
                 if (!line.Span.ContainsAnyExcept(" \t\r"u8)) continue; // Skips blank lines.
@@ -50,7 +50,7 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
             if (skipsBlanks && !line.Span.ContainsAnyExcept(" \t\r"u8)) continue;
             record = _separator is null
                 ? new NewRecord(null, line, [], null)
-                : new NewRecord(line[..at], line[(at + _separator.Length)..], [], null);
+                : new NewRecord(line[..keyLength], line[(keyLength + _separator.Length)..], [], null);
             return true;
         }
 

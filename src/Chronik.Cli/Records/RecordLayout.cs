@@ -32,10 +32,11 @@ internal static class RecordLayout
     {
         List<LayoutPart> parts = [];
         int start = 0;
-        for (int at; (at = format.IndexOf('%', start)) >= 0; start = at + 2)
+        for (int at = format.IndexOf('%'); at >= 0; at = format.IndexOf('%', start))
         {
             parts.Add(LayoutPart.Of(Separator.Parse(format[start..at])));
             parts.Add(PartAt(format, at));
+            start = at + 2;
         }
 
         parts.Add(LayoutPart.Of(Separator.Parse(format[start..])));

@@ -4,18 +4,18 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Cli;
 
 /// <summary>Takes the records of all topics of one <c>consume</c>: filters, prints and counts them.</summary>
-/// <param name="most">How many records to print.</param>
+/// <param name="maxRecords">How many records to print.</param>
 internal sealed class RecordOutput(
-    RecordPrinter printer, SchemaDecoder schemas, ExplainedFilter filter, Progress progress, long most, TextWriter errors)
+    RecordPrinter printer, SchemaDecoder schemas, ExplainedFilter filter, Progress progress, long maxRecords, TextWriter errors)
 {
     private readonly HashSet<string> _notes = [];
     private bool _hasExplained;
 
     /// <summary>Topics may be read at the same time. Each holds this lock while it prints.</summary>
-    public Lock Turn { get; } = new();
+    public Lock PrintLock { get; } = new();
 
     /// <summary>True once the wanted number of records was printed.</summary>
-    public bool HasEnough => progress.Records >= most;
+    public bool HasEnough => progress.Records >= maxRecords;
 
     public void Take(string topic, int partition, in RecordView record)
     {

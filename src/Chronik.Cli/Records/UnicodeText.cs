@@ -29,21 +29,30 @@ internal static class UnicodeText
         StreamPipeReaderOptions options = new(bufferSize: BufferBytes, leaveOpen: true);
         PipeReader bytes = PipeReader.Create(input, options);
         ReadResult read = await bytes.ReadAsync(stop).AsTask().WaitAsync(stop); // A terminal's stream ignores the token.
-        while (!read.IsCompleted && read.Buffer.Length < LongestMark && !read.Buffer.First.Span.ContainsAnyInRange((byte)1, (byte)0x7F))
+        while (!read.IsCompleted && MayBeIncompleteMark(read.Buffer))
         {
             bytes.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             read = await bytes.ReadAsync(stop).AsTask().WaitAsync(stop);
         }
 
         byte[] sample = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, SampleBytes)).ToArray();
-        Encoding encoding = Encodings.Prepend(Encoding.UTF8).FirstOrDefault(one => sample.AsSpan().StartsWith(one.Preamble)) is { } marked
-            ? marked
-            : Encodings.FirstOrDefault(one => IsText(sample, one)) ?? new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        Encoding encoding = Detect(sample);
         bool isMarked = encoding.Preamble.Length > 0 && sample.AsSpan().StartsWith(encoding.Preamble);
         bytes.AdvanceTo(read.Buffer.GetPosition(isMarked ? encoding.Preamble.Length : 0));
         return encoding is UTF8Encoding
             ? bytes
             : PipeReader.Create(Encoding.CreateTranscodingStream(bytes.AsStream(), encoding, new UTF8Encoding(false)), options);
+    }
+
+    // No byte-order mark has an ASCII character, so a short typed line need not wait for more input.
+    private static bool MayBeIncompleteMark(ReadOnlySequence<byte> start) =>
+        start.Length < LongestMark && !start.First.Span.ContainsAnyInRange((byte)1, (byte)0x7F);
+
+    private static Encoding Detect(byte[] sample)
+    {
+        Encoding? marked = Encodings.Prepend(Encoding.UTF8).FirstOrDefault(encoding => sample.AsSpan().StartsWith(encoding.Preamble));
+        if (marked is not null) return marked;
+        return Encodings.FirstOrDefault(encoding => IsText(sample, encoding)) ?? new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
     }
 
     // True if the bytes look like text in an encoding with at least two bytes per letter.

@@ -17,8 +17,11 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
     /// <summary>Blocks, because a record cannot be held across an await.</summary>
     public NamedSchema? Find(SchemaId id, string subject)
     {
-        if (_known.TryGetValue((id, subject), out NamedSchema? known) || _hasGivenUp || id == default) return known;
-        return _known[(id, subject)] = Task.Run(() => FindAsync(id, subject)).GetAwaiter().GetResult();
+        if (_known.TryGetValue((id, subject), out NamedSchema? known)) return known;
+        if (_hasGivenUp || id == default) return null;
+        NamedSchema? schema = Task.Run(() => FindAsync(id, subject)).GetAwaiter().GetResult();
+        _known[(id, subject)] = schema;
+        return schema;
     }
 
     public void Dispose() => _registry?.Dispose();
@@ -48,7 +51,8 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
         }
         catch (RegistryRefusal refusal) when (refusal.Code is RegistryErrors.SchemaNotFound or RegistryErrors.Forbidden)
         {
-            if (++_misses == MissesMax) GiveUp($"the registry lacks {MissesMax} of their ids");
+            _misses++;
+            if (_misses == MissesMax) GiveUp($"the registry lacks {MissesMax} of their ids");
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {

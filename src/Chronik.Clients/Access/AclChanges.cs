@@ -28,18 +28,18 @@ internal static class AclChanges
             PermissionType = (sbyte)filter.Permission,
         }, Version);
         AccessRefusal.Require(Subject, answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
-        return Sorted(answer.Resources.SelectMany(resource => resource.Acls.Select(one => new AclRule(
-            (AclResourceType)resource.ResourceType, resource.ResourceName, (AclPatternType)resource.PatternType, one.Principal, one.Host,
-            (AclOperation)one.Operation, (AclPermission)one.PermissionType))));
+        return Sorted(answer.Resources.SelectMany(resource => resource.Acls.Select(acl => new AclRule(
+            (AclResourceType)resource.ResourceType, resource.ResourceName, (AclPatternType)resource.PatternType, acl.Principal, acl.Host,
+            (AclOperation)acl.Operation, (AclPermission)acl.PermissionType))));
     }
 
     /// <summary>Adds rules. It is no error if one exists already.</summary>
     /// <exception cref="ClientException">The broker refuses a rule. It may have added the others.</exception>
     public static async Task CreateAsync(KafkaCluster cluster, IEnumerable<AclRule> rules)
     {
-        foreach (AclRule[] some in rules.Chunk(ItemsPerRequest))
+        foreach (AclRule[] chunk in rules.Chunk(ItemsPerRequest))
         {
-            CreateAclsRequest request = new() { Creations = [.. some.Select(CreationOf)] };
+            CreateAclsRequest request = new() { Creations = [.. chunk.Select(CreationOf)] };
             foreach (CreateAclsResponse.AclCreationResult result in (await (await cluster.AnyAsync()).AskAsync(request, Version)).Results)
                 AccessRefusal.Require(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
         }
@@ -50,10 +50,10 @@ internal static class AclChanges
     public static async Task<IReadOnlyList<AclRule>> DeleteAsync(KafkaCluster cluster, IEnumerable<AclFilter> filters)
     {
         List<DeleteAclsResponse.DeleteAclsMatchingAcl> deleted = [];
-        foreach (AclFilter[] some in filters.Chunk(ItemsPerRequest))
+        foreach (AclFilter[] chunk in filters.Chunk(ItemsPerRequest))
         {
             DeleteAclsResponse answer =
-                await (await cluster.AnyAsync()).AskAsync(new DeleteAclsRequest { Filters = [.. some.Select(DeletionOf)] }, Version);
+                await (await cluster.AnyAsync()).AskAsync(new DeleteAclsRequest { Filters = [.. chunk.Select(DeletionOf)] }, Version);
             foreach (DeleteAclsResponse.DeleteAclsFilterResult result in answer.FilterResults)
             {
                 AccessRefusal.Require(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
@@ -61,11 +61,11 @@ internal static class AclChanges
             }
         }
 
-        foreach (DeleteAclsResponse.DeleteAclsMatchingAcl one in deleted)
-            AccessRefusal.Require(Subject, one.ErrorCode, one.ErrorMessage, AclOperation.Alter);
-        return Sorted(deleted.Select(one => new AclRule(
-            (AclResourceType)one.ResourceType, one.ResourceName, (AclPatternType)one.PatternType, one.Principal, one.Host,
-            (AclOperation)one.Operation, (AclPermission)one.PermissionType)));
+        foreach (DeleteAclsResponse.DeleteAclsMatchingAcl acl in deleted)
+            AccessRefusal.Require(Subject, acl.ErrorCode, acl.ErrorMessage, AclOperation.Alter);
+        return Sorted(deleted.Select(acl => new AclRule(
+            (AclResourceType)acl.ResourceType, acl.ResourceName, (AclPatternType)acl.PatternType, acl.Principal, acl.Host,
+            (AclOperation)acl.Operation, (AclPermission)acl.PermissionType)));
     }
 
     /// <summary>The filter that selects this rule and no other.</summary>

@@ -26,10 +26,10 @@ internal static class TokenChanges
         Require(answer.ErrorCode);
         return
         [
-            .. answer.Tokens.OrderBy(one => one.IssueTimestamp).Select(one => new TokenInfo(
-                one.TokenId, $"{one.PrincipalType}:{one.PrincipalName}",
-                [.. one.Renewers.Select(renewer => $"{renewer.PrincipalType}:{renewer.PrincipalName}")], one.IssueTimestamp,
-                one.ExpiryTimestamp, one.MaxTimestamp, one.Hmac.ToArray())),
+            .. answer.Tokens.OrderBy(token => token.IssueTimestamp).Select(token => new TokenInfo(
+                token.TokenId, $"{token.PrincipalType}:{token.PrincipalName}",
+                [.. token.Renewers.Select(renewer => $"{renewer.PrincipalType}:{renewer.PrincipalName}")], token.IssueTimestamp,
+                token.ExpiryTimestamp, token.MaxTimestamp, token.Hmac.ToArray())),
         ];
     }
 
@@ -38,7 +38,12 @@ internal static class TokenChanges
     public static async Task<TokenInfo> CreateAsync(KafkaCluster cluster, string? owner, IReadOnlyList<string> renewers, long maxLifetimeMs)
     {
         CreateDelegationTokenRequest request = new() { MaxLifetimeMs = maxLifetimeMs };
-        if (owner is not null) (request.OwnerPrincipalType, request.OwnerPrincipalName) = (UserType, AclSets.NameOf(owner));
+        if (owner is not null)
+        {
+            request.OwnerPrincipalType = UserType;
+            request.OwnerPrincipalName = AclSets.NameOf(owner);
+        }
+
         foreach (string user in renewers) request.Renewers.Add(new() { PrincipalType = UserType, PrincipalName = AclSets.NameOf(user) });
         CreateDelegationTokenResponse answer =
             await (await cluster.AnyAsync()).AskAsync(request, owner is null ? Version : VersionWithOwner);

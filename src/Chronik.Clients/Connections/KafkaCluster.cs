@@ -20,9 +20,9 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     private readonly ConcurrentDictionary<string, ClientConnection> _connections = new();
     private readonly ConcurrentDictionary<int, string> _addresses = new();
-    private ClientConnection? _any;
+    private ClientConnection? _anyBroker;
     private bool _hasAnswered;
-    private string? _lost; // This address has just failed, so it is tried last.
+    private string? _lastFailedAddress; // This address has just failed, so it is tried last.
 
     public CancellationToken Stop => stop;
 
@@ -44,13 +44,14 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
     public async Task<ClientConnection> AnyAsync()
     {
-        if (_any is not null) return _any;
+        if (_anyBroker is not null) return _anyBroker;
         List<string> reasons = [];
-        foreach (string address in dialer.First.Concat(_addresses.Values).Distinct().OrderBy(address => address == _lost))
+        foreach (string address in dialer.First.Concat(_addresses.Values).Distinct().OrderBy(address => address == _lastFailedAddress))
         {
             try
             {
-                return _any = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
+                _anyBroker = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
+                return _anyBroker;
             }
             catch (ConnectionLostException e)
             {
@@ -168,7 +169,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     {
         if (lost.Connection is not { } connection) return;
         _connections.TryRemove(KeyValuePair.Create(connection.Address, connection));
-        if (_any == connection) ChangeBroker();
+        if (_anyBroker == connection) ChangeBroker();
         else connection.Dispose();
     }
 
@@ -176,21 +177,26 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <param name="suspect">Changes only if the metadata comes from this address; null for any.</param>
     public void ChangeBroker(string? suspect = null)
     {
-        _lost = suspect ?? _any?.Address;
-        if (_any is not { } current || current.Address != _lost) return;
-        _any = null;
+        _lastFailedAddress = suspect ?? _anyBroker?.Address;
+        if (_anyBroker is not { } current || current.Address != _lastFailedAddress) return;
+        _anyBroker = null;
         current.Dispose();
     }
 
     public void Dispose()
     {
-        _any?.Dispose();
+        _anyBroker?.Dispose();
         Pool.Dispose();
         foreach (ClientConnection connection in _connections.Values) connection.Dispose();
     }
 
-    private async Task<ClientConnection> ConnectAsync(string address) =>
-        _connections.GetValueOrDefault(address) ?? (_connections[address] = await OpenAsync(address));
+    private async Task<ClientConnection> ConnectAsync(string address)
+    {
+        if (_connections.TryGetValue(address, out ClientConnection? existing)) return existing;
+        ClientConnection opened = await OpenAsync(address);
+        _connections[address] = opened;
+        return opened;
+    }
 
     private async Task<ClientConnection> OpenAsync(string address)
     {

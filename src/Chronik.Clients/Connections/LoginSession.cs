@@ -15,7 +15,8 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
     public async Task LogInAsync(CancellationToken stop)
     {
         SaslLogin steps = new(credentials, clientId);
-        for (byte[] size = new byte[sizeof(int)]; steps.NextRequest() is { } request;)
+        byte[] size = new byte[sizeof(int)];
+        while (steps.NextRequest() is { } request)
         {
             await stream.WriteAsync(request, stop).ConfigureAwait(false);
             await stream.ReadExactlyAsync(size, stop).ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     private const short Version = 11;
     private const short VersionWithIds = 13;
 
-    private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan MaxCallTime = TimeSpan.FromMilliseconds(600);
 
     private readonly TopicLeaders _leaders = new(cluster, topic, patience ?? TimeSpan.FromMilliseconds(cluster.TimeoutMs));
     private readonly List<Pending> _pending = []; // Oldest first, so that leaders take turns.
@@ -49,8 +49,9 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     {
         await AskIdleLeadersAsync(positions);
         if (positions.Count == 0) return []; // Pending answers stay for the next call.
-        Task answered = _pending.Count > 0 ? Task.WhenAny(_pending.Select(one => one.Answer)) : Task.Delay(CallTime);
-        await answered.WaitAsync(Deadline.Earlier(_leaders.NextRefresh, Deadline.In(CallTime)).Left, cluster.Stop).Quietly();
+        Task answered = _pending.Count > 0 ? Task.WhenAny(_pending.Select(one => one.Answer)) : Task.Delay(MaxCallTime);
+        Deadline waitEnd = Deadline.Earlier(_leaders.NextRefresh, Deadline.In(MaxCallTime));
+        await answered.WaitAsync(waitEnd.Left, cluster.Stop).Quietly();
         cluster.Stop.ThrowIfCancellationRequested();
         if (_pending.Find(one => one.Answer.IsCompleted) is not { } first) return [];
         _pending.Remove(first);
@@ -58,7 +59,9 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         {
             (ClientConnection connection, FetchResponse response) = await first.Answer;
             cluster.Pool.Return(connection);
-            return first.TopicId == _leaders.TopicId ? await ReadAsync(response, first.Positions.Intersect(positions).ToDictionary()) : [];
+            if (first.TopicId != _leaders.TopicId) return [];
+            Dictionary<int, long> stillWanted = first.Positions.Intersect(positions).ToDictionary();
+            return await ReadAsync(response, stillWanted);
         }
         catch (ConnectionLostException lost)
         {
@@ -120,12 +123,12 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         List<FetchedPartition> fetched = [];
         ILookup<short, FetchResponse.PartitionData> byError = response.Responses.SelectMany(one => one.Partitions)
             .Where(one => wanted.ContainsKey(one.PartitionIndex)).ToLookup(one => one.ErrorCode);
-        foreach (IGrouping<short, FetchResponse.PartitionData> same in byError)
+        foreach (IGrouping<short, FetchResponse.PartitionData> sameError in byError)
         {
-            int[] partitions = [.. same.Select(one => one.PartitionIndex)];
-            if (same.Key == 0) fetched.AddRange(same.Select(one => Take(one, wanted[one.PartitionIndex])));
-            else if (same.Key == (short)KafkaError.OffsetOutOfRange) fetched.AddRange(await FindStartsAsync(partitions, wanted));
-            else Fail(partitions, $"{topic}-{partitions[0]}", same.Key);
+            int[] partitions = [.. sameError.Select(one => one.PartitionIndex)];
+            if (sameError.Key == 0) fetched.AddRange(sameError.Select(one => Take(one, wanted[one.PartitionIndex])));
+            else if (sameError.Key == (short)KafkaError.OffsetOutOfRange) fetched.AddRange(await FindStartsAsync(partitions, wanted));
+            else Fail(partitions, $"{topic}-{partitions[0]}", sameError.Key);
         }
 
         return fetched;

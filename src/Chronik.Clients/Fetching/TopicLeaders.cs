@@ -14,7 +14,7 @@ internal sealed class PartitionsUnavailableException(int[] partitions, string me
 internal sealed class TopicRecreatedException(string topic) : ClientException($"{topic} was deleted and created again");
 
 /// <summary>
-/// Knows whom a reader asks for each partition. A partition that fails has no leader here until the next metadata, which is its backoff.
+/// Caches the leaders of a topic's partitions. A partition that fails has no leader here until the next metadata, which is its backoff.
 /// One call at a time.
 /// </summary>
 /// <param name="patience">How long a partition may fail before the reader is told.</param>
@@ -47,7 +47,7 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
     }
 
     /// <summary>Lets the next call ask another broker for the leaders.</summary>
-    public void Doubt()
+    public void Invalidate()
     {
         cluster.ChangeBroker();
         NextRefresh = default;

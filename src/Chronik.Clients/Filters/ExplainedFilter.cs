@@ -14,17 +14,17 @@ internal sealed record FilterHint(string Text, string? Filter = null);
 internal sealed class ExplainedFilter
 {
     private const int FirstRecords = 100_000; // After these, the rewrites only get a sample: a long search must not take twice as long.
-    private const int LaterEvery = 17;
+    private const int SampleInterval = 17;
     private const int NamesShown = 6;
 
     private readonly string _text;
     private readonly RecordFilter _filter;
-    private readonly List<RecordField> _missing;
+    private readonly List<RecordField> _missingFields;
     private readonly List<(FilterRewrite Rewrite, RecordFilter Filter)> _rewrites;
     private readonly FieldReader _reader = new();
     private readonly FieldNames _names = new();
     private int _firstMatching; // The rewrite with the fewest changes that has matched; their count if none has.
-    private RecordField? _object;
+    private RecordField? _objectField;
     private long _records;
     private bool _hasMatched;
 
@@ -36,7 +36,8 @@ internal sealed class ExplainedFilter
         _text = text;
         Condition = FilterParser.Parse(text);
         _filter = new RecordFilter(Condition, keyFormat, valueFormat);
-        _missing = [.. Condition.Terms(isNegated: false).Select(term => term.Field).OfType<RecordField>().DistinctBy(one => one.Id)];
+        IEnumerable<RecordField> fields = Condition.Terms(isNegated: false).Select(term => term.Field).OfType<RecordField>();
+        _missingFields = [.. fields.DistinctBy(field => field.Id)];
         _rewrites = [.. FilterRewrites.Of(text, Condition).Select(one => (one, new RecordFilter(one.Condition, keyFormat, valueFormat)))];
         _firstMatching = _rewrites.Count;
     }
@@ -47,8 +48,13 @@ internal sealed class ExplainedFilter
 
     public bool Matches(in RecordView record)
     {
-        if (_filter.Matches(record)) return _hasMatched = true;
-        if (!_hasMatched) Study(record);
+        if (_filter.Matches(record))
+        {
+            _hasMatched = true;
+            return true;
+        }
+
+        if (!_hasMatched) CollectHints(record);
         return false;
     }
 
@@ -57,27 +63,28 @@ internal sealed class ExplainedFilter
     public FilterHint? Explain(bool hasReadAll)
     {
         if (_hasMatched || _records == 0) return null;
-        if (_missing is [RecordField missing, ..]) return ExplainMissing(missing, hasReadAll ? "no record" : "no record that was read");
-        if (_firstMatching == _rewrites.Count) return _object is null ? null : ExplainObject(_object);
+        if (_missingFields is [RecordField missing, ..])
+            return ExplainMissing(missing, hasReadAll ? "no record" : "no record that was read");
+        if (_firstMatching == _rewrites.Count) return _objectField is null ? null : ExplainObject(_objectField);
         FilterRewrite rewrite = _rewrites[_firstMatching].Rewrite;
-        string reason = _object is not null && rewrite.Reason == FilterRewrites.WholeText
-            ? $"`{_object.Name}` is an object, and `=` needs the exact text of one of its fields"
+        string reason = _objectField is not null && rewrite.Reason == FilterRewrites.WholeText
+            ? $"`{_objectField.Name}` is an object, and `=` needs the exact text of one of its fields"
             : rewrite.Reason;
         return new FilterHint($"{reason}; did you mean `{rewrite.Text}`?", rewrite.Text);
     }
 
-    private void Study(in RecordView record)
+    private void CollectHints(in RecordView record)
     {
         _records++;
         _names.Sample(record);
-        for (int i = _missing.Count - 1; i >= 0; i--)
+        for (int i = _missingFields.Count - 1; i >= 0; i--)
         {
-            if (!_reader.Find(_missing[i], record)) continue;
-            if (_missing[i].Subject != FilterSubject.Header && _reader.IsObject) _object = _missing[i];
-            _missing.RemoveAt(i);
+            if (!_reader.Find(_missingFields[i], record)) continue;
+            if (_missingFields[i].Subject != FilterSubject.Header && _reader.IsObject) _objectField = _missingFields[i];
+            _missingFields.RemoveAt(i);
         }
 
-        if (_records > FirstRecords && _records % LaterEvery != 0) return;
+        if (_records > FirstRecords && _records % SampleInterval != 0) return;
         for (int i = 0; i < _firstMatching; i++)
         {
             if (_rewrites[i].Filter.Matches(record)) _firstMatching = i;
@@ -91,15 +98,15 @@ internal sealed class ExplainedFilter
         if (_names.NearestTo(missing) is { } nearest)
             return new FilterHint($"{text}; did you mean `{nearest}`?", FilterRewrites.Rename(_text, Condition, missing, nearest));
         if (!isHeader && !_reader.HasSeenJson) return new FilterHint($"{text}; only JSON and MessagePack have fields");
-        string some = Some(name => name.StartsWith("header.", StringComparison.Ordinal) == isHeader);
-        return new FilterHint(some.Length == 0 ? text : $"{text}; some that exist: {some}");
+        string examples = ExampleNames(name => name.StartsWith("header.", StringComparison.Ordinal) == isHeader);
+        return new FilterHint(examples.Length == 0 ? text : $"{text}; some that exist: {examples}");
     }
 
     private FilterHint? ExplainObject(RecordField found) =>
-        Some(name => name.StartsWith($"{found.Name}.", StringComparison.Ordinal)) is { Length: > 0 } some
-            ? new FilterHint($"`{found.Name}` is an object; some of its fields: {some}")
+        ExampleNames(name => name.StartsWith($"{found.Name}.", StringComparison.Ordinal)) is { Length: > 0 } examples
+            ? new FilterHint($"`{found.Name}` is an object; some of its fields: {examples}")
             : null;
 
-    private string Some(Func<string, bool> isWanted) =>
+    private string ExampleNames(Func<string, bool> isWanted) =>
         string.Join(", ", _names.All.Where(isWanted).Take(NamesShown).Select(name => $"`{name}`"));
 }

@@ -12,7 +12,7 @@ internal sealed class FieldNames
     private const int NamesMax = 300;
     private const int NameBytesMax = 120;
     private const int FirstRecords = 200;
-    private const int LaterEvery = 61; // A prime, so that records that take turns all get into the sample.
+    private const int SampleInterval = 61; // A prime, so that records that take turns all get into the sample.
     private const int ShortName = 3; // Any two such names count as similar, so their first letters must agree.
 
     private static readonly SearchValues<byte> Plain =
@@ -29,7 +29,8 @@ internal sealed class FieldNames
 
     public void Sample(in RecordView record)
     {
-        if (++_records > FirstRecords && _records % LaterEvery != 0) return;
+        _records++;
+        if (_records > FirstRecords && _records % SampleInterval != 0) return;
         foreach (RecordHeaderView header in record.Headers) Add(Append(Begin("header"u8), header.Key, isHeader: true));
         AddFields(record.Value, Begin([]));
         AddFields(record.Key, Begin("key"u8));
@@ -56,7 +57,8 @@ internal sealed class FieldNames
     private static string WithDots(string name)
     {
         string steps = name.Replace("[\"", ".", StringComparison.Ordinal).Replace("\"]", "", StringComparison.Ordinal);
-        return steps.StartsWith("value.", StringComparison.Ordinal) ? steps["value.".Length..] : name[0] == '[' ? steps[1..] : steps;
+        if (steps.StartsWith("value.", StringComparison.Ordinal)) return steps["value.".Length..];
+        return name[0] == '[' ? steps[1..] : steps;
     }
 
     private int Begin(ReadOnlySpan<byte> root)
@@ -108,7 +110,8 @@ internal sealed class FieldNames
         if (length == 0 && isRootWord) length = Begin("value"u8);
         bool isPlain = true;
         foreach (byte letter in name) isPlain &= Plain.Contains(letter) || (isHeader && letter == '.');
-        ReadOnlySpan<byte> before = !isPlain ? "[\""u8 : length > 0 ? "."u8 : ""u8;
+        ReadOnlySpan<byte> dot = length > 0 ? "."u8 : ""u8;
+        ReadOnlySpan<byte> before = isPlain ? dot : "[\""u8;
         ReadOnlySpan<byte> after = isPlain ? ""u8 : "\"]"u8;
         int end = length + before.Length + name.Length + after.Length;
         if (end > _path.Length) return -1;

@@ -51,16 +51,16 @@ internal sealed class FieldReader
     }
 
     /// <summary>A string as text, anything else as JSON, and several values as an array. Null if the record lacks the field.</summary>
-    /// <param name="most">The text is cut after about this many bytes.</param>
-    public ShownValue? Show(RecordField field, in RecordView record, int most)
+    /// <param name="maxBytes">The text is cut after about this many bytes.</param>
+    public ShownValue? Show(RecordField field, in RecordView record, int maxBytes)
     {
         if (!Find(field, record)) return null;
-        if (field.Subject == FilterSubject.Header) return _formats.Show(_found.WrittenSpan, ValueFormats.Auto, most, hasLines: false);
+        if (field.Subject == FilterSubject.Header) return _formats.Show(_found.WrittenSpan, ValueFormats.Auto, maxBytes, hasLines: false);
         _found.Write("]"u8);
         ReadOnlySpan<byte> json = _count > 1 ? _found.WrittenSpan : _found.WrittenSpan[1..^1];
         return json is [(byte)'"', ..] && TextOf(json) is { } text
-            ? _formats.Show(text, ValueFormats.Text, most, hasLines: false)
-            : _formats.Show(json, ValueFormats.Json, most, hasLines: false);
+            ? _formats.Show(text, ValueFormats.Text, maxBytes, hasLines: false)
+            : _formats.Show(json, ValueFormats.Json, maxBytes, hasLines: false);
     }
 
     private static byte[]? TextOf(ReadOnlySpan<byte> quoted)
@@ -98,7 +98,8 @@ internal sealed class FieldReader
         if (path.IsEmpty)
         {
             int start = (int)json.TokenStartIndex;
-            _found.Write(_count++ == 0 ? "["u8 : ","u8);
+            _found.Write(_count == 0 ? "["u8 : ","u8);
+            _count++;
             json.Skip();
             _found.Write(bytes[start..(int)json.BytesConsumed]);
         }

@@ -98,9 +98,9 @@ internal sealed partial class FilterParser
     private FilterCondition ReadAnd(bool followsOperator)
     {
         // The word "and" may be left out, and does no harm before the first or after the last term.
-        if (Is(And) && Rest[0] != '&') Take(And);
+        if (IsNext(And) && Rest[0] != '&') Take(And);
         List<FilterCondition> parts = [ReadTerm(followsOperator)];
-        while (!Is(Or) && !IsAtEnd)
+        while (!IsNext(Or) && !IsAtEnd)
         {
             bool isSign = Rest[0] == '&';
             followsOperator = Take(And);
@@ -112,7 +112,7 @@ internal sealed partial class FilterParser
 
     private FilterCondition ReadTerm(bool followsOperator)
     {
-        if (Is(And) || Is(Or) || IsAtEnd) throw Refuse(_at, "a word or a comparison is missing");
+        if (IsNext(And) || IsNext(Or) || IsAtEnd) throw Refuse(_at, "a word or a comparison is missing");
         if (Comparison.Match(_filter, _at) is { Success: true } comparison) return ReadComparison(comparison);
         if (Rest[0] == '(') return ReadBrackets();
         if (Not.Match(_filter, _at) is { Success: true } not && (followsOperator || !IsPlainWord(_at + not.Length)))
@@ -143,10 +143,12 @@ internal sealed partial class FilterParser
         Group sign = comparison.Groups["operator"];
         string name = comparison.Groups["path"].Value;
         (FilterSubject subject, FilterStep[] path) = FilterPath.Parse(name, (at, cause) => Refuse(comparison.Index + at, cause));
-        int start = _at += comparison.Length;
+        _at += comparison.Length;
+        int start = _at;
         string? quoted = ReadQuoted();
         string text = quoted?[1..^1] ?? ReadBare();
-        if ((quoted is null ? WhatIsWrongWithBare(text, sign, start) : WhatIsWrongAfter(quoted)) is { } cause) throw Refuse(start, cause);
+        string? problem = quoted is null ? WhatIsWrongWithBare(text, sign, start) : WhatIsWrongAfter(quoted);
+        if (problem is not null) throw Refuse(start, problem);
         (string positive, bool isNot) = sign.Value switch
         {
             "!=" or "!==" or "<>" => ("=", true),
@@ -198,7 +200,9 @@ internal sealed partial class FilterParser
         for (int open = 0; !Rest.IsEmpty && !char.IsWhiteSpace(Rest[0]); _at++)
         {
             if (Rest[0] == '(') open++;
-            if (Rest[0] == ')' && --open < 0 && _depth > 0) break;
+            if (Rest[0] == ')') open--;
+            bool closesOuterBracket = Rest[0] == ')' && open < 0 && _depth > 0;
+            if (closesOuterBracket) break;
             bool isOperator = _at > start && (Rest.StartsWith("&&") || Rest.StartsWith("||"));
             if (isOperator && (Rest[2..] is [' ', ..] || NestedComparison.IsMatch(_filter, _at + 2))) break;
         }
@@ -211,7 +215,7 @@ internal sealed partial class FilterParser
         at == _filter.Length || (_filter[at] is not ('(' or '"' or '\'') && !NestedComparison.IsMatch(_filter, at));
 
     /// <summary>Passes over spaces, and says whether an operator follows. A field may have the name of one.</summary>
-    private bool Is(Regex sign)
+    private bool IsNext(Regex sign)
     {
         _at = _filter.Length - Rest.TrimStart().Length;
         return sign.IsMatch(_filter, _at) && !Comparison.IsMatch(_filter, _at);
@@ -219,7 +223,7 @@ internal sealed partial class FilterParser
 
     private bool Take(Regex sign)
     {
-        if (!Is(sign)) return false;
+        if (!IsNext(sign)) return false;
         _at += sign.Match(_filter, _at).Length;
         _at = _filter.Length - Rest.TrimStart().Length;
         return true;

@@ -16,30 +16,31 @@ internal ref struct MessagePackJson
     private const sbyte TimestampType = -1;
 
     private readonly ArrayBufferWriter<byte> _json;
-    private readonly int _most;
+    private readonly int _maxBytes;
     private ReadOnlySpan<byte> _rest;
 
-    private MessagePackJson(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int most)
+    private MessagePackJson(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int maxBytes)
     {
         _rest = bytes;
         _json = json;
-        _most = most;
+        _maxBytes = maxBytes;
     }
 
-    private readonly int Room => Math.Max(0, _most - _json.WrittenCount);
+    private readonly int Room => Math.Max(0, _maxBytes - _json.WrittenCount);
 
     /// <summary>True if the first byte begins a map or an array. Single values look like many other formats.</summary>
     public static bool IsLikely(ReadOnlySpan<byte> bytes) => bytes is [(>= 0x80 and <= 0x9f) or (>= 0xdc and <= 0xdf), _, ..];
 
     /// <summary>Replaces the contents of a buffer by the JSON. Returns false unless the bytes are exactly one value.</summary>
-    /// <param name="most">The JSON ends after about this many bytes. The rest is only checked.</param>
-    public static bool TryConvert(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int most)
+    /// <param name="maxBytes">The JSON ends after about this many bytes. The rest is only checked.</param>
+    public static bool TryConvert(ReadOnlySpan<byte> bytes, ArrayBufferWriter<byte> json, int maxBytes)
     {
         json.ResetWrittenCount();
-        MessagePackJson reader = new(bytes, json, most);
+        MessagePackJson reader = new(bytes, json, maxBytes);
         return reader.TryValue(0, isKey: false) && reader._rest.IsEmpty;
     }
 
+    /// <summary>The first byte names the type, as in MessagePack's table of formats. Keys are quoted, because JSON demands it.</summary>
     private bool TryValue(int depth, bool isKey)
     {
         if (depth > DepthMax || !TryNumber(1, out ulong first)) return false;
@@ -57,9 +58,8 @@ internal ref struct MessagePackJson
             0xc3 => Put(isKey ? "\"true\""u8 : "true"u8),
             <= 0xc6 => TryNumber(1 << (type - 0xc4), out number) && TryBytes(number),
             <= 0xc9 => !isKey && TryNumber(1 << (type - 0xc7), out number) && TryExtension(number),
-            0xca => TryNumber(4, out number) && BitConverter.UInt32BitsToSingle((uint)number) is var f
-                && Put(f, isKey || !float.IsFinite(f)),
-            0xcb => TryNumber(8, out number) && BitConverter.UInt64BitsToDouble(number) is var d && Put(d, isKey || !double.IsFinite(d)),
+            0xca => TryNumber(4, out number) && PutFloat(BitConverter.UInt32BitsToSingle((uint)number), isKey),
+            0xcb => TryNumber(8, out number) && PutFloat(BitConverter.UInt64BitsToDouble(number), isKey),
             <= 0xcf => TryNumber(1 << (type - 0xcc), out number) && Put(number, isKey),
             <= 0xd3 => TryNumber(1 << (type - 0xd0), out number) && Put(Signed(number, 1 << (type - 0xd0)), isKey),
             <= 0xd8 => !isKey && TryExtension(1UL << (type - 0xd4)),
@@ -115,7 +115,7 @@ internal ref struct MessagePackJson
     {
         number = 0;
         if (!TryTake((ulong)length, out ReadOnlySpan<byte> bytes)) return false;
-        foreach (byte one in bytes) number = (number << 8) | one;
+        foreach (byte next in bytes) number = (number << 8) | next;
         return true;
     }
 
@@ -126,6 +126,11 @@ internal ref struct MessagePackJson
         _rest = _rest[bytes.Length..];
         return isThere;
     }
+
+    // JSON has no numbers for NaN and infinity, so these become strings.
+    private readonly bool PutFloat(float number, bool isKey) => Put(number, isQuoted: isKey || !float.IsFinite(number));
+
+    private readonly bool PutFloat(double number, bool isKey) => Put(number, isQuoted: isKey || !double.IsFinite(number));
 
     private readonly bool PutBase64(ReadOnlySpan<byte> bytes)
     {

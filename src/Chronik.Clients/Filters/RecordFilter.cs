@@ -21,7 +21,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         + "Instead of = there are !=, ~ (contains), <, <=, > and >=. All terms must match, unless or, not and brackets say otherwise";
 
     private readonly ArrayBufferWriter<byte> _unpacked = new();
-    private char[] _letters = new char[256];
+    private char[] _chars = new char[256];
     private List<Range>? _places; // Only while PlacesIn runs.
 
     public bool IsEmpty => filter is FilterAnd { Parts: [] };
@@ -31,7 +31,8 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
     /// <summary>The bytes of all values in some JSON for which a term holds. The JSON may be cut off.</summary>
     public List<Range> PlacesIn(FilterTerm term, ReadOnlySpan<byte> json)
     {
-        List<Range> places = _places = [];
+        List<Range> places = [];
+        _places = places;
         HoldsInJson(term, json);
         _places = null;
         return places;
@@ -69,8 +70,9 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         foreach (RecordHeaderView header in record.Headers)
         {
             if (term.Subject == FilterSubject.Header && !header.Key.SequenceEqual(term.Path[0].Name)) continue;
-            if (header.IsValueNull ? term.IsNull : !term.IsNull && HoldsAsGuessed(term, header.Value)) return true;
-            if (term.Subject == FilterSubject.Anything && Compare(term, Letters(header.Key))) return true;
+            bool valueMatches = header.IsValueNull ? term.IsNull : !term.IsNull && HoldsAsGuessed(term, header.Value);
+            if (valueMatches) return true;
+            if (term.Subject == FilterSubject.Anything && Compare(term, ToChars(header.Key))) return true;
         }
 
         return false;
@@ -84,9 +86,13 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         bool? asChosen = HoldsAsChosen(term, bytes, format);
         if (term.Operator != "~") return asChosen ?? HoldsAsGuessed(term, bytes);
 
+        if (asChosen == true) return true;
+        bool isInText = asChosen is null ? HoldsAsGuessed(term, bytes) : Compare(term, ToChars(bytes, term));
+        if (isInText) return true;
+
         // A word may hide behind the escapes of JSON, or be a number of MessagePack.
-        return asChosen == true || (asChosen is null ? HoldsAsGuessed(term, bytes) : Compare(term, Letters(bytes, term)))
-            || ((bytes.Contains((byte)'\\') || MessagePackJson.IsLikely(bytes)) && HoldsInFields(term, bytes));
+        bool mayBeEncoded = bytes.Contains((byte)'\\') || MessagePackJson.IsLikely(bytes);
+        return mayBeEncoded && HoldsInFields(term, bytes);
     }
 
     /// <summary>Compares what a format shows. Null if the bytes do not fit it, so that they choose one themselves.</summary>
@@ -95,18 +101,18 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         switch (format)
         {
             case ValueFormats.Auto: return null;
-            case ValueFormats.Text: return Compare(term, Letters(bytes));
+            case ValueFormats.Text: return Compare(term, ToChars(bytes));
             case ValueFormats.Hex when term.Bytes is { } wanted:
                 return term.Operator == "~" ? bytes.IndexOf(wanted) >= 0 : IsInOrder(term, bytes.SequenceCompareTo(wanted));
             case ValueFormats.Json when bytes is [(byte)'"', .., (byte)'"']:
-                return HoldsInJson(term, bytes) || Compare(term, Letters(bytes));
+                return HoldsInJson(term, bytes) || Compare(term, ToChars(bytes));
             case ValueFormats.MessagePack when !MessagePackJson.IsLikely(bytes):
                 return MessagePackJson.TryConvert(bytes, _unpacked, FieldReader.UnpackedBytesMax)
                     ? HoldsInJson(term, _unpacked.WrittenSpan)
                     : null;
             default:
                 Span<byte> text = stackalloc byte[64];
-                return ValueFormats.TryScalar(bytes, format, text, out int length) ? Compare(term, Letters(text[..length])) : null;
+                return ValueFormats.TryScalar(bytes, format, text, out int length) ? Compare(term, ToChars(text[..length])) : null;
         }
     }
 
@@ -116,9 +122,9 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         bytes = ValueFormats.WithoutPrefix(bytes);
         string? format = ValueFormats.FormatByLength(bytes);
         if (format is not null && !ValueFormats.IsText(bytes) && ValueFormats.TryScalar(bytes, format, text, out int length))
-            return Compare(term, Letters(text[..length])) || (term.Operator == "~" && Compare(term, Letters(bytes)));
+            return Compare(term, ToChars(text[..length])) || (term.Operator == "~" && Compare(term, ToChars(bytes)));
         bool isHex = term is { Operator: "=", Bytes: { } wanted } && bytes.SequenceEqual(wanted) && !ValueFormats.IsText(bytes);
-        return isHex || Compare(term, Letters(bytes, term));
+        return isHex || Compare(term, ToChars(bytes, term));
     }
 
     private bool HoldsInFields(FilterTerm term, ReadOnlySpan<byte> bytes) =>
@@ -141,11 +147,11 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
     /// <param name="depth">How many steps of the term's path lead here.</param>
     private bool HoldsBelow(FilterTerm term, ref Utf8JsonReader json, int depth)
     {
-        bool isThere = depth == term.Path.Length;
+        bool isAtPathEnd = depth == term.Path.Length;
         switch (json.TokenType)
         {
             case JsonTokenType.StartArray:
-                bool hasIndex = !isThere && term.Path[depth].Name is null;
+                bool hasIndex = !isAtPathEnd && term.Path[depth].Name is null;
                 for (int i = 0; json.Read() && json.TokenType != JsonTokenType.EndArray; i++)
                 {
                     if (hasIndex && i != term.Path[depth].Index) json.Skip();
@@ -156,20 +162,20 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
             case JsonTokenType.StartObject:
                 while (json.Read() && json.TokenType != JsonTokenType.EndObject)
                 {
-                    bool isWanted = isThere || (term.Path[depth].Name is { } name && json.ValueTextEquals(name));
+                    bool isWanted = isAtPathEnd || (term.Path[depth].Name is { } name && json.ValueTextEquals(name));
                     json.Read();
                     if (!isWanted) json.Skip();
-                    else if (HoldsBelow(term, ref json, isThere ? depth : depth + 1)) return true;
+                    else if (HoldsBelow(term, ref json, isAtPathEnd ? depth : depth + 1)) return true;
                 }
 
                 return false;
             case JsonTokenType.Null:
-                return isThere && term.IsNull && IsLastHit(ref json);
+                return isAtPathEnd && term.IsNull && IsLastHit(ref json);
             case JsonTokenType.String:
-                Span<char> letters = Room(json.ValueSpan.Length);
-                return isThere && !term.IsNull && Compare(term, letters[..json.CopyString(letters)]) && IsLastHit(ref json);
+                Span<char> chars = CharBuffer(json.ValueSpan.Length);
+                return isAtPathEnd && !term.IsNull && Compare(term, chars[..json.CopyString(chars)]) && IsLastHit(ref json);
             default:
-                return isThere && Compare(term, Letters(json.ValueSpan)) && IsLastHit(ref json);
+                return isAtPathEnd && Compare(term, ToChars(json.ValueSpan)) && IsLastHit(ref json);
         }
     }
 
@@ -203,20 +209,23 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         _ => order == 0,
     };
 
-    private ReadOnlySpan<char> Letters(scoped ReadOnlySpan<byte> bytes)
+    private ReadOnlySpan<char> ToChars(scoped ReadOnlySpan<byte> bytes)
     {
-        Span<char> letters = Room(bytes.Length);
-        return letters[..Encoding.UTF8.GetChars(bytes, letters)];
+        Span<char> chars = CharBuffer(bytes.Length);
+        return chars[..Encoding.UTF8.GetChars(bytes, chars)];
     }
 
     /// <summary>Decoding bytes that are not UTF-8 is slow. For a term in ASCII it is enough to take each byte as a letter.</summary>
-    private ReadOnlySpan<char> Letters(scoped ReadOnlySpan<byte> bytes, FilterTerm term)
+    private ReadOnlySpan<char> ToChars(scoped ReadOnlySpan<byte> bytes, FilterTerm term)
     {
-        if (Utf8.IsValid(bytes) || !Ascii.IsValid(term.Text)) return Letters(bytes);
-        Span<char> letters = Room(bytes.Length);
-        return letters[..Encoding.Latin1.GetChars(bytes, letters)];
+        if (Utf8.IsValid(bytes) || !Ascii.IsValid(term.Text)) return ToChars(bytes);
+        Span<char> chars = CharBuffer(bytes.Length);
+        return chars[..Encoding.Latin1.GetChars(bytes, chars)];
     }
 
-    private Span<char> Room(int length) =>
-        _letters.Length >= length ? _letters : _letters = new char[Math.Max(length, 2 * _letters.Length)];
+    private Span<char> CharBuffer(int length)
+    {
+        if (_chars.Length < length) _chars = new char[Math.Max(length, 2 * _chars.Length)];
+        return _chars;
+    }
 }

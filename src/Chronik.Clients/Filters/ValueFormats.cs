@@ -68,53 +68,54 @@ internal sealed class ValueFormats
     public static bool TryScalar(ReadOnlySpan<byte> bytes, string? format, Span<byte> text, out int length)
     {
         length = 0;
-        CultureInfo plain = CultureInfo.InvariantCulture;
+        CultureInfo invariant = CultureInfo.InvariantCulture;
         return (format, bytes.Length) switch
         {
-            (Integer, 1) => ((sbyte)bytes[0]).TryFormat(text, out length, default, plain),
-            (Integer, 2) => BinaryPrimitives.ReadInt16BigEndian(bytes).TryFormat(text, out length, default, plain),
-            (Integer, 4) => BinaryPrimitives.ReadInt32BigEndian(bytes).TryFormat(text, out length, default, plain),
-            (Integer, 8) => BinaryPrimitives.ReadInt64BigEndian(bytes).TryFormat(text, out length, default, plain),
-            (Float, 4) => BinaryPrimitives.ReadSingleBigEndian(bytes).TryFormat(text, out length, default, plain),
-            (Float, 8) => BinaryPrimitives.ReadDoubleBigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Integer, 1) => ((sbyte)bytes[0]).TryFormat(text, out length, default, invariant),
+            (Integer, 2) => BinaryPrimitives.ReadInt16BigEndian(bytes).TryFormat(text, out length, default, invariant),
+            (Integer, 4) => BinaryPrimitives.ReadInt32BigEndian(bytes).TryFormat(text, out length, default, invariant),
+            (Integer, 8) => BinaryPrimitives.ReadInt64BigEndian(bytes).TryFormat(text, out length, default, invariant),
+            (Float, 4) => BinaryPrimitives.ReadSingleBigEndian(bytes).TryFormat(text, out length, default, invariant),
+            (Float, 8) => BinaryPrimitives.ReadDoubleBigEndian(bytes).TryFormat(text, out length, default, invariant),
             (Uuid, UuidBytes) => new Guid(bytes, bigEndian: true).TryFormat(text, out length),
             _ => false,
         };
     }
 
     /// <summary>The first bytes of UTF-8, without half a letter at their end.</summary>
-    public static ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> text, int most)
+    public static ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> text, int limit)
     {
-        if (text.Length <= most) return text;
-        int end = most;
-        while (end > 0 && most - end < LetterBytesMax && (text[end] & 0xc0) == 0x80) end--;
+        if (text.Length <= limit) return text;
+        int end = limit;
+        while (end > 0 && limit - end < LetterBytesMax && (text[end] & 0xc0) == 0x80) end--;
         return text[..end];
     }
 
     /// <param name="format">The wanted format. If the bytes do not fit it, they choose one themselves.</param>
-    /// <param name="most">The text is cut after about this many bytes.</param>
+    /// <param name="limit">The text is cut after about this many bytes.</param>
     /// <param name="hasLines">True to lay JSON and hex out in lines, false for one line.</param>
-    public ShownValue Show(ReadOnlySpan<byte> bytes, string format, int most, bool hasLines)
+    public ShownValue Show(ReadOnlySpan<byte> bytes, string format, int limit, bool hasLines)
     {
-        if (format == Auto) return Guess(bytes, most, hasLines);
-        if (format == Text) return Cut(Text, bytes, bytes.Length, most);
-        if (format == Hex) return ShowHex(bytes, most, hasLines);
-        if (format == Json && IsJson(WithoutPrefix(bytes))) return ShowJson(Json, WithoutPrefix(bytes), bytes.Length, most, hasLines);
-        return (format == MessagePack ? ShowMessagePack(bytes, most, hasLines) : ShowScalar(bytes, format)) ?? Guess(bytes, most, hasLines);
+        if (format == Auto) return Guess(bytes, limit, hasLines);
+        if (format == Text) return Cut(Text, bytes, bytes.Length, limit);
+        if (format == Hex) return ShowHex(bytes, limit, hasLines);
+        if (format == Json && IsJson(WithoutPrefix(bytes))) return ShowJson(Json, WithoutPrefix(bytes), bytes.Length, limit, hasLines);
+        ShownValue? shown = format == MessagePack ? ShowMessagePack(bytes, limit, hasLines) : ShowScalar(bytes, format);
+        return shown ?? Guess(bytes, limit, hasLines);
     }
 
-    private ShownValue Guess(ReadOnlySpan<byte> bytes, int most, bool hasLines)
+    private ShownValue Guess(ReadOnlySpan<byte> bytes, int limit, bool hasLines)
     {
         ReadOnlySpan<byte> text = WithoutPrefix(bytes);
         if (IsText(text))
         {
             return IsLikelyJson(text) && IsJson(text)
-                ? ShowJson(Json, text, bytes.Length, most, hasLines)
-                : Cut(Text, bytes, bytes.Length, most);
+                ? ShowJson(Json, text, bytes.Length, limit, hasLines)
+                : Cut(Text, bytes, bytes.Length, limit);
         }
 
-        return (MessagePackJson.IsLikely(bytes) ? ShowMessagePack(bytes, most, hasLines) : null)
-            ?? ShowScalar(bytes, FormatByLength(bytes)) ?? ShowHex(bytes, most, hasLines);
+        if (MessagePackJson.IsLikely(bytes) && ShowMessagePack(bytes, limit, hasLines) is { } unpacked) return unpacked;
+        return ShowScalar(bytes, FormatByLength(bytes)) ?? ShowHex(bytes, limit, hasLines);
     }
 
     /// <summary>Avro and Protobuf have the same prefixes. The first tests spare them the exception of the reader.</summary>
@@ -141,19 +142,19 @@ internal sealed class ValueFormats
         return TryScalar(bytes, format, text, out int length) ? Cut(format!, text[..length], bytes.Length, length) : null;
     }
 
-    private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int most, bool hasLines) =>
-        MessagePackJson.TryConvert(bytes, _unpacked, most + 1)
-            ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, most, hasLines)
+    private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int limit, bool hasLines) =>
+        MessagePackJson.TryConvert(bytes, _unpacked, limit + 1)
+            ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, limit, hasLines)
             : null;
 
     /// <summary>Changes only the white space, so numbers and escapes stay as the producer wrote them.</summary>
-    private ShownValue ShowJson(string format, ReadOnlySpan<byte> json, int bytes, int most, bool hasLines)
+    private ShownValue ShowJson(string format, ReadOnlySpan<byte> json, int bytes, int limit, bool hasLines)
     {
         _laidOut.ResetWrittenCount();
         int depth = 0;
         bool isInText = false;
         byte before = 0;
-        for (int i = 0; i < json.Length && _laidOut.WrittenCount <= most; i++)
+        for (int i = 0; i < json.Length && _laidOut.WrittenCount <= limit; i++)
         {
             byte letter = json[i];
             if (isInText)
@@ -172,10 +173,11 @@ internal sealed class ValueFormats
             if (hasLines && (opens != closes || before == ',')) NewLine(depth);
             else if (before is (byte)',' or (byte)':') _laidOut.Write(" "u8);
             _laidOut.Write(json.Slice(i, 1));
-            (isInText, before) = (letter == '"', letter);
+            isInText = letter == '"';
+            before = letter;
         }
 
-        return Cut(format, _laidOut.WrittenSpan, bytes, most);
+        return Cut(format, _laidOut.WrittenSpan, bytes, limit);
     }
 
     private void NewLine(int depth)
@@ -184,11 +186,11 @@ internal sealed class ValueFormats
         for (int i = 0; i < depth; i++) _laidOut.Write("  "u8);
     }
 
-    private static ShownValue ShowHex(ReadOnlySpan<byte> bytes, int most, bool hasLines)
+    private static ShownValue ShowHex(ReadOnlySpan<byte> bytes, int limit, bool hasLines)
     {
         StringBuilder text = new();
         int at = 0;
-        for (; at < bytes.Length && text.Length < most; at += HexRow)
+        for (; at < bytes.Length && text.Length < limit; at += HexRow)
         {
             ReadOnlySpan<byte> row = bytes.Slice(at, Math.Min(HexRow, bytes.Length - at));
             if (hasLines) text.Append(CultureInfo.InvariantCulture, $"{at:x6}  ");
@@ -202,6 +204,6 @@ internal sealed class ValueFormats
         return new ShownValue(Hex, text.ToString(0, Math.Max(0, text.Length - 1)), bytes.Length, at < bytes.Length);
     }
 
-    private static ShownValue Cut(string format, ReadOnlySpan<byte> text, int bytes, int most) =>
-        new(format, Encoding.UTF8.GetString(Beginning(text, most)), bytes, text.Length > most);
+    private static ShownValue Cut(string format, ReadOnlySpan<byte> text, int bytes, int limit) =>
+        new(format, Encoding.UTF8.GetString(Beginning(text, limit)), bytes, text.Length > limit);
 }

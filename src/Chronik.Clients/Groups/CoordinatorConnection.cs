@@ -15,7 +15,8 @@ internal sealed class CoordinatorConnection(KafkaCluster cluster, string group)
         ClientConnection? connection = null;
         try
         {
-            connection = await cluster.Pool.BorrowAsync(_address ??= await cluster.FindCoordinatorAsync(group));
+            string address = _address ??= await cluster.FindCoordinatorAsync(group);
+            connection = await cluster.Pool.BorrowAsync(address);
             if (!await connection.ServesAsync(request.ApiKey, version))
                 throw new ClientException($"{connection.Address} is too old for the group {group}: it lacks {request.ApiKey} {version}");
             TResponse answer = await connection.AskAsync(request, version, patience);

@@ -67,14 +67,17 @@ internal static class GroupDescription
 
         // DescribeGroups does not know the newer kinds. Older brokers close the connection when they are asked about these.
         ApiVersionsResponse served = await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), 0, answer => answer.ErrorCode);
-        if (await AskAsync(
-            new ConsumerGroupDescribeRequest { GroupIds = [group] }, DescribeConsumersVersion, answer => answer.Groups[0].ErrorCode)
-            is { } consumers) return GroupRoster.Of(consumers.Groups[0]);
-        if (await AskAsync(new ShareGroupDescribeRequest { GroupIds = [group] }, DescribeShareVersion, answer => answer.Groups[0].ErrorCode)
-            is { } shared) return GroupRoster.Of(shared.Groups[0]);
-        return await AskAsync(
-            new StreamsGroupDescribeRequest { GroupIds = [group] }, DescribeStreamsVersion, answer => answer.Groups[0].ErrorCode)
-            is { } streams ? GroupRoster.Of(streams.Groups[0]) : null;
+        ConsumerGroupDescribeResponse? consumers = await AskAsync(
+            new ConsumerGroupDescribeRequest { GroupIds = [group] }, DescribeConsumersVersion, answer => answer.Groups[0].ErrorCode);
+        if (consumers is not null) return GroupRoster.Of(consumers.Groups[0]);
+
+        ShareGroupDescribeResponse? shared = await AskAsync(
+            new ShareGroupDescribeRequest { GroupIds = [group] }, DescribeShareVersion, answer => answer.Groups[0].ErrorCode);
+        if (shared is not null) return GroupRoster.Of(shared.Groups[0]);
+
+        StreamsGroupDescribeResponse? streams = await AskAsync(
+            new StreamsGroupDescribeRequest { GroupIds = [group] }, DescribeStreamsVersion, answer => answer.Groups[0].ErrorCode);
+        return streams is null ? null : GroupRoster.Of(streams.Groups[0]);
 
         async Task<TResponse?> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
             where TResponse : class, IResponseMessage

@@ -92,7 +92,10 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
         if (MustRejoin((KafkaError)answer.ErrorCode)) return false;
         Require(answer.ErrorCode);
         _heartbeatAt = Stopwatch.GetTimestamp();
-        return _assigned.Count == 0 || !(await CountPartitionsAsync(_assigned.Keys).ConfigureAwait(false)).Except(_assigned).Any();
+        if (_assigned.Count == 0) return true;
+        Dictionary<string, int> partitionCounts = await CountPartitionsAsync(_assigned.Keys).ConfigureAwait(false);
+        bool hasCountChanged = partitionCounts.Except(_assigned).Any();
+        return !hasCountChanged;
     }
 
     /// <summary>Sends a heartbeat unless the last one is recent. Returns false if the member must join again.</summary>

@@ -11,7 +11,7 @@ internal sealed class GroupProgress
     /// <summary>The committed offsets. For a share group: the first record that is not finished.</summary>
     public Dictionary<TopicPartition, long> Committed { get; } = [];
 
-    /// <summary>The topics in which the group has come somewhere.</summary>
+    /// <summary>The topics in which the group has offsets.</summary>
     public IEnumerable<string> Topics => Committed.Keys.Concat(_shareLags.Keys).Select(one => one.Topic).Distinct();
 
     /// <summary>True for a share group. Its members finish records in any order, so only the broker can count the lag.</summary>
@@ -54,6 +54,7 @@ internal sealed class GroupProgress
     {
         if (IsShared) return _shareLags.GetValueOrDefault(partition);
         long? from = Committed.TryGetValue(partition, out long offset) ? Math.Max(offset, start ?? 0) : start;
-        return end - from is { } lag ? Math.Max(0, lag) : null;
+        if (end is null || from is null) return null;
+        return Math.Max(0, end.Value - from.Value);
     }
 }

@@ -31,12 +31,15 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
         List<ResetRow> rows = [];
         foreach (string topic in wanted.Order(StringComparer.Ordinal))
         {
-            int[] some = (await cluster.TopicAsync(topic)).Choose(partitions);
-            await to.RequireReachedAsync(cluster, topic, some);
-            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, some, PartitionOffsets.Start);
-            Dictionary<int, long> offsets = await to.ResolveAsync(cluster, topic, some);
-            foreach (int one in some)
-                rows.Add(new ResetRow(topic, one, progress.Committed.Find(new(topic, one)), offsets[one], starts[one]));
+            int[] chosen = (await cluster.TopicAsync(topic)).Choose(partitions);
+            await to.RequireReachedAsync(cluster, topic, chosen);
+            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, chosen, PartitionOffsets.Start);
+            Dictionary<int, long> offsets = await to.ResolveAsync(cluster, topic, chosen);
+            foreach (int partition in chosen)
+            {
+                long? committed = progress.Committed.Find(new(topic, partition));
+                rows.Add(new ResetRow(topic, partition, committed, offsets[partition], starts[partition]));
+            }
         }
 
         return new GroupReset(group, roster?.Kind == GroupRoster.Share, rows);
@@ -62,7 +65,7 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
             })],
         };
         return cluster.AskCoordinatorAsync(Group, request, CommitVersion, answer =>
-            answer.Topics.SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode).FirstOrDefault(code => code != 0));
+            answer.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode).FirstOrDefault(code => code != 0));
     }
 
     private Task AlterSharesAsync(KafkaCluster cluster)
@@ -76,7 +79,7 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
         }
 
         return cluster.AskCoordinatorAsync(Group, request, AlterSharesVersion, answer => answer.Responses
-            .SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode)
+            .SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode)
             .Prepend(answer.ErrorCode).FirstOrDefault(code => code != 0));
     }
 }

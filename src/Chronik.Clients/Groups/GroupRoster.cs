@@ -26,11 +26,11 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
 
     public static GroupRoster Of(DescribeGroupsResponse.DescribedGroup group)
     {
-        bool isRead = group.ProtocolType == "consumer"; // Other types do not assign partitions.
+        bool isConsumerGroup = group.ProtocolType == "consumer"; // Other types do not assign partitions.
         MemberRow[] members =
         [
-            .. group.Members.Select(member =>
-                new MemberRow(member.MemberId, member.ClientId, member.ClientHost, isRead ? PartitionsOf(member.MemberAssignment) : [])),
+            .. group.Members.Select(member => new MemberRow(
+                member.MemberId, member.ClientId, member.ClientHost, isConsumerGroup ? PartitionsOf(member.MemberAssignment) : [])),
         ];
         if (group.GroupState != "PreparingRebalance") return new(Classic, group.GroupState, members);
 
@@ -41,9 +41,9 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
 
     public static GroupRoster Of(ConsumerGroupDescribeResponse.DescribedGroup group)
     {
-        return new(Consumer, group.GroupState, Reconciling(
+        return new(Consumer, group.GroupState, WithWaits(
         [
-            .. group.Members.Select(member => new Progress(
+            .. group.Members.Select(member => new MemberState(
                 new MemberRow(member.MemberId, member.ClientId, member.ClientHost, Of(member.Assignment)), Of(member.TargetAssignment),
                 member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
         ]));
@@ -69,9 +69,9 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
                 part => part.SourceTopics.Concat(part.RepartitionSourceTopics.Select(topic => topic.Name)),
                 (part, topic) => (part.SubtopologyId, Topic: topic))
             .ToLookup(one => one.SubtopologyId, one => one.Topic);
-        return new(Streams, group.GroupState, Reconciling(
+        return new(Streams, group.GroupState, WithWaits(
         [
-            .. group.Members.Select(member => new Progress(
+            .. group.Members.Select(member => new MemberState(
                 new MemberRow(member.MemberId, member.ClientId, member.ClientHost, Of(member.Assignment)), Of(member.TargetAssignment),
                 member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
         ]));
@@ -89,26 +89,21 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
     /// A member waits for the owners of the partitions that it is to get. Once an owner has been told to give a partition up, the answer no
     /// longer names that owner. The owner is then one of the members whose epoch is behind.
     /// </summary>
-    private static MemberRow[] Reconciling(Progress[] members)
+    private static MemberRow[] WithWaits(MemberState[] members)
     {
         Dictionary<TopicPartition, string> owners = [];
-        foreach (Progress member in members)
+        foreach (MemberState member in members)
         {
             foreach (TopicPartition partition in member.Row.Partitions) owners[partition] = member.Row.Id;
         }
 
         string[] behind = [.. members.Where(member => member.IsBehind).Take(WaitsForMax + 1).Select(member => member.Row.Id)];
-        return
-        [
-            .. members.Select(member => member.Row with
-            {
-                WaitsFor =
-                [
-                    .. member.Target.SelectMany(partition => owners.TryGetValue(partition, out string? owner) ? [owner] : behind)
-                        .Where(id => id != member.Row.Id).Distinct().Take(WaitsForMax),
-                ],
-            }),
-        ];
+        return [.. members.Select(member => member.Row with { WaitsFor = [.. AwaitedBy(member).Take(WaitsForMax)] })];
+
+        IEnumerable<string> AwaitedBy(MemberState member) =>
+            member.Target.SelectMany(PossibleOwnersOf).Where(id => id != member.Row.Id).Distinct();
+
+        string[] PossibleOwnersOf(TopicPartition partition) => owners.TryGetValue(partition, out string? owner) ? [owner] : behind;
     }
 
     // Clients write the assignment, and the broker does not check it.
@@ -124,5 +119,5 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
         }
     }
 
-    private sealed record Progress(MemberRow Row, TopicPartition[] Target, bool IsBehind);
+    private sealed record MemberState(MemberRow Row, TopicPartition[] Target, bool IsBehind);
 }

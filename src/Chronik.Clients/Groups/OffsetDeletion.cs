@@ -14,10 +14,13 @@ internal static class OffsetDeletion
         GroupRoster roster = await GroupDescription.RosterAsync(cluster, group) ?? throw Refusal.Of(group, KafkaError.GroupIdNotFound);
         GroupProgress progress = await GroupDescription.ProgressAsync(cluster, group, roster);
         if (!progress.Topics.Contains(topic))
-            throw new ClientException(TerminalText.Escape($"{group} has no offsets of {topic}. `chronik group describe` shows its topics."));
-        await (roster.Kind == GroupRoster.Share
-            ? DeleteSharedAsync(cluster, group, topic)
-            : DeleteCommittedAsync(cluster, group, topic, progress.Committed.Keys.Where(one => one.Topic == topic)));
+        {
+            throw new ClientException(
+                TerminalText.Escape($"{group} has no offsets of {topic}. `chronik group describe` shows its topics."));
+        }
+
+        if (roster.Kind == GroupRoster.Share) await DeleteSharedAsync(cluster, group, topic);
+        else await DeleteCommittedAsync(cluster, group, topic, progress.Committed.Keys.Where(partition => partition.Topic == topic));
     }
 
     private static Task DeleteCommittedAsync(KafkaCluster cluster, string group, string topic, IEnumerable<TopicPartition> partitions)

@@ -43,7 +43,8 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
     {
         await foreach (int partition in PartitionsAsync(key).SkipWhile(one => after is { } place && one != place.Partition))
         {
-            for (long? next = partition == after?.Partition ? after.Value.Offset : 0; next is { } from;)
+            long? next = partition == after?.Partition ? after.Value.Offset : 0;
+            while (next is { } from)
             {
                 KeyPage page = await AskAsync(
                     new ReadKeyRequest { Partition = partition, Key = key, FromOffset = from, FromVersion = from == 0 ? fromVersion : 0 });
@@ -65,7 +66,8 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
 
     private async Task<KeyPage> AskAsync(ReadKeyRequest request)
     {
-        (request.Topic, request.MaxRecords) = (topic, PageRecords);
+        request.Topic = topic;
+        request.MaxRecords = PageRecords;
         bool isRetry = false;
         ReadKeyResponse found = await cluster.RetryAsync(topic, async () =>
         {

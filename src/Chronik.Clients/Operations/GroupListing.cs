@@ -92,7 +92,8 @@ internal static class GroupListing
         OffsetFetchResponse? answer = await TryAsync(cluster, coordinator, request, FetchVersion);
         foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer?.Groups ?? [])
         {
-            GroupProgress own = progress[group.GroupId] = new();
+            GroupProgress own = new();
+            progress[group.GroupId] = own;
             foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)
             {
                 foreach (OffsetFetchResponse.OffsetFetchResponsePartitions one in topic.Partitions.Where(one => one.CommittedOffset >= 0))

@@ -23,12 +23,12 @@ internal static class KnownTransactions
     private static readonly string[] OpenStates = [Ongoing, "PrepareCommit", "PrepareAbort", "PrepareEpochFence"];
 
     /// <summary>Asks all brokers. The oldest transaction comes first.</summary>
-    /// <param name="hasEnded">Whether to include producers whose last transaction has ended.</param>
-    public static async Task<IReadOnlyList<TransactionDetails>> ListAsync(KafkaCluster cluster, bool hasEnded = false)
+    /// <param name="withEnded">Whether to include producers whose last transaction has ended.</param>
+    public static async Task<IReadOnlyList<TransactionDetails>> ListAsync(KafkaCluster cluster, bool withEnded = false)
     {
         List<TransactionDetails> all = [];
         foreach (int broker in await cluster.BrokersAsync())
-            all.AddRange(await cluster.RetryAsync($"broker {broker}", () => ListAsync(cluster, broker, hasEnded)));
+            all.AddRange(await cluster.RetryAsync($"broker {broker}", () => ListAsync(cluster, broker, withEnded)));
         return [.. all.OrderBy(one => one.Began ?? DateTimeOffset.MaxValue).ThenBy(one => one.Id, StringComparer.Ordinal)];
     }
 
@@ -56,11 +56,11 @@ internal static class KnownTransactions
         return AskAsync(cluster, transaction.Id, request, InitVersion, answer => answer.ErrorCode);
     }
 
-    private static async Task<(List<TransactionDetails> Found, KafkaError Error)> ListAsync(KafkaCluster cluster, int id, bool hasEnded)
+    private static async Task<(List<TransactionDetails> Found, KafkaError Error)> ListAsync(KafkaCluster cluster, int id, bool withEnded)
     {
         ClientConnection broker = await cluster.BrokerAsync(id);
         ListTransactionsResponse listed =
-            await broker.AskAsync(new ListTransactionsRequest { StateFilters = hasEnded ? [] : [.. OpenStates] }, Version);
+            await broker.AskAsync(new ListTransactionsRequest { StateFilters = withEnded ? [] : [.. OpenStates] }, Version);
         List<TransactionDetails> found = [];
         foreach (string[] ids in listed.TransactionStates.Select(one => one.TransactionalId).Chunk(IdsPerRequest))
         {
@@ -70,7 +70,7 @@ internal static class KnownTransactions
             {
                 if ((KafkaError)one.ErrorCode == KafkaError.TransactionalIdNotFound) continue; // It has just expired.
                 if (one.ErrorCode != 0) return (found, (KafkaError)one.ErrorCode);
-                if (hasEnded || OpenStates.Contains(one.TransactionState)) found.Add(Of(one));
+                if (withEnded || OpenStates.Contains(one.TransactionState)) found.Add(Of(one));
             }
         }
 

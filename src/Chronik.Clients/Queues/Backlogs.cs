@@ -8,6 +8,8 @@ internal static class Backlogs
 {
     public const short Version = 0;
 
+    private const string NoLeader = "there is no leader, so the records are not counted either";
+
     /// <summary>ApiVersions does not list DescribeWaiting, and brokers that do not know it would close the connection.</summary>
     public static async Task<bool> AreKnownAsync(KafkaCluster cluster) =>
         await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware);
@@ -18,8 +20,8 @@ internal static class Backlogs
         {
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
             List<DescribeWaitingResponse.Backlog> all = [];
-            foreach (int lost in described.Choose(null).Except(described.Led()))
-                all.Add(new() { Partition = lost, GroupId = "", Problem = "there is no leader, so the records are not counted either" });
+            foreach (int leaderless in described.Choose(null).Except(described.Led()))
+                all.Add(new() { Partition = leaderless, GroupId = "", Problem = NoLeader });
             foreach (IGrouping<int, int> led in described.ByLeader(described.Led()))
             {
                 DescribeWaitingRequest request = new() { Topic = topic, Partitions = [.. led], MaxRecords = maxRecords };
@@ -41,8 +43,8 @@ internal static class Backlogs
             try
             {
                 problems.AddRange((await ListAsync(cluster, topic, maxRecords: 0))
-                    .Where(one => one.GroupId == group.Group && one.Problem is not null)
-                    .GroupBy(one => one.Problem, one => one.Waiting)
+                    .Where(backlog => backlog.GroupId == group.Group && backlog.Problem is not null)
+                    .GroupBy(backlog => backlog.Problem, backlog => backlog.Waiting)
                     .Select(same => $"{Words.Count(same.Sum(), "dead letter")} for {topic} cannot be written: {same.Key}"));
             }
             catch (ClientException e) when (e.Error == KafkaError.TopicAuthorizationFailed)

@@ -35,8 +35,10 @@ internal sealed record DeadLetter(
 
         // Kafka does not say whether it has copied the record. A letter without a copy has neither key nor value.
         string? copied = record.HeaderText(DeadLetterHeaders.Copied);
-        bool hasCopy = copied is null ? origin is not null && !(record.IsKeyNull && record.IsValueNull) : copied == "true";
-        (string? group, long? deliveries) = (record.HeaderText(DeadLetterHeaders.Group), NumberOf(record, DeadLetterHeaders.DeliveryCount));
+        bool hasContent = !record.IsKeyNull || !record.IsValueNull;
+        bool hasCopy = copied is null ? origin is not null && hasContent : copied == "true";
+        string? group = record.HeaderText(DeadLetterHeaders.Group);
+        long? deliveries = NumberOf(record, DeadLetterHeaders.DeliveryCount);
         return new(partition, record.Offset.Value, record.Timestamp, origin, group, deliveries, cause, hasCopy)
         {
             IsWhole = copied == "true",
@@ -55,11 +57,13 @@ internal sealed record DeadLetter(
         };
     }
 
-    private static LetterOrigin? OriginOf(in RecordView record, string topicHeader, string partitionHeader, string offsetHeader) =>
-        record.HeaderText(topicHeader) is { Length: > 0 } topic
-        && NumberOf(record, partitionHeader) is <= int.MaxValue and long partition && NumberOf(record, offsetHeader) is { } offset
-            ? new LetterOrigin(topic, (int)partition, offset)
-            : null;
+    private static LetterOrigin? OriginOf(in RecordView record, string topicHeader, string partitionHeader, string offsetHeader)
+    {
+        if (record.HeaderText(topicHeader) is not { Length: > 0 } topic) return null;
+        if (NumberOf(record, partitionHeader) is not { } partition || partition > int.MaxValue) return null;
+        if (NumberOf(record, offsetHeader) is not { } offset) return null;
+        return new LetterOrigin(topic, (int)partition, offset);
+    }
 
     private static long? NumberOf(in RecordView record, string header) =>
         long.TryParse(record.HeaderText(header), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;

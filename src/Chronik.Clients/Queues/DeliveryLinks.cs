@@ -6,8 +6,8 @@ namespace Chronik.Clients;
 
 /// <summary>Finds out to which topics schedules and share groups send their records.</summary>
 /// <param name="Targets">By schedule or group.</param>
-/// <param name="Doubt">Null unless the caller may not see some of the settings.</param>
-internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Doubt)
+/// <param name="Warning">Null unless the caller may not see some of the settings.</param>
+internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Warning)
 {
     private const short DescribeVersion = 3;
     private const short ListVersion = 1;
@@ -22,15 +22,16 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
         if (!await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware)) return new(targets, null);
         (ConfigResource[] all, bool isHidden) = created.Length > 0 ? await ListAsync(cluster) : ([], false);
         string[] missing = [.. created.Where(name => !all.Contains(new ConfigResource(ConfigResourceKind.Topic, name)))];
-        foreach (ConfigResource[] some in sources.Union(missing.Length > 0 ? all : []).Chunk(ResourcesAtOnce))
+        IEnumerable<ConfigResource> candidates = sources.Union(missing.Length > 0 ? all : []);
+        foreach (ConfigResource[] chunk in candidates.Chunk(ResourcesAtOnce))
         {
-            DescribeConfigsRequest request = new() { Resources = [.. some.Select(QuestionOf)] };
+            DescribeConfigsRequest request = new() { Resources = [.. chunk.Select(QuestionOf)] };
             foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
             {
                 isHidden |= (KafkaError)result.ErrorCode is KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed;
                 ConfigResource source = new((ConfigResourceKind)result.ResourceType, result.ResourceName);
-                if (result.Configs is [{ Value: { Length: > 0 } target }] && (sources.Contains(source) || missing.Contains(target)))
-                    targets[source] = target;
+                if (result.Configs is not [{ Value: { Length: > 0 } target }]) continue;
+                if (sources.Contains(source) || missing.Contains(target)) targets[source] = target;
             }
         }
 

@@ -6,7 +6,7 @@ internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> 
 {
     private const int KeysMax = 250_000; // A topic with more keys is read again for each question.
 
-    private readonly Dictionary<long, (int Partition, long Timestamp, long Value)> _last = [];
+    private readonly Dictionary<long, LastValue> _last = [];
     private readonly Dictionary<int, long> _readUpTo = [];
 
     public string Topic => topic;
@@ -27,13 +27,8 @@ internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> 
             await foreach (List<(Fingerprint, long)> page in reader.RangeAsync(_readUpTo.GetValueOrDefault(partition, start), end))
             {
                 await onPage();
-                foreach (((long key, long value), long timestamp) in page)
-                {
-                    bool isKept = _last.TryGetValue(key, out (int Partition, long Timestamp, long Value) known)
-                        ? known.Partition == partition || known.Timestamp <= timestamp
-                        : _last.Count < KeysMax || keys.Contains(key);
-                    if (isKept) _last[key] = (partition, timestamp, value);
-                }
+                foreach ((Fingerprint fingerprint, long timestamp) in page)
+                    Remember(fingerprint.Key, new LastValue(partition, timestamp, fingerprint.Value), keys);
             }
 
             _readUpTo[partition] = end;
@@ -41,4 +36,19 @@ internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> 
 
         return keys.Where(_last.ContainsKey).ToDictionary(key => key, key => _last[key].Value);
     }
+
+    private void Remember(long key, LastValue value, HashSet<long> wanted)
+    {
+        if (_last.TryGetValue(key, out LastValue known))
+        {
+            bool isNewer = known.Partition == value.Partition || known.Timestamp <= value.Timestamp;
+            if (isNewer) _last[key] = value;
+        }
+        else if (_last.Count < KeysMax || wanted.Contains(key))
+        {
+            _last[key] = value;
+        }
+    }
+
+    private readonly record struct LastValue(int Partition, long Timestamp, long Value);
 }

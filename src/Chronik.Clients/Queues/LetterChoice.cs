@@ -1,6 +1,6 @@
 namespace Chronik.Clients;
 
-/// <summary>The letters that a user means.</summary>
+/// <summary>The dead letters that a command or an API call selects.</summary>
 /// <param name="Group">Null for all groups.</param>
 internal sealed record LetterChoice(LetterRange Range, string? Group = null, bool IncludesHandled = false)
 {
@@ -8,8 +8,11 @@ internal sealed record LetterChoice(LetterRange Range, string? Group = null, boo
 
     public string NoneOpen => $"Found no open letter{(Group is null ? "" : $" of {TerminalText.Escape(Group)}")} in {Topic}.";
 
-    public bool Includes(DeadLetter letter, LetterMarks marks) =>
-        (Group is null || Group == (letter.Group ?? "")) && (IncludesHandled || !marks.Has(letter));
+    public bool Includes(DeadLetter letter, LetterMarks marks)
+    {
+        bool isOfGroup = Group is null || Group == (letter.Group ?? "");
+        return isOfGroup && (IncludesHandled || !marks.Has(letter));
+    }
 
     /// <summary>The offsets to read. A single letter is always read, to tell a handled one from a missing one.</summary>
     public LetterRange ToRead(LetterMarks marks) => IncludesHandled || Range.IsOne ? Range : marks.Narrow(Range);

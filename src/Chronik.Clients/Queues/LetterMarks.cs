@@ -14,11 +14,18 @@ internal sealed class LetterMarks(Guid topicId)
     private readonly Dictionary<int, PartitionMarks> _partitions = [];
 
     /// <summary>Null unless the caller may not see the marks.</summary>
-    public string? Doubt { get; private set; }
+    public string? Warning { get; private set; }
 
     public bool IsEmpty => _partitions.Values.All(one => one.IsEmpty);
 
-    public PartitionMarks this[int partition] => _partitions.GetValueOrDefault(partition) ?? (_partitions[partition] = new(topicId));
+    public PartitionMarks this[int partition]
+    {
+        get
+        {
+            if (!_partitions.ContainsKey(partition)) _partitions[partition] = new PartitionMarks(topicId);
+            return _partitions[partition];
+        }
+    }
 
     public static string GroupOf(string topic) => GroupPrefix + topic;
 
@@ -45,7 +52,7 @@ internal sealed class LetterMarks(Guid topicId)
         }
         catch (ClientException e) when (e.Error == KafkaError.GroupAuthorizationFailed)
         {
-            marks.Doubt = $"Handled letters count as open, because you lack Describe on the group {group}.";
+            marks.Warning = $"Handled letters count as open, because you lack Describe on the group {group}.";
         }
 
         return marks;
@@ -54,9 +61,8 @@ internal sealed class LetterMarks(Guid topicId)
     public bool Has(DeadLetter letter) => this[letter.Partition].Has(letter);
 
     /// <summary>The parts of a range that may have open letters.</summary>
-    public LetterRange Narrow(LetterRange range) => range with
-    {
-        Parts = [.. range.Parts.SelectMany(
-            part => this[part.Partition].All.GapsIn(part.From, part.End), (part, gap) => (part.Partition, gap.From, gap.End))],
-    };
+    public LetterRange Narrow(LetterRange range) => range with { Parts = [.. range.Parts.SelectMany(UnmarkedPartsOf)] };
+
+    private IEnumerable<PartitionRange> UnmarkedPartsOf(PartitionRange part) =>
+        this[part.Partition].All.GapsIn(part.From, part.End).Select(gap => new PartitionRange(part.Partition, gap.From, gap.End));
 }

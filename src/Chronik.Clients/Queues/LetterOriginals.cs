@@ -24,19 +24,25 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
             if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await DescribeAsync(origin.Topic);
             _topics[origin.Topic].Choose([origin.Partition]);
             PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
-            originals = await reader.PickAsync(parcels.Where(one => needsProof || !one.Letter.IsWhole).Select(one => one.Origin.Offset));
+            IEnumerable<Parcel> needOriginal = parcels.Where(parcel => needsProof || !parcel.Letter.IsWhole);
+            originals = await reader.PickAsync(needOriginal.Select(parcel => parcel.Origin.Offset));
         }
         catch (ClientException e) when (!e.IsTemporary)
         {
             bool lacksRead = e.Error == KafkaError.TopicAuthorizationFailed && _topics.ContainsKey(origin.Topic);
-            foreach (Parcel one in parcels.Where(one => needsProof || !lacksRead || !one.Letter.HasCopy))
-                one.Refusal = needsProof && lacksRead ? $"checking it needs Read on {origin.Topic}. {proof.WayOut(origin)}" : e.Message;
+            string refusal = needsProof && lacksRead ? $"checking it needs Read on {origin.Topic}. {proof.Advice(origin)}" : e.Message;
+            foreach (Parcel parcel in parcels)
+            {
+                bool canSendOwnContent = lacksRead && !needsProof && parcel.Letter.HasCopy;
+                if (!canSendOwnContent) parcel.Refusal = refusal;
+            }
+
             return true;
         }
 
         if (AreTooLarge()) return false;
-        foreach (Parcel one in parcels)
-            await FillAsync(one, originals.TryGetValue(one.Origin.Offset, out NewRecord found) ? found : null, needsProof);
+        foreach (Parcel parcel in parcels)
+            await FillAsync(parcel, originals.TryGetValue(parcel.Origin.Offset, out NewRecord found) ? found : null, needsProof);
         return true;
 
         bool AreTooLarge() => bytes > BytesAtOnce && parcels.Length > 1;
@@ -61,11 +67,16 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
     {
         // The original has the headers that some copies lack. But after a topic was mirrored, another record may be at its offset.
         DeadLetter letter = parcel.Letter;
-        if (letter.TopicId is { } id && id != $"{new TopicId(_topics[parcel.Origin.Topic].TopicId)}") original = null;
-        if (original is { } record && !letter.IsWhole && (!letter.HasCopy || Fingerprint.Of(record) == parcel.Print))
-            parcel.Record = record;
+        bool isOfEarlierTopic = letter.TopicId is { } id && id != $"{new TopicId(_topics[parcel.Origin.Topic].TopicId)}";
+        if (isOfEarlierTopic) original = null;
+        if (original is { } record && !letter.IsWhole)
+        {
+            bool matchesLetter = !letter.HasCopy || Fingerprint.Of(record) == parcel.Fingerprint;
+            if (matchesLetter) parcel.Record = record;
+        }
+
         if (original is null && !letter.HasCopy) parcel.Refusal = $"it has no copy of the record, and {parcel.Origin} is deleted.";
-        else if (needsProof && await proof.DoubtAsync(letter, parcel.Record, original) is { } doubt)
-            parcel.Refusal = $"{doubt} {proof.WayOut(parcel.Origin)}";
+        else if (needsProof && await proof.ProblemAsync(letter, parcel.Record, original) is { } problem)
+            parcel.Refusal = $"{problem} {proof.Advice(parcel.Origin)}";
     }
 }

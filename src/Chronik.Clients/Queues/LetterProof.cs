@@ -4,8 +4,8 @@ using Chronik.Model;
 namespace Chronik.Clients;
 
 /// <summary>
-/// Compares a letter with what the cluster knows. Any producer of a topic for letters can write their headers, and whoever sends letters
-/// back often may write to more topics than that producer.
+/// Checks that a dead letter is not forged. Any producer of its topic can write its headers, and the operator who sends it back can often
+/// write to more topics than that producer.
 /// </summary>
 /// <param name="topic">The topic with the letters.</param>
 /// <param name="trusted">The origins for which the caller wants no proof.</param>
@@ -13,18 +13,23 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
 {
     private const int GroupsMax = 100; // Each forged letter can name another one.
 
-    private readonly Dictionary<(string Group, bool NeedsSetting), (IReadOnlyList<LagRow> Reads, string? Doubt)> _groups = [];
-    private readonly Dictionary<string, string?> _strangers = []; // By origin.
+    private readonly Dictionary<(string Group, bool NeedsSetting), (IReadOnlyList<LagRow> Reads, string? Problem)> _groups = [];
+    private readonly Dictionary<string, string?> _untrustedWriters = []; // By origin.
     private IReadOnlyList<AclRule> _rules = []; // Empty if the caller may not see them.
     private bool _seesRules;
     private bool? _hasAcls;
 
     /// <summary>Without ACLs, every producer can write to the origin anyway.</summary>
-    public async Task<bool> IsNeededAsync(LetterOrigin origin) => !trusted.Contains(origin.Topic) && (_hasAcls ??= await HasAclsAsync());
+    public async Task<bool> IsNeededAsync(LetterOrigin origin)
+    {
+        if (trusted.Contains(origin.Topic)) return false;
+        _hasAcls ??= await HasAclsAsync();
+        return _hasAcls.Value;
+    }
 
     /// <summary>Why the letter may be forged, or be about an earlier topic of that name; null if all agrees.</summary>
     /// <param name="original">The record at the letter's origin; null if there is none.</param>
-    public async Task<string?> DoubtAsync(DeadLetter letter, NewRecord content, NewRecord? original)
+    public async Task<string?> ProblemAsync(DeadLetter letter, NewRecord content, NewRecord? original)
     {
         LetterOrigin origin = letter.Origin!;
         if (original is not { } record) return $"there is no record {origin} to compare it with.";
@@ -40,14 +45,15 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
             _groups[key] = await ReadGroupAsync(group, key.NeedsSetting);
         }
 
-        (IReadOnlyList<LagRow> reads, string? doubt) = _groups[key];
+        (IReadOnlyList<LagRow> reads, string? problem) = _groups[key];
         if (!reads.Any(row => row.Topic == origin.Topic && row.Partition == origin.Partition && row.Committed is not null))
-            return doubt ?? $"the group {group} does not read {origin.Topic}-{origin.Partition}.";
-        if (!_strangers.TryGetValue(origin.Topic, out string? stranger)) _strangers[origin.Topic] = stranger = StrangerTo(origin.Topic);
-        return stranger is null ? null : $"{stranger} may write to {topic}, but may neither read nor write {origin.Topic}.";
+            return problem ?? $"the group {group} does not read {origin.Topic}-{origin.Partition}.";
+        if (!_untrustedWriters.ContainsKey(origin.Topic)) _untrustedWriters[origin.Topic] = UntrustedWriterFor(origin.Topic);
+        string? writer = _untrustedWriters[origin.Topic];
+        return writer is null ? null : $"{writer} may write to {topic}, but may neither read nor write {origin.Topic}.";
     }
 
-    public string WayOut(LetterOrigin origin) =>
+    public string Advice(LetterOrigin origin) =>
         $"If you trust all producers of {topic}, use `chronik dead-letter resend` with --trust {origin.Topic}.";
 
     private static bool AreEqual(NewRecord one, NewRecord other) =>
@@ -59,8 +65,8 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
     private static IEnumerable<(string, string?)> HeadersOf(NewRecord record) =>
         record.Headers.Select(header => (header.Key, header.Value is null ? null : Convert.ToBase64String(header.Value)));
 
-    /// <summary>A producer of letters who could repeat a record of the origin that no member of its own can have rejected.</summary>
-    private string? StrangerTo(string origin)
+    /// <summary>A user who may write letters but may not use their origin, and so could replay its records; null for none.</summary>
+    private string? UntrustedWriterFor(string origin)
     {
         return RulesFor(topic, AclOperation.Write).Where(rule => rule.Permission == AclPermission.Allow).Select(rule => rule.Principal)
             .FirstOrDefault(user => !May(user, AclOperation.Read) && !May(user, AclOperation.Write));

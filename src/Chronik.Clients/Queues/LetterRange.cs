@@ -1,7 +1,10 @@
 namespace Chronik.Clients;
 
+/// <summary>The offsets of one partition from <paramref name="From"/> up to, but without, <paramref name="End"/>.</summary>
+internal readonly record struct PartitionRange(int Partition, long From, long End);
+
 /// <summary>Some dead letters of a topic. The ends are fixed, so a record that fails again is not sent back without end.</summary>
-internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, long From, long End)> Parts)
+internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> Parts)
 {
     /// <summary>True if the user has named one letter.</summary>
     public bool IsOne { get; private init; }
@@ -9,7 +12,7 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
     public long Length => Parts.Sum(part => Math.Max(0, part.End - part.From));
 
     public static LetterRange One(string topic, int partition, long offset) =>
-        new(topic, [(partition, offset, offset + 1)]) { IsOne = true };
+        new(topic, [new PartitionRange(partition, offset, offset + 1)]) { IsOne = true };
 
     /// <summary>From a position to the present end.</summary>
     /// <param name="partition">Null for all.</param>
@@ -19,13 +22,13 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
         int[] partitions = (await cluster.TopicAsync(topic)).Choose(named);
         Dictionary<int, long> starts = await from.ResolveAsync(cluster, topic, partitions);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.End, isCommitted: true);
-        return new(topic, [.. partitions.Select(one => (one, starts[one], ends[one]))]);
+        return new(topic, [.. partitions.Select(index => new PartitionRange(index, starts[index], ends[index]))]);
     }
 
     /// <summary>The last offsets of each partition, at most so many in all. Short partitions leave their share to the others.</summary>
     public LetterRange Newest(long count)
     {
-        List<(int, long, long)> kept = [];
+        List<PartitionRange> kept = [];
         LetterRange[] partitions = [.. ByPartition().OrderBy(one => one.Length)];
         for (int i = 0; i < partitions.Length; i++)
         {
@@ -33,12 +36,13 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
             foreach ((int partition, long from, long end) in partitions[i].Parts.Reverse())
             {
                 long taken = Math.Clamp(end - from, 0, share);
-                if (taken > 0) kept.Add((partition, end - taken, end));
-                (share, count) = (share - taken, count - taken);
+                if (taken > 0) kept.Add(new PartitionRange(partition, end - taken, end));
+                share -= taken;
+                count -= taken;
             }
         }
 
-        return new(Topic, [.. kept.Order()]);
+        return new(Topic, [.. kept.OrderBy(part => (part.Partition, part.From, part.End))]);
     }
 
     /// <summary>Splits the range from its end, so that a reader who stops early has seen the newest letters of each partition.</summary>

@@ -37,14 +37,14 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         try
         {
             foreach ((int partition, long from, long end) in choice.Range.Parts) await WalkAsync(partition, from, end);
-            if (!isDry) await MarkTwinsAsync();
+            if (!isDry) await MarkDuplicatesAsync();
         }
         catch (ClientException e) when (!isDry)
         {
-            await MarkTwinsAsync().Quietly(); // Often only one origin has failed, and the next run must not repeat the others.
+            await MarkDuplicatesAsync().Quietly(); // Often only one origin has failed, and the next run must not repeat the others.
             string open = _tally.Sent > _sentAndMarked ? $"; the letters of {_tally.Sent - _sentAndMarked} may still be open" : "";
-            string doubt = _writer.Doubtful > 0 ? $"; {_writer.Doubtful} more may be written or not" : "";
-            string message = $"{e.Message.TrimEnd('.')}. Records written: {_tally.Sent}{open}{doubt}.";
+            string uncertain = _writer.Doubtful > 0 ? $"; {_writer.Doubtful} more may be written or not" : "";
+            string message = $"{e.Message.TrimEnd('.')}. Records written: {_tally.Sent}{open}{uncertain}.";
             throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
         }
 
@@ -56,12 +56,12 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     private async Task WalkAsync(int partition, long from, long end)
     {
         MarkWalk walk = new(editor.Marks[partition], from);
-        LetterRange range = (choice with { Range = new(choice.Topic, [(partition, from, end)]) }).ToRead(editor.Marks);
+        LetterRange range = (choice with { Range = new(choice.Topic, [new(partition, from, end)]) }).ToRead(editor.Marks);
         await foreach (List<Parcel> page in range.ReadAsync(cluster, Parcel.Read))
         {
-            foreach (Parcel[] some in page.Chunk(LettersAtOnce))
+            foreach (Parcel[] chunk in page.Chunk(LettersAtOnce))
             {
-                if (await TryHandleAsync(walk, some)) continue;
+                if (await TryHandleAsync(walk, chunk)) continue;
                 _tally.Problems.Add(
                     $"The rest of partition {partition} is not sent: {PartitionMarks.Full} "
                     + "`chronik dead-letter resend` with --dismiss-refused does that as it goes.");
@@ -74,27 +74,31 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     private async Task<bool> TryHandleAsync(MarkWalk walk, Parcel[] parcels)
     {
         await editor.RenewAsync();
-        Parcel[] chosen = [.. parcels.Where(one => choice.Includes(one.Letter, editor.Marks))];
-        if (MayMark && chosen.Length > 0 && !(parcels is [var only] ? walk.HasRoomFor(only.Letter) : walk.HasRoomFor(chosen.Length)))
+        Parcel[] chosen = [.. parcels.Where(parcel => choice.Includes(parcel.Letter, editor.Marks))];
+        if (MayMark && chosen.Length > 0 && !HasRoom())
         {
             int half = parcels.Length / 2;
             return half > 0 && await TryHandleAsync(walk, parcels[..half]) && await TryHandleAsync(walk, parcels[half..]);
         }
 
-        foreach (IEnumerable<Parcel> same in chosen.Where(one => one.Refusal is null).GroupBy(one => one.Origin with { Offset = 0 }))
-            await SendAsync([.. same]);
-        Parcel[] refused = [.. chosen.Where(one => !one.IsWritten && !_tally.HasSent(one))];
-        foreach (Parcel one in refused) _tally.AddRefused(one.Letter, one.Refusal ?? "its record was refused for another letter.");
+        IEnumerable<Parcel> sendable = chosen.Where(parcel => parcel.Refusal is null);
+        foreach (IEnumerable<Parcel> ofPartition in sendable.GroupBy(parcel => (parcel.Origin.Topic, parcel.Origin.Partition)))
+            await SendAsync([.. ofPartition]);
+        Parcel[] refused = [.. chosen.Where(parcel => !parcel.IsWritten && !_tally.HasSent(parcel))];
+        foreach (Parcel parcel in refused)
+            _tally.AddRefused(parcel.Letter, parcel.Refusal ?? "its record was refused for another letter.");
         if (MayMark)
         {
             HashSet<Parcel> handled = [.. options.DismissesRefused ? chosen : chosen.Except(refused)];
-            foreach (Parcel one in parcels) walk.Pass(one.Letter, handled.Contains(one));
+            foreach (Parcel parcel in parcels) walk.Pass(parcel.Letter, handled.Contains(parcel));
             if (handled.Count > 0) await editor.SaveAsync(parcels[0].Letter.Partition);
             _sentAndMarked = _tally.Sent;
         }
 
-        if (_tally.IsFull) await MarkTwinsAsync();
+        if (_tally.IsFull) await MarkDuplicatesAsync();
         return true;
+
+        bool HasRoom() => parcels is [var only] ? walk.HasRoomFor(only.Letter) : walk.HasRoomFor(chosen.Length);
     }
 
     /// <param name="parcels">All from one partition.</param>
@@ -107,25 +111,27 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         }
 
         await _newer.CheckAsync(parcels[0].Origin.Topic, parcels);
-        Parcel[] due = [.. parcels.Where(one => one.Refusal is null && !_tally.HasSent(one)).DistinctBy(one => (one.Origin, one.Print))];
+        IEnumerable<Parcel> unsent = parcels.Where(parcel => parcel.Refusal is null && !_tally.HasSent(parcel));
+        Parcel[] due = [.. unsent.DistinctBy(parcel => (parcel.Origin, parcel.Fingerprint))];
         await editor.RenewAsync();
         try
         {
-            if (isDry) Array.ForEach(due, one => one.IsWritten = true);
+            if (isDry) Array.ForEach(due, parcel => parcel.IsWritten = true);
             else await _writer.WriteAsync(due);
         }
         finally
         {
-            foreach (Parcel one in due.Where(one => one.IsWritten)) _tally.AddSent(one);
+            foreach (Parcel parcel in due.Where(parcel => parcel.IsWritten)) _tally.AddSent(parcel);
         }
 
-        foreach (Parcel one in parcels) one.DropRecord();
+        foreach (Parcel parcel in parcels) parcel.DropRecord();
     }
 
     /// <summary>Marks all other letters about the sent records, because their groups get these records too.</summary>
-    private async Task MarkTwinsAsync()
+    private async Task MarkDuplicatesAsync()
     {
-        if (MayMark && await editor.SweepAsync(range: null, _tally.HasSent) is (_, > 0 and long left))
+        (_, long left) = MayMark ? await editor.SweepAsync(range: null, _tally.HasSent) : (0, 0);
+        if (left > 0)
             _tally.Problems.Add($"{Words.Count(left, "other letter")} about the sent records cannot be marked: {PartitionMarks.Full}");
         _tally.ForgetRecords();
     }

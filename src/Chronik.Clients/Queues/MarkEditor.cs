@@ -5,7 +5,7 @@ namespace Chronik.Clients;
 
 internal delegate bool LetterTest(DeadLetter letter, in RecordView record);
 
-/// <summary>Changes the marks of a topic under its lock. In a dry run, they change only in memory.</summary>
+/// <summary>Marks a topic's dead letters as handled, under a lock. In a dry run, the marks change only in memory.</summary>
 internal sealed class MarkEditor : IAsyncDisposable
 {
     private readonly KafkaCluster _cluster;
@@ -15,7 +15,10 @@ internal sealed class MarkEditor : IAsyncDisposable
 
     private MarkEditor(KafkaCluster cluster, MarkLock? held, LetterMarks marks, LetterRange whole)
     {
-        (_cluster, _lock, Marks, _whole) = (cluster, held, marks, whole);
+        _cluster = cluster;
+        _lock = held;
+        Marks = marks;
+        _whole = whole;
         foreach ((int partition, long start, _) in whole.Parts)
         {
             _saved[partition] = marks[partition].Pack();
@@ -30,9 +33,9 @@ internal sealed class MarkEditor : IAsyncDisposable
 
     public static async Task<MarkEditor> OpenAsync(KafkaCluster cluster, string topic, bool isDry)
     {
-        MarkLock wanted = new(cluster, topic);
-        bool isAllowed = await wanted.IsAllowedAsync();
-        MarkLock? held = isAllowed && !isDry ? wanted : null;
+        MarkLock markLock = new(cluster, topic);
+        bool isAllowed = await markLock.IsAllowedAsync();
+        MarkLock? held = isAllowed && !isDry ? markLock : null;
         try
         {
             if (held is not null) await held.TakeAsync();
@@ -44,7 +47,7 @@ internal sealed class MarkEditor : IAsyncDisposable
         }
         catch
         {
-            await wanted.DisposeAsync();
+            await markLock.DisposeAsync();
             throw;
         }
     }
@@ -70,11 +73,12 @@ internal sealed class MarkEditor : IAsyncDisposable
     /// <returns>How many letters got a mark, and for how many there was no room.</returns>
     public async Task<(long Marked, long Left)> SweepAsync(LetterRange? range, LetterTest test)
     {
-        (long marked, long left) = (0, 0);
+        long marked = 0;
+        long left = 0;
         foreach ((int partition, long from, long end) in (range ?? _whole).Parts)
         {
             MarkWalk walk = new(Marks[partition], from);
-            LetterRange open = Marks.Narrow(new(_whole.Topic, [(partition, from, end)]));
+            LetterRange open = Marks.Narrow(new(_whole.Topic, [new(partition, from, end)]));
             await foreach (List<(DeadLetter, bool)> page in open.ReadAsync(_cluster, Read))
             {
                 await RenewAsync();

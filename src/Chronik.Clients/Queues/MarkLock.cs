@@ -5,7 +5,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>Makes its holder the only member of the group that has a topic's marks, so that no other run can change them.</summary>
+/// <summary>A lock on the marks of a topic's dead letters. Its holder is the only member of the group whose offsets store them.</summary>
 internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDisposable
 {
     private const int SessionSeconds = 45;
@@ -20,7 +20,7 @@ internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDispo
     private int _generation = -1;
     private long _renewedAt;
 
-    /// <summary>Whether the caller has Read on the group. The heartbeat of a stranger shows that, and changes nothing.</summary>
+    /// <summary>Whether the caller has Read on the group. The heartbeat of a non-member shows that, and changes nothing.</summary>
     public async Task<bool> IsAllowedAsync()
     {
         try
@@ -47,7 +47,8 @@ internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDispo
             Protocols = [new() { Name = $"{Guid.NewGuid():N}" }], // A group refuses a member that shares no protocol with it.
         };
         JoinGroupResponse joined = await AskAsync(join, JoinVersion, answer => answer.ErrorCode);
-        (_member, _generation) = (joined.MemberId, joined.GenerationId);
+        _member = joined.MemberId;
+        _generation = joined.GenerationId;
         SyncGroupRequest sync = new() { GroupId = _group, MemberId = _member, GenerationId = _generation };
         await AskAsync(sync, MemberVersion, answer => answer.ErrorCode);
         _renewedAt = Stopwatch.GetTimestamp();

@@ -1,9 +1,10 @@
 namespace Chronik.Clients;
 
 /// <summary>
-/// Marks letters while a run reads a partition. Each mark reaches back to the last open letter of its group, which keeps the ranges few.
-/// So the walk must pass every open letter from its start on, in order.
+/// Marks dead letters as handled while a partition is read in order. A mark is a range of offsets. It begins after the last open letter
+/// of the same group, so that few ranges are needed. The caller must therefore pass every open letter from the start on.
 /// </summary>
+/// <remarks>The offsets are ordered: _start &lt;= each value of _afterOpen &lt;= _afterAnyOpen &lt;= the next letter's offset.</remarks>
 internal sealed class MarkWalk(PartitionMarks marks, long start)
 {
     private const int MarkChars = 50; // The most for a new group with one range.
@@ -11,10 +12,10 @@ internal sealed class MarkWalk(PartitionMarks marks, long start)
     private const int LongRun = 1_000; // So many handled letters in a row are worth a range that readers skip.
     private const int GroupsMax = 10_000;
 
-    private readonly Dictionary<string, long> _afterOpen = []; // By the key of a group.
+    private readonly Dictionary<string, long> _afterOpen = []; // By a group's key: the offset after its last open letter.
     private long _start = start;
     private long _afterAnyOpen = start;
-    private long _run;
+    private long _handledInRow;
 
     public bool HasRoomFor(int letters) => marks.Pack().Length + (letters * MarkChars) + SpareChars <= PartitionMarks.TextMax;
 
@@ -27,13 +28,17 @@ internal sealed class MarkWalk(PartitionMarks marks, long start)
         long next = letter.Offset + 1;
         if (isHandled || marks.Has(letter))
         {
-            bool isForAll = WidensAll(letter) || (++_run == LongRun && HasRoomFor(1));
-            if (isForAll) marks.All.Add(_afterAnyOpen, next);
-            if (!isForAll || WidensGroup(letter)) marks.AddForGroup(letter, StartOf(letter));
+            bool widensAll = WidensAll(letter);
+            if (!widensAll) _handledInRow++;
+            bool isForAllGroups = widensAll || (_handledInRow == LongRun && HasRoomFor(1));
+            if (isForAllGroups) marks.All.Add(_afterAnyOpen, next);
+            if (!isForAllGroups || WidensGroup(letter)) marks.AddForGroup(letter, StartOf(letter));
             return;
         }
 
-        (_afterOpen[marks.KeyOf(letter)], _afterAnyOpen, _run) = (next, next, 0);
+        _afterOpen[marks.KeyOf(letter)] = next;
+        _afterAnyOpen = next;
+        _handledInRow = 0;
         if (_afterOpen.Count < GroupsMax) return;
         _afterOpen.Clear();
         _start = next;

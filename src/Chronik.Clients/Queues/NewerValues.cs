@@ -9,7 +9,7 @@ namespace Chronik.Clients;
 /// <param name="onProgress">Runs between the steps of a long check.</param>
 internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Task> onProgress)
 {
-    private const string WayOut = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
+    private const string Advice = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
 
     private readonly Dictionary<string, (bool IsCompacted, string Index)> _kinds = [];
     private LastValues? _scan; // Of one topic only, to bound the memory.
@@ -19,40 +19,43 @@ internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Ta
 
     public async Task CheckAsync(string topic, IEnumerable<Parcel> parcels)
     {
-        List<Parcel> keyed = [.. parcels.Where(one => one.Refusal is null && one.Record.Key is not null)];
+        List<Parcel> keyed = [.. parcels.Where(parcel => parcel.Refusal is null && parcel.Record.Key is not null)];
         if (keyed.Count == 0) return;
         if (!_kinds.ContainsKey(topic)) _kinds[topic] = await KindOfAsync(topic);
         (bool isCompacted, string index) = _kinds[topic];
-        foreach (Parcel one in keyed.Where(one => index == "versions" && one.Record.Headers.Any(pair => pair.Key == VersionHeader.Name)))
-            one.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
-        keyed.RemoveAll(one => one.Refusal is not null);
+        foreach (Parcel parcel in keyed.Where(parcel => index == "versions" && HasVersionHeader(parcel)))
+            parcel.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
+        keyed.RemoveAll(parcel => parcel.Refusal is not null);
         if (overwrites || (!isCompacted && index == "off")) return;
         try
         {
             Dictionary<long, long> last = await (index == "off" ? ScanAsync(topic, keyed) : LookUpAsync(topic, keyed));
-            foreach (Parcel one in keyed.Where(one => last.GetValueOrDefault(one.Print.Key) != one.Print.Value))
-                one.Refusal = $"its key has a newer value in {topic}, or is deleted. {WayOut}";
+            foreach (Parcel parcel in keyed.Where(parcel => last.GetValueOrDefault(parcel.Fingerprint.Key) != parcel.Fingerprint.Value))
+                parcel.Refusal = $"its key has a newer value in {topic}, or is deleted. {Advice}";
         }
         catch (ClientException e) when (!e.IsTemporary && e.Error != KafkaError.None)
         {
-            foreach (Parcel one in keyed) one.Refusal = $"its key may have a newer value. {e.Message} {WayOut}";
+            foreach (Parcel parcel in keyed) parcel.Refusal = $"its key may have a newer value. {e.Message} {Advice}";
         }
     }
+
+    private static bool HasVersionHeader(Parcel parcel) => parcel.Record.Headers.Any(header => header.Key == VersionHeader.Name);
 
     private Task<Dictionary<long, long>> ScanAsync(string topic, List<Parcel> parcels)
     {
         if (_scan?.Topic != topic) _scan = new LastValues(cluster, topic, onProgress);
-        return _scan.FindAsync([.. parcels.Select(one => one.Print.Key)]);
+        return _scan.FindAsync([.. parcels.Select(parcel => parcel.Fingerprint.Key)]);
     }
 
     private async Task<Dictionary<long, long>> LookUpAsync(string topic, List<Parcel> parcels)
     {
         Dictionary<long, long> last = [];
         KeyReader reader = new(cluster, topic);
-        foreach (Parcel one in parcels)
+        foreach (Parcel parcel in parcels)
         {
             await onProgress();
-            (await reader.LastAsync(one.Record.Key!.Value)).ForEach((in record) => last[one.Print.Key] = Fingerprint.Of(record).Value);
+            KeyPage page = await reader.LastAsync(parcel.Record.Key!.Value);
+            page.ForEach((in record) => last[parcel.Fingerprint.Key] = Fingerprint.Of(record).Value);
         }
 
         return last;
@@ -63,7 +66,7 @@ internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Ta
         try
         {
             Dictionary<string, string?> settings = (await new SettingsOwner(ConfigResourceKind.Topic, topic).ReadAsync(cluster))
-                .ToDictionary(one => one.Name, one => one.Value);
+                .ToDictionary(setting => setting.Name, setting => setting.Value);
             return (
                 settings.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
                 settings.GetValueOrDefault(TopicConfigs.KeyIndex) ?? "off");

@@ -33,15 +33,24 @@ internal sealed class OffsetSet
     public bool Contains(long offset) => Covers(offset, offset + 1);
 
     /// <summary>True if adding these offsets would only widen or join ranges.</summary>
-    public bool Touches(long from, long end) => FirstReaching(from) is var at && at < _ranges.Count && _ranges[at].From <= end;
+    public bool Touches(long from, long end)
+    {
+        int index = FirstReaching(from);
+        return index < _ranges.Count && _ranges[index].From <= end;
+    }
 
     public void Add(long from, long end)
     {
         if (from >= end) return;
-        int at = FirstReaching(from);
-        for (; at < _ranges.Count && _ranges[at].From <= end; _ranges.RemoveAt(at))
-            (from, end) = (Math.Min(from, _ranges[at].From), Math.Max(end, _ranges[at].End));
-        _ranges.Insert(at, (from, end));
+        int index = FirstReaching(from);
+        while (index < _ranges.Count && _ranges[index].From <= end)
+        {
+            from = Math.Min(from, _ranges[index].From);
+            end = Math.Max(end, _ranges[index].End);
+            _ranges.RemoveAt(index);
+        }
+
+        _ranges.Insert(index, (from, end));
     }
 
     public void RemoveRangesWithin(OffsetSet other) => _ranges.RemoveAll(range => other.Covers(range.From, range.End));
@@ -62,7 +71,11 @@ internal sealed class OffsetSet
     public override string ToString() =>
         string.Join(',', _ranges.Select((range, i) => $"{range.From - (i == 0 ? 0 : _ranges[i - 1].End)}+{range.End - range.From}"));
 
-    private bool Covers(long from, long end) => FirstReaching(end) is var at && at < _ranges.Count && _ranges[at].From <= from;
+    private bool Covers(long from, long end)
+    {
+        int index = FirstReaching(end);
+        return index < _ranges.Count && _ranges[index].From <= from;
+    }
 
     /// <summary>The index of the first range that ends at the offset or later.</summary>
     private int FirstReaching(long offset)

@@ -1,4 +1,5 @@
 using Chronik.Metadata;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Clients;
 
@@ -26,18 +27,20 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
         LetterRange newest = new(range.Topic, [.. all.Newest(LettersMax).Backwards(FirstRound).SelectMany(round => round.Parts)]);
         SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
         long bytes = 0;
-        await foreach (List<DeadLetter> page in newest.ReadAsync(cluster, (partition, in _, in record) =>
-        {
-            bytes += record.Bytes;
-            return DeadLetter.Read(partition, record);
-        }))
+        await foreach (List<DeadLetter> page in newest.ReadAsync(cluster, ReadAndMeasure))
         {
             foreach (string group in page.Where(letter => !marks.Has(letter)).Select(letter => letter.Group ?? ""))
                 counts[group] = counts.GetValueOrDefault(group) + 1;
             if (bytes > BytesMax) break;
         }
 
-        return new(range.Topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
+        return new(range.Topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Warning);
+
+        DeadLetter ReadAndMeasure(int partition, in RecordBatchView batch, in RecordView record)
+        {
+            bytes += record.Bytes;
+            return DeadLetter.Read(partition, record);
+        }
     }
 
     /// <summary>A sentence about a share group's open letters; null if it has none, or if they cannot be read.</summary>

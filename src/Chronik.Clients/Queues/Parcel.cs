@@ -15,10 +15,14 @@ internal sealed class Parcel(DeadLetter letter)
     public NewRecord Record
     {
         get => _record;
-        set => (_record, Print) = (value, Fingerprint.Of(value));
+        set
+        {
+            _record = value;
+            Fingerprint = Fingerprint.Of(value);
+        }
     }
 
-    public Fingerprint Print { get; private set; }
+    public Fingerprint Fingerprint { get; private set; }
 
     /// <summary>Why the record is not sent; null while it may be.</summary>
     public string? Refusal { get; set; }

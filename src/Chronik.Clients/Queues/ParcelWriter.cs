@@ -9,7 +9,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
     private readonly Dictionary<string, Producer> _producers = [];
 
     /// <summary>After a failure: how many more records may be written.</summary>
-    public int Doubtful => _producers.Values.Sum(one => one.Doubtful);
+    public int Doubtful => _producers.Values.Sum(producer => producer.Doubtful);
 
     /// <param name="parcels">All for one partition.</param>
     /// <exception cref="ClientException">The broker does not answer, or it is unknown whether records are written.</exception>
@@ -23,29 +23,33 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
         catch (ClientException e) when (!e.IsTemporary && Doubtful == 0)
         {
             _producers.Remove(parcels[0].Origin.Topic);
-            Parcel[] rest = [.. parcels.Where(one => !one.IsWritten)];
+            Parcel[] rest = [.. parcels.Where(parcel => !parcel.IsWritten)];
             bool isFinal = rest.Length == 1 || e.Error is KafkaError.TopicAuthorizationFailed or KafkaError.ClusterAuthorizationFailed;
-            foreach (Parcel one in rest)
+            foreach (Parcel parcel in rest)
             {
-                if (isFinal) one.Refusal = e.Message;
-                else await WriteAsync([one]);
+                if (isFinal) parcel.Refusal = e.Message;
+                else await WriteAsync([parcel]);
             }
         }
     }
 
     private async Task WriteTogetherAsync(LetterOrigin origin, Parcel[] parcels)
     {
-        Producer producer = _producers.GetValueOrDefault(origin.Topic)
-            ?? (_producers[origin.Topic] = await Producer.OpenAsync(cluster, await cluster.TopicAsync(origin.Topic), CompressionType.None));
+        if (!_producers.TryGetValue(origin.Topic, out Producer? producer))
+        {
+            producer = await Producer.OpenAsync(cluster, await cluster.TopicAsync(origin.Topic), CompressionType.None);
+            _producers[origin.Topic] = producer;
+        }
+
         long before = producer.Written;
         try
         {
-            foreach (Parcel one in parcels) await producer.AddAsync(one.Record, origin.Partition);
+            foreach (Parcel parcel in parcels) await producer.AddAsync(parcel.Record, origin.Partition);
             await producer.FlushAsync();
         }
         finally
         {
-            foreach (Parcel one in parcels.Take((int)(producer.Written - before))) one.IsWritten = true;
+            foreach (Parcel parcel in parcels.Take((int)(producer.Written - before))) parcel.IsWritten = true;
         }
     }
 }

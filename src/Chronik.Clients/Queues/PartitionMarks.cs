@@ -51,8 +51,12 @@ internal sealed class PartitionMarks(Guid topicId)
     public OffsetSet? OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter));
 
     /// <summary>Marks a letter, and those of its group from an offset up to it.</summary>
-    public void AddForGroup(DeadLetter letter, long from) =>
-        (OfGroup(letter) ?? (_groups[KeyOf(letter)] = new())).Add(from, letter.Offset + 1);
+    public void AddForGroup(DeadLetter letter, long from)
+    {
+        string key = KeyOf(letter);
+        if (!_groups.ContainsKey(key)) _groups[key] = new OffsetSet();
+        _groups[key].Add(from, letter.Offset + 1);
+    }
 
     /// <summary>A short name for the letter's group, whose own name may be longer than all marks.</summary>
     public string KeyOf(DeadLetter letter)
@@ -60,7 +64,9 @@ internal sealed class PartitionMarks(Guid topicId)
         string group = letter.Group ?? "";
         if (_keys.TryGetValue(group, out string? key)) return key;
         if (_keys.Count == KeysMax) _keys.Clear();
-        return _keys[group] = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, 6);
+        key = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, 6);
+        _keys[group] = key;
+        return key;
     }
 
     /// <summary>Drops the ranges that <see cref="All"/> has made needless, and returns the text.</summary>

@@ -24,18 +24,19 @@ internal sealed class ResendTally
     public void AddSent(Parcel parcel)
     {
         Sent++;
-        _records[parcel.Origin] = parcel.Print;
+        _records[parcel.Origin] = parcel.Fingerprint;
         _targets.Add(parcel.Origin.Topic);
     }
 
     public void AddRefused(DeadLetter letter, string cause)
     {
-        if (++_refused <= CausesMax)
+        _refused++;
+        if (_refused <= CausesMax)
             _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {TerminalText.Escape(cause)}");
     }
 
     /// <summary>Copies are compared too: after a topic was created again, two records can have the same origin.</summary>
-    public bool HasSent(Parcel parcel) => Find(parcel.Letter) is { } sent && (!parcel.Letter.HasCopy || sent == parcel.Print);
+    public bool HasSent(Parcel parcel) => Find(parcel.Letter) is { } sent && (!parcel.Letter.HasCopy || sent == parcel.Fingerprint);
 
     public bool HasSent(DeadLetter letter, in RecordView record) =>
         Find(letter) is { } sent && (!letter.HasCopy || sent == Fingerprint.Of(record));

@@ -16,7 +16,8 @@ internal static class ScheduleTargets
     public static async Task<(int? Partitions, string? Note)> ForNewTopicAsync(
         KafkaCluster cluster, IEnumerable<(string Name, string Value)> settings)
     {
-        if (settings.LastOrDefault(one => one.Name == ScheduleConfigs.Target).Value?.Trim() is not { Length: > 0 } target) return default;
+        string? target = settings.LastOrDefault(setting => setting.Name == ScheduleConfigs.Target).Value?.Trim();
+        if (string.IsNullOrEmpty(target)) return default;
         MetadataResponse.MetadataResponseTopic found = (await cluster.MetadataAsync([target])).Topics[0];
         if (found.Partitions.Count > 0) return (found.Partitions.Count, null);
         return (KafkaError)found.ErrorCode == KafkaError.UnknownTopicOrPartition

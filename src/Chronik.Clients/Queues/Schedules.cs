@@ -31,16 +31,16 @@ internal static class Schedules
     public static async Task CancelIdAsync(KafkaCluster cluster, string topic, int? partition, string id)
     {
         await RequireAsync(cluster, topic);
-        await WriteAsync(cluster, topic, partition is { } one ? [one] : null, ScheduleHeaders.Cancel, id);
+        await WriteAsync(cluster, topic, partition is { } chosen ? [chosen] : null, ScheduleHeaders.Cancel, id);
     }
 
     public static async Task CancelOffsetAsync(KafkaCluster cluster, string topic, int partition, long offset, bool isDry = false)
     {
         await RequireAsync(cluster, topic);
-        int[] one = (await cluster.TopicAsync(topic)).Choose([partition]);
-        long end = (await PartitionOffsets.ListAsync(cluster, topic, one, PartitionOffsets.End))[partition];
+        int[] chosen = (await cluster.TopicAsync(topic)).Choose([partition]);
+        long end = (await PartitionOffsets.ListAsync(cluster, topic, chosen, PartitionOffsets.End))[partition];
         if (offset >= end) throw new ClientException($"{topic}-{partition} has no offset {offset}: it ends at {end}.");
-        if (!isDry) await WriteAsync(cluster, topic, one, ScheduleHeaders.CancelOffset, $"{offset}");
+        if (!isDry) await WriteAsync(cluster, topic, chosen, ScheduleHeaders.CancelOffset, $"{offset}");
     }
 
     private static async Task<bool> HasTargetAsync(KafkaCluster cluster, string topic)

@@ -13,9 +13,11 @@ internal static class StoppedDeliveries
     {
         HashSet<string> deleted = [.. topics];
         return (await DeliveryLinks.ReadAllAsync(cluster)).Targets
-            .Where(link => deleted.Contains(link.Value) && !(link.Key.Kind == ConfigResourceKind.Topic && deleted.Contains(link.Key.Name)))
+            .Where(link => deleted.Contains(link.Value) && !IsDeleted(link.Key))
             .GroupBy(link => (Topic: link.Value, link.Key.Kind), link => link.Key.Name)
             .Select(same => Warning(same.Key.Topic, same.Key.Kind, [.. same]));
+
+        bool IsDeleted(ConfigResource source) => source.Kind == ConfigResourceKind.Topic && deleted.Contains(source.Name);
     }
 
     /// <summary>The same from a node's own metadata.</summary>
@@ -54,9 +56,12 @@ internal static class StoppedDeliveries
         _ => null,
     };
 
-    private static string Subject(ConfigResourceKind kind, string[] names) =>
-        $"the {(kind == ConfigResourceKind.Topic ? "schedule" : "group")}{(names.Length == 1 ? "" : "s")} "
-        + Words.Some(names.Order(StringComparer.Ordinal), NamesMax);
+    private static string Subject(ConfigResourceKind kind, string[] names)
+    {
+        string noun = kind == ConfigResourceKind.Topic ? "schedule" : "group";
+        string plural = names.Length == 1 ? "" : "s";
+        return $"the {noun}{plural} {Words.Some(names.Order(StringComparer.Ordinal), NamesMax)}";
+    }
 
     private static string Warning(string topic, ConfigResourceKind kind, string[] names)
     {

@@ -67,7 +67,11 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public bool TryAddTogether(int partition, ReadOnlySpan<NewRecord> records, long? arrivedAt = null)
     {
         if (!_batches.TryGetValue(partition, out PartitionBatch? batch))
-            _batches[partition] = batch = new PartitionBatch(partition, options.Compression, _identity);
+        {
+            batch = new PartitionBatch(partition, options.Compression, _identity);
+            _batches[partition] = batch;
+        }
+
         return batch.TryAdd(records, BatchBytes, arrivedAt);
     }
 
@@ -77,8 +81,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     {
         List<PartitionBatch> due =
             [.. _batches.Values.Where(batch => batch.Count > 0 && batch.Delay <= TimeSpan.Zero).OrderBy(batch => batch.ArrivedAt)];
-        PartitionBatch[] anonymous = [.. due.Where(batch => batch.NeedsIdentity)];
-        if (anonymous.Length > 0 && await IdentifyAsync(anonymous) is { } failures) return failures;
+        PartitionBatch[] withoutId = [.. due.Where(batch => batch.NeedsIdentity)];
+        if (withoutId.Length > 0 && await IdentifyAsync(withoutId) is { } failures) return failures;
         List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendToLeaderAsync(led.Key, led)));
         return [.. results.SelectMany(one => one)];
     }
@@ -110,7 +114,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         foreach (PartitionBatch batch in due)
         {
             if (bytes >= options.RequestBytes) break; // The next request takes the rest.
-            if (RefuseIfHopeless(batch) is { } refused)
+            if (RefuseIfUnsendable(batch) is { } refused)
             {
                 results.Add(refused);
                 continue;
@@ -127,7 +131,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             ProduceResponse response = await connection.AskAsync(RequestFor(sent), Version);
             ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
                 response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
-            results.AddRange(sent.Select(batch => Settle(batch, answers[batch.Partition].FirstOrDefault())));
+            results.AddRange(sent.Select(batch => ResultOf(batch, answers[batch.Partition].FirstOrDefault())));
         }
         catch (ConnectionLostException lost)
         {
@@ -138,7 +142,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     }
 
     // The answers to such batches would look temporary: a broker closes the connection if a request is far too large.
-    private BatchResult? RefuseIfHopeless(PartitionBatch batch)
+    private BatchResult? RefuseIfUnsendable(PartitionBatch batch)
     {
         if (batch.Partition >= Topic.PartitionCount) return Refuse(batch, KafkaError.UnknownTopicOrPartition, message: null);
         if (batch.IsSealed) return null;
@@ -165,7 +169,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         ],
     };
 
-    private BatchResult Settle(PartitionBatch batch, ProduceResponse.PartitionProduceResponse? answer)
+    private BatchResult ResultOf(PartitionBatch batch, ProduceResponse.PartitionProduceResponse? answer)
     {
         if (answer is null)
             return Retry(batch, options.Backoff) with { Error = KafkaError.NetworkException, Message = "The answer omits the partition." };

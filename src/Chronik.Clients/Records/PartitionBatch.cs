@@ -68,7 +68,9 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <param name="arrivedAt">The Stopwatch timestamp at which the records arrived.</param>
     public bool TryAdd(ReadOnlySpan<NewRecord> records, int maxBytes, long? arrivedAt = null)
     {
-        if (IsSealed || Count + 1 == DoubtfulCount) return false;
+        // The broker would take a batch as large as the withdrawn one for its duplicate.
+        bool wouldEqualWithdrawn = Count + 1 == DoubtfulCount;
+        if (IsSealed || wouldEqualWithdrawn) return false;
         if (Count == 0) ArrivedAt = arrivedAt;
         else if ((long)_builder.RecordBytes + SizeOf(records) > maxBytes) return false;
         foreach (ref readonly NewRecord record in records)
@@ -90,7 +92,8 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         if (_sealed is not null) return _sealed;
         _builder.ProducerId = _identity!.Id;
         _builder.ProducerEpoch = _identity.Epoch;
-        return _sealed = _builder.Build();
+        _sealed = _builder.Build();
+        return _sealed;
     }
 
     public void BackOff(TimeSpan time) => _notBefore = Stopwatch.GetTimestamp() + (long)(time.TotalSeconds * Stopwatch.Frequency);

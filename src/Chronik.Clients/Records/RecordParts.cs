@@ -10,8 +10,11 @@ internal static class RecordParts
     private const int HeadersMax = 100_000; // The copy of a header needs far more memory than its bytes.
 
     /// <summary>Why <see cref="CopyWithout"/> must not be called; null if it may.</summary>
-    public static string? WhyTooLarge(this in RecordView record) => record.IsValueSkipped ? record.WhySkipped
-        : record.HeaderCount > HeadersMax ? $"the record has {record.HeaderCount} headers, and at most {HeadersMax} are copied" : null;
+    public static string? WhyTooLarge(this in RecordView record)
+    {
+        if (record.IsValueSkipped) return record.WhySkipped;
+        return record.HeaderCount > HeadersMax ? $"the record has {record.HeaderCount} headers, and at most {HeadersMax} are copied" : null;
+    }
 
     /// <summary>About the memory of a copy, with its objects.</summary>
     public static long CopyBytes(this in RecordView record) => record.Bytes + (100L * (record.HeaderCount + 2));

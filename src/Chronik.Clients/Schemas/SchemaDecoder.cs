@@ -45,7 +45,8 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
     /// <summary>Adds the schema and the true size of the last record's key or value.</summary>
     public ShownValue? Describe(ShownValue? shown, bool isKey)
     {
-        if (shown is null || (isKey ? _key : _value) is not { Schema: { } schema } part) return shown;
+        Part? part = isKey ? _key : _value;
+        if (shown is null || part?.Schema is not { } schema) return shown;
         string type = $"{schema.Parsed.Type}".ToUpperInvariant();
         return shown with { Bytes = part.Bytes, Schema = new(schema.Id, type, schema.Subject, schema.Version, part.Problem, part.Note) };
     }
@@ -55,12 +56,16 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
     private ReadOnlySpan<byte> Decode(Part? part, scoped in RecordView record, bool isKey)
     {
         bool isSkipped = !isKey && record.IsValueSkipped;
-        ReadOnlySpan<byte> bytes = isKey ? record.Key : isSkipped ? [] : record.Value;
+        ReadOnlySpan<byte> bytes = [];
+        if (!isSkipped) bytes = isKey ? record.Key : record.Value;
         if (part is null) return bytes;
-        (part.Schema, part.Note) = (null, null);
+        part.Schema = null;
+        part.Note = null;
         if (isSkipped || !RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix)) return bytes;
         if (Find(prefix.Id, isKey) is not { } schema || (prefix.MayBeNumber && !schema.IsOfSubject)) return bytes;
-        (part.Schema, part.Bytes, part.Problem) = (schema, bytes.Length, null);
+        part.Schema = schema;
+        part.Bytes = bytes.Length;
+        part.Problem = null;
         try
         {
             return part.Decode(schema.Parsed, prefix);
@@ -76,7 +81,9 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
     {
         if (_known.TryGetValue((id, Topic, isKey), out NamedSchema? known)) return known;
         if (_known.Count == KnownMax) _known.Clear();
-        return _known[(id, Topic, isKey)] = find(id, RecordSchemas.SubjectOf(Topic, isKey));
+        NamedSchema? schema = find(id, RecordSchemas.SubjectOf(Topic, isKey));
+        _known[(id, Topic, isKey)] = schema;
+        return schema;
     }
 
     /// <summary>The buffers for keys or for values, and what the last one was.</summary>

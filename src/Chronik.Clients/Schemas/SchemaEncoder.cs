@@ -24,9 +24,16 @@ internal sealed class SchemaEncoder
     }
 
     /// <summary>True if each value must be a JSON object. An array in a file is then a list of values.</summary>
-    public bool TakesOnlyObjects => _schema.Parsed.Type == SchemaType.Protobuf
-        || (JsonElement.Parse(_schema.Parsed.Canonical, new() { MaxDepth = int.MaxValue }) is { ValueKind: JsonValueKind.Object } schema
-            && schema.TryGetProperty("type", out JsonElement type) && $"{type}" is "record" or "map" or "object");
+    public bool TakesOnlyObjects
+    {
+        get
+        {
+            if (_schema.Parsed.Type == SchemaType.Protobuf) return true;
+            JsonElement schema = JsonElement.Parse(_schema.Parsed.Canonical, new() { MaxDepth = int.MaxValue });
+            if (schema.ValueKind != JsonValueKind.Object || !schema.TryGetProperty("type", out JsonElement type)) return false;
+            return $"{type}" is "record" or "map" or "object";
+        }
+    }
 
     /// <summary>True if a blank line is a value, as it is for the schema of a string.</summary>
     public bool TakesBlanks => EncodeAsString(""u8) is not null || EncodeAsString(" "u8) is not null;

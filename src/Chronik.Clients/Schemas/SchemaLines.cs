@@ -38,7 +38,8 @@ internal static class SchemaLines
 
     public static IReadOnlyList<SchemaLine> Compare(SchemaContent old, SchemaContent next)
     {
-        (string before, string after) = (LayOut(old), LayOut(next));
+        string before = LayOut(old);
+        string after = LayOut(next);
         if (before == after) return [.. Marked(" ", after)];
         if (before.AsSpan().Count('\n') + after.AsSpan().Count('\n') > ComparedMax) return [.. Marked("-", before), .. Marked("+", after)];
         return [.. InlineDiffBuilder.Diff(before, after).Lines.Select(line => new SchemaLine(MarkOf(line.Type), line.Text))];

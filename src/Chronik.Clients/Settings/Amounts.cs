@@ -15,7 +15,8 @@ internal static class Amounts
     {
         if (value.Length == 0 || !char.IsAsciiDigit(value[0]) || !char.IsAsciiLetter(value[^1])) return value;
         int end = value.AsSpan().IndexOfAnyExcept("0123456789.");
-        (string number, string unit) = (value[..end], value[end..].TrimStart());
+        string number = value[..end];
+        string unit = value[end..].TrimStart();
         if (key.EndsWith(".ms", StringComparison.Ordinal)) return Text(Milliseconds(number, unit), "a duration", "ms, s, m, h, d, w");
         if (key.Contains("byte", StringComparison.Ordinal)) return Text(Bytes(number, unit), "a size", string.Join(", ", SizeUnits));
         return value;

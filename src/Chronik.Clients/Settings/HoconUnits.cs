@@ -9,7 +9,8 @@ internal static class HoconUnits
     public static long? Size(string text)
     {
         if (!TrySplit(text, out ReadOnlySpan<char> number, out ReadOnlySpan<char> unit)) return null;
-        if (BytesIn(unit) is not (> 0 and var factor)) return null;
+        long factor = BytesIn(unit);
+        if (factor == 0) return null;
 
         // A double would lose digits of whole numbers from 2^53 on.
         Int128 size = long.TryParse(number, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long whole)
@@ -24,7 +25,8 @@ internal static class HoconUnits
     public static TimeSpan? Duration(string text)
     {
         if (!TrySplit(text, out ReadOnlySpan<char> number, out ReadOnlySpan<char> unit)) return null;
-        if (TicksIn(unit) is not (> 0 and var factor)) return null;
+        double factor = TicksIn(unit);
+        if (factor == 0) return null;
         double ticks = Math.Round(double.Parse(number, NumberStyles.Float, CultureInfo.InvariantCulture) * factor);
         return Math.Abs(ticks) < long.MaxValue ? TimeSpan.FromTicks((long)ticks) : null;
     }

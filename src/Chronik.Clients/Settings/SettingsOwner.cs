@@ -38,7 +38,11 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     /// <summary>The only broker that knows and checks these settings; null if any broker does.</summary>
     private int? Broker { get; init; }
 
-    private string Subject => Kind != ConfigResourceKind.Broker ? Name : Broker is null ? "all brokers" : $"broker {Name}";
+    private string Subject => Kind switch
+    {
+        ConfigResourceKind.Broker => Broker is null ? "all brokers" : $"broker {Name}",
+        _ => Name,
+    };
 
     /// <param name="broker">Null for the default of all brokers.</param>
     public static SettingsOwner OfBroker(int? broker) => new(ConfigResourceKind.Broker, $"{broker}") { Broker = broker };

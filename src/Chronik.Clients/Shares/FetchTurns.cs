@@ -13,34 +13,35 @@ internal sealed class FetchTurns(Action changed)
     // A reader loses its turn after this time, so that a silent or throttling leader does not stop the other readers.
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly OrderedDictionary<ShareLeaderReader, Deadline> _line = [];
+    private readonly OrderedDictionary<ShareLeaderReader, Deadline> _queue = [];
     private readonly Dictionary<ShareLeaderReader, bool> _hadJobs = [];
 
     /// <summary>Puts a reader in line, or keeps it there. Returns true if it may fetch.</summary>
     /// <param name="waitMs">How long its leader may wait for records; not at all while another leader has some.</param>
     public bool IsNext(ShareLeaderReader reader, out int waitMs)
     {
-        lock (_line)
+        lock (_queue)
         {
-            _line[reader] = Deadline.In(TurnTimeout);
+            _queue[reader] = Deadline.In(TurnTimeout);
             _hadJobs.TryAdd(reader, false);
             waitMs = _hadJobs.Count == 1 ? AloneWaitMs : RoundMs / _hadJobs.Count;
             if (_hadJobs.Any(other => other.Value && other.Key != reader)) waitMs = 0;
-            return _line.First(one => one.Key == reader || !one.Value.HasPassed).Key == reader;
+            ShareLeaderReader next = _queue.First(entry => entry.Key == reader || !entry.Value.HasPassed).Key;
+            return next == reader;
         }
     }
 
     /// <summary>Lets no other reader pass this one, however long its fetch takes.</summary>
     public void Hold(ShareLeaderReader reader)
     {
-        lock (_line) _line[reader] = Deadline.Never;
+        lock (_queue) _queue[reader] = Deadline.Never;
     }
 
     public void EndTurn(ShareLeaderReader reader, bool hadJobs)
     {
-        lock (_line)
+        lock (_queue)
         {
-            _line.Remove(reader);
+            _queue.Remove(reader);
             _hadJobs[reader] = hadJobs;
         }
 
@@ -49,9 +50,9 @@ internal sealed class FetchTurns(Action changed)
 
     public void Remove(ShareLeaderReader reader)
     {
-        lock (_line)
+        lock (_queue)
         {
-            _line.Remove(reader);
+            _queue.Remove(reader);
             _hadJobs.Remove(reader);
         }
     }

@@ -12,6 +12,9 @@ internal enum JobState
     Ended,
 }
 
+/// <summary>Identifies the record of a job.</summary>
+internal readonly record struct JobKey(Guid Topic, int Partition, long Offset);
+
 /// <summary>A record that a member of a share group has acquired. Only its <see cref="JobQueue"/> changes it.</summary>
 internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 {
@@ -19,7 +22,7 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 
     public int DeliveryCount => deliveryCount;
 
-    public (Guid Topic, int Partition, long Offset) Key => (topicId, record.Partition, record.Offset);
+    public JobKey Key => new(topicId, record.Partition, record.Offset);
 
     public JobState State { get; set; }
 

@@ -11,13 +11,13 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 
     private readonly Lock _lock = new();
     private readonly Signal _changed = new();
-    private readonly Dictionary<(Guid, int, long), Job> _jobs = [];
+    private readonly Dictionary<JobKey, Job> _jobs = [];
     private readonly Queue<Job> _waiting = new();
     private Deadline _stuckAt; // Waiting jobs keep their locks as long as others begin.
     private long _acquired;
     private int _running;
     private int _postponed;
-    private bool _isWanted;
+    private bool _wantsJobs;
     private bool _isClosed;
 
     /// <summary>How many records a reader should acquire. Other members can do the jobs that this one cannot begin.</summary>
@@ -27,8 +27,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         {
             lock (_lock)
             {
-                if (!_isWanted || _isClosed || _waiting.Count > 0 || _postponed >= PostponedMax) return 0;
-                return (int)Math.Min(options.MaxJobs - _running, options.MaxTotal - _acquired ?? long.MaxValue);
+                if (!_wantsJobs || _isClosed || _waiting.Count > 0 || _postponed >= PostponedMax) return 0;
+                long leftInTotal = options.MaxTotal is { } total ? total - _acquired : long.MaxValue;
+                return (int)Math.Min(options.MaxJobs - _running, leftInTotal);
             }
         }
     }
@@ -47,10 +48,10 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            int waited = _waiting.Count;
+            int waitingBefore = _waiting.Count;
             Job? job = _running < options.MaxJobs ? BeginNext() : null;
-            if (job is null && (!_isWanted || waited > _waiting.Count)) _changed.Set();
-            _isWanted = job is null;
+            if (job is null && (!_wantsJobs || waitingBefore > _waiting.Count)) _changed.Set();
+            _wantsJobs = job is null;
             changed = _changed.Next;
             return job;
         }
@@ -64,7 +65,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     /// <summary>Acquires nothing until the next <see cref="TryTake"/>.</summary>
     public void Rest()
     {
-        lock (_lock) _isWanted = false;
+        lock (_lock) _wantsJobs = false;
     }
 
     /// <summary>Gives the jobs back that have not begun, and takes no more.</summary>
@@ -83,7 +84,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         lock (_lock)
         {
             _running--;
-            (job.State, job.Answer, job.GiveUpAt) = (JobState.Ended, answer, Deadline.In(ShareOptions.DefaultMaxLockTime));
+            job.State = JobState.Ended;
+            job.Answer = answer;
+            job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
             if (job.Holder is null) Unlock(job);
             _changed.Set();
         }
@@ -94,10 +97,12 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            (_running, _postponed) = (_running - 1, _postponed + 1);
+            _running--;
+            _postponed++;
             if (_postponed == PostponedMax && job.PostponedFor == TimeSpan.Zero)
                 warn($"{options.Topic}: {PostponedMax} records cannot be deserialized at the moment, so this member takes no more");
-            (job.State, job.PostponedFor) = (JobState.Postponed, job.PostponedFor + pause);
+            job.State = JobState.Postponed;
+            job.PostponedFor += pause;
             if (job.Holder is null) Unlock(job);
             _changed.Set();
         }
@@ -118,7 +123,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             foreach (Job fresh in acquired)
             {
                 bool isKnown = _jobs.TryGetValue(fresh.Key, out Job? known) && known.Answer != JobAnswer.Release;
-                Job job = _jobs[fresh.Key] = isKnown ? known! : fresh;
+                Job job = isKnown ? known! : fresh;
+                _jobs[fresh.Key] = job;
                 job.Holder = holder;
                 Extend(job, lockTime);
                 if (isKnown) continue;
@@ -134,7 +140,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            (holdsAny, changed) = (false, _changed.Next);
+            holdsAny = false;
+            changed = _changed.Next;
             List<(Job, JobAnswer)> due = [];
             foreach (Job job in _jobs.Values)
             {
@@ -180,15 +187,19 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
-    private static void Extend(Job job, TimeSpan lockTime) =>
-        (job.RenewAt, job.LockEnd) = (Deadline.In(lockTime / RenewalsPerLock), Deadline.In(lockTime));
+    private static void Extend(Job job, TimeSpan lockTime)
+    {
+        job.RenewAt = Deadline.In(lockTime / RenewalsPerLock);
+        job.LockEnd = Deadline.In(lockTime);
+    }
 
     private void Enqueue(Job job)
     {
-        (job.State, job.GiveUpAt) = (JobState.Waiting, Deadline.In(options.MaxLockTime));
+        job.State = JobState.Waiting;
+        job.GiveUpAt = Deadline.In(options.MaxLockTime);
         if (_isClosed) job.Answer = JobAnswer.Release;
         _waiting.Enqueue(job);
-        _isWanted = false;
+        _wantsJobs = false;
         _changed.Set();
     }
 
@@ -201,7 +212,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             if (job.Holder is null || job.Answer is not null) continue;
             _running++;
             job.State = JobState.Running;
-            _stuckAt = job.GiveUpAt = Deadline.In(options.MaxLockTime);
+            job.GiveUpAt = Deadline.In(options.MaxLockTime);
+            _stuckAt = job.GiveUpAt;
             return job;
         }
 
@@ -211,7 +223,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     private void GiveUp(Job job)
     {
         if (job.Holder is null) Forget(job);
-        if (job.Answer is not null || (job.State != JobState.Running && !_stuckAt.HasPassed)) return;
+        if (job.Answer is not null) return;
+        bool mayStillBegin = job.State != JobState.Running && !_stuckAt.HasPassed;
+        if (mayStillBegin) return;
         job.Answer = JobAnswer.Release;
         warn($"{options.Topic}-{job.Record.Partition}: the record at offset {job.Record.Offset} has no answer after "
             + $"MaxLockTime = {options.MaxLockTime}, so its delivery has failed");

@@ -12,7 +12,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<(int Leader, Guid Topic), (ShareLeaderReader Reader, Task Running)> _readers = [];
-    private volatile ShareLeaderReader[] _complete = []; // The readers, if each partition has one.
+    private volatile ShareLeaderReader[] _readersIfComplete = []; // The readers, if each partition has one.
     private int _hasFailed;
 
     public ShareOptions Options => options;
@@ -22,7 +22,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     public FetchTurns Turns => LazyInitializer.EnsureInitialized(ref field, () => new FetchTurns(Jobs.Wake));
 
     /// <summary>True if no leader has a record for this member at the moment.</summary>
-    public bool IsDrained => _complete is [_, ..] readers && readers.All(reader => reader.IsDrained);
+    public bool IsDrained => _readersIfComplete is [_, ..] readers && readers.All(reader => reader.IsDrained);
 
     public void Warn(string problem) => warn(problem);
 
@@ -43,7 +43,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         while (!stop.IsCancellationRequested)
         {
             TimeSpan pause = Interval;
-            if (Interlocked.Exchange(ref _hasFailed, 0) == 1) leaders.Doubt();
+            if (Interlocked.Exchange(ref _hasFailed, 0) == 1) leaders.Invalidate();
 
             // Each step has its own attempt, because leaders serve a member also while its coordinator is away.
             await AttemptAsync(async () => pause = await member.HeartbeatAsync(), stop);
@@ -92,7 +92,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         }
 
         bool isComplete = byLeader.Sum(led => led.Count()) == member.Partitions.Count;
-        _complete = isComplete ? [.. _readers.Values.Select(one => one.Reader)] : [];
+        _readersIfComplete = isComplete ? [.. _readers.Values.Select(one => one.Reader)] : [];
 
         // The session ends with its connection, so the pool must not lend that one to a heartbeat.
         async Task ReadAsync(ShareLeaderReader reader, int leader)

@@ -57,7 +57,9 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
         int backoffMs = waitMs == 0 ? BusyWaitMs : 0;
         if (failed is not null) backoffMs = ErrorBackoffMs;
         _backoffEnd = Deadline.In(TimeSpan.FromMilliseconds(Math.Max(response.ThrottleTimeMs, hasJobs ? 0 : backoffMs)));
-        _drainedAt = hasJobs || failed is not null || response.ThrottleTimeMs > 0 ? null : _drainedAt ?? Deadline.In(DrainTime);
+        bool mayHaveMore = hasJobs || failed is not null || response.ThrottleTimeMs > 0;
+        if (mayHaveMore) _drainedAt = null;
+        else _drainedAt ??= Deadline.In(DrainTime);
         _isDrained = _drainedAt is { HasPassed: true };
         if (failed is not null)
             consumer.Report(Refusal.Of(NameOf(failed.PartitionIndex), Refusal.OfLeader(failed.ErrorCode), failed.ErrorMessage));
@@ -86,22 +88,22 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     {
         Dictionary<int, KafkaError> errors =
             await fetcher.AcknowledgeAsync([.. due.Select(one => new ShareAnswer(one.Job.Key.Partition, one.Job.Key.Offset, one.Type))]);
-        foreach (IGrouping<int, (Job Job, JobAnswer Type)> same in due.GroupBy(one => one.Job.Key.Partition))
+        foreach (IGrouping<int, (Job Job, JobAnswer Type)> answers in due.GroupBy(one => one.Job.Key.Partition))
         {
-            switch (errors.GetValueOrDefault(same.Key))
+            switch (errors.GetValueOrDefault(answers.Key))
             {
                 case KafkaError.None:
-                    foreach ((Job job, JobAnswer type) in same) _jobs.Confirm(job, type, _lockTime);
+                    foreach ((Job job, JobAnswer type) in answers) _jobs.Confirm(job, type, _lockTime);
                     break;
-                case KafkaError.InvalidRecordState when same.Count() > 1:
-                    foreach ((Job, JobAnswer)[] half in same.Chunk((same.Count() + 1) / 2)) await SendAsync(fetcher, half);
+                case KafkaError.InvalidRecordState when answers.Count() > 1:
+                    foreach ((Job, JobAnswer)[] half in answers.Chunk((answers.Count() + 1) / 2)) await SendAsync(fetcher, half);
                     break;
                 case KafkaError.InvalidRecordState:
-                    Refuse(same.First().Job, same.First().Type);
+                    Refuse(answers.First().Job, answers.First().Type);
                     break;
                 case var error:
-                    _jobs.LoseLocks(this, same.Key);
-                    consumer.Warn($"{NameOf(same.Key)} has refused answers ({error}), so their records may come again");
+                    _jobs.LoseLocks(this, answers.Key);
+                    consumer.Warn($"{NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
                     break;
             }
         }

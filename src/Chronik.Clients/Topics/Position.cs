@@ -25,9 +25,9 @@ internal readonly record struct Position
     public static Position End { get; } = new() { Value = PartitionOffsets.End };
 
     /// <summary>The position as milliseconds since 1970; null if it is not a time.</summary>
-    public long? Time => Of == Kind.Timestamp && Value >= 0 ? Value : null;
+    public long? Time => Form == Kind.Timestamp && Value >= 0 ? Value : null;
 
-    private Kind Of { get; init; }
+    private Kind Form { get; init; }
 
     private long Value { get; init; }
 
@@ -43,7 +43,7 @@ internal readonly record struct Position
         }
 
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
-            return new() { Of = number < 0 ? Kind.Last : Kind.Offset, Value = Math.Abs(Math.Max(number, -long.MaxValue)) };
+            return new() { Form = number < 0 ? Kind.Last : Kind.Offset, Value = Math.Abs(Math.Max(number, -long.MaxValue)) };
         if (DurationOf(text) is { } ago) return At(now - ago);
         return LocalTime.TryParse(text, out DateTimeOffset time)
             ? At(time)
@@ -51,21 +51,23 @@ internal readonly record struct Position
     }
 
     /// <summary>Before the last records of each partition.</summary>
-    public static Position Last(int count) => new() { Of = Kind.Last, Value = count };
+    public static Position Last(int count) => new() { Form = Kind.Last, Value = count };
 
     /// <summary>Reads a text such as 15m; null if it is no duration.</summary>
-    public static TimeSpan? DurationOf(string text) =>
-        text.Length > 1 && UnitOf(text[^1]) is { } unit
-        && double.TryParse(text[..^1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count)
-        && count * unit.TotalDays is >= 0 and < 36_500
-            ? count * unit
-            : null;
+    public static TimeSpan? DurationOf(string text)
+    {
+        const int MaxDays = 36_500;
+        if (text.Length < 2 || UnitOf(text[^1]) is not { } unit) return null;
+        if (!double.TryParse(text[..^1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count)) return null;
+        double days = count * unit.TotalDays;
+        return days is >= 0 and < MaxDays ? count * unit : null;
+    }
 
     /// <summary>Refuses an offset beyond the end of all partitions.</summary>
     /// <exception cref="ClientException">The offset is too large.</exception>
     public async Task RequireReachedAsync(KafkaCluster cluster, string topic, IReadOnlyCollection<int> partitions)
     {
-        if (Of != Kind.Offset || partitions.Count == 0) return;
+        if (Form != Kind.Offset || partitions.Count == 0) return;
         long end = (await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.End)).Values.Max();
         if (Value <= end || await PartitionOffsets.HasReachedAsync(cluster, topic, partitions, Value)) return;
         throw new ClientException($"{topic} has no offset {Value}: it ends at {end}.{Hint(Value)}");
@@ -88,16 +90,16 @@ internal readonly record struct Position
     public async Task<Dictionary<int, long>> ResolveAsync(KafkaCluster cluster, string topic, IReadOnlyCollection<int> partitions)
     {
         long value = Value;
-        if (Of == Kind.Timestamp && value < 0) return await ListAsync(value);
+        if (Form == Kind.Timestamp && value < 0) return await ListAsync(value);
         Dictionary<int, long> ends = await ListAsync(PartitionOffsets.End);
-        if (Of == Kind.Timestamp)
+        if (Form == Kind.Timestamp)
         {
             Dictionary<int, long> found = await ListAsync(value);
             return found.ToDictionary(one => one.Key, one => one.Value < 0 ? ends[one.Key] : one.Value);
         }
 
         Dictionary<int, long> starts = await ListAsync(PartitionOffsets.Start);
-        bool isLast = Of == Kind.Last;
+        bool isLast = Form == Kind.Last;
         return ends.ToDictionary(one => one.Key, one => Math.Clamp(isLast ? one.Value - value : value, starts[one.Key], one.Value));
 
         Task<Dictionary<int, long>> ListAsync(long timestamp) => PartitionOffsets.ListAsync(cluster, topic, partitions, timestamp);

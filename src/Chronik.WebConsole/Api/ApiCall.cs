@@ -22,7 +22,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
 
-    private const int PackedFromBytes = 1024;
+    private const int MinGzipBytes = 1024;
 
     private KafkaCluster? _cluster;
 
@@ -91,7 +91,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     /// <summary>Refuses the request, with a line in the audit log, unless the caller has a permission.</summary>
     public void Require(AclOperation operation, AclResource resource)
     {
-        if (Caller.Access?.Allows(Caller.Client, operation, resource.Type, resource.Name) != false) return;
+        if (Caller.Access is not { } access || access.Allows(Caller.Client, operation, resource.Type, resource.Name)) return;
         string subject = resource == AclResource.Cluster ? "the cluster" : $"{resource.Type.Text().ToLowerInvariant()} {resource.Name}";
         throw new ApiException(
             StatusCodes.Status403Forbidden, $"{Caller.Client.Principal} needs the permission {operation} on {subject}", resource.Error);
@@ -128,7 +128,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public static Task WriteAsync(HttpContext context, byte[] json)
     {
-        if (json.Length >= PackedFromBytes && Gzip.IsAccepted(context.Request))
+        if (json.Length >= MinGzipBytes && Gzip.IsAccepted(context.Request))
         {
             json = Gzip.Compress(json, CompressionLevel.Fastest);
             context.Response.Headers.ContentEncoding = "gzip";

@@ -3,7 +3,7 @@ using Chronik.Http;
 
 namespace Chronik.WebConsole;
 
-/// <summary>A parameter after the request mark.</summary>
+/// <summary>A query parameter.</summary>
 /// <param name="Type">The type in JSON Schema.</param>
 internal sealed record ApiParameter(string Name, string Type, string Meaning);
 

@@ -67,8 +67,9 @@ internal static class BrokerSettingsApi
     {
         if (names.Intersect(DeletingSettings).Any())
             yield return "In all topics without their own value, brokers soon delete the records that the new value no longer keeps.";
+        if (node is not null) yield break;
         NodeId[] exceptions =
-            [.. call.Metadata.Brokers.Keys.Where(id => node is null && names.Any(name => IsSet(call, ConfigResource.OfBroker(id), name)))];
+            [.. call.Metadata.Brokers.Keys.Where(id => names.Any(name => IsSet(call, ConfigResource.OfBroker(id), name)))];
         if (exceptions.Length > 0)
             yield return $"Nodes with their own value keep it: {Words.Some(exceptions.Select(id => $"node {id}"))}.";
     }

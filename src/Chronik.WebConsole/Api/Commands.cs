@@ -7,7 +7,7 @@ using Chronik.Clients;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Writes the commands that do the same as the API. They name this node, so that a copy never changes another cluster.</summary>
+/// <summary>Writes the commands that do the same as the API. They name this node, so they never change another cluster.</summary>
 internal static class Commands
 {
     private const string DefaultKafka = "127.0.0.1:9092";
@@ -15,8 +15,12 @@ internal static class Commands
     private const int RecordBytesMax = 2000;
 
     /// <summary>Where Kafka clients reach this node; null until the node has registered.</summary>
-    public static string? KafkaAddress(this ApiCall call) => call.Metadata.Brokers.GetValueOrDefault(call.Api.Node.Id)?.Endpoints
-        .Select(one => $"{(one.Host is "0.0.0.0" or "::" ? call.Context.Request.Host.Host : one.Host)}:{one.Port}").FirstOrDefault();
+    public static string? KafkaAddress(this ApiCall call)
+    {
+        if (call.Metadata.Brokers.GetValueOrDefault(call.Api.Node.Id) is not { Endpoints: [var endpoint, ..] }) return null;
+        string host = endpoint.Host is "0.0.0.0" or "::" ? call.Context.Request.Host.Host : endpoint.Host;
+        return $"{host}:{endpoint.Port}";
+    }
 
     /// <summary>A command that uses the Kafka port.</summary>
     public static string Command(this ApiCall call, params IEnumerable<string> arguments) =>
@@ -42,13 +46,9 @@ internal static class Commands
             if (call.Text(option.Name) is { } given) words.AddRange($"--{option.Name}", given);
         if (JsonMarshal.GetRawUtf8Value(json).Length > RecordBytesMax) return $"{call.Command([.. words, "--json"])} < record.json";
         string? key = record.Key is { } bytes ? Plain(bytes.Span) : "";
-        string?[] headers =
-        [
-            .. record.Headers.Select(one => one.Value is null || one.Key is "" || one.Key.Contains('=', StringComparison.Ordinal)
-                ? null
-                : Plain([.. Encoding.UTF8.GetBytes($"{one.Key}="), .. one.Value])),
-        ];
-        if (record is { Timestamp: null, Value: { } text } && Plain(text.Span) is { } value && key is not null && !headers.Contains(null))
+        string?[] headers = [.. record.Headers.Select(PlainHeader)];
+        string? value = record.Value is { } text ? Plain(text.Span) : null;
+        if (record.Timestamp is null && value is not null && key is not null && !headers.Contains(null))
         {
             if (record.Key is not null) words.AddRange("-k", key);
             foreach (string? header in headers) words.AddRange("-H", header!);
@@ -61,10 +61,18 @@ internal static class Commands
     }
 
     /// <summary>Null unless the bytes are a line that echo and the command pass on unchanged.</summary>
-    private static string? Plain(ReadOnlySpan<byte> bytes) =>
-        bytes is [not ((byte)'-' or (byte)'@' or > 0x7f), ..] && ValueFormats.IsText(bytes) && !bytes.ContainsAny("\\\r\n"u8)
-            ? Encoding.UTF8.GetString(bytes)
-            : null;
+    private static string? Plain(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.IsEmpty || bytes[0] is (byte)'-' or (byte)'@' or > 0x7f) return null;
+        return ValueFormats.IsText(bytes) && !bytes.ContainsAny("\\\r\n"u8) ? Encoding.UTF8.GetString(bytes) : null;
+    }
+
+    /// <summary>NAME=VALUE; null if the option -H cannot express the header.</summary>
+    private static string? PlainHeader(KeyValuePair<string, byte[]?> header)
+    {
+        if (header.Value is null || header.Key is "" || header.Key.Contains('=', StringComparison.Ordinal)) return null;
+        return Plain([.. Encoding.UTF8.GetBytes($"{header.Key}="), .. header.Value]);
+    }
 
     private static string[] BrokerOption(ApiCall call) => call.KafkaAddress() is { } kafka and not DefaultKafka ? ["-b", kafka] : [];
 }

@@ -67,11 +67,14 @@ internal static class KeysApi
         return new KeyAnswer(version, records, null);
     }
 
-    private static (int, long)? PlaceOf(string? text, TopicImage topic) => text?.Split('@') switch
+    private static (int Partition, long Offset)? PlaceOf(string? text, TopicImage topic)
     {
-        null => null,
-        [var first, var second] when uint.TryParse(first, out uint partition) && partition < topic.Partitions.Length
-            && long.TryParse(second, out long offset) && offset >= 0 => ((int)partition, offset),
-        _ => throw ApiException.BadRequest($"after={text}: must be the field next of an earlier answer"),
-    };
+        if (text is null) return null;
+        if (text.Split('@') is not [string first, string second]) throw Invalid();
+        if (!uint.TryParse(first, out uint partition) || partition >= topic.Partitions.Length) throw Invalid();
+        if (!long.TryParse(second, out long offset) || offset < 0) throw Invalid();
+        return ((int)partition, offset);
+
+        ApiException Invalid() => ApiException.BadRequest($"after={text}: must be the field next of an earlier answer");
+    }
 }

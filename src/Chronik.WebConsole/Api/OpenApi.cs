@@ -18,7 +18,12 @@ internal static class OpenApi
         JsonObject schemas = [];
         JsonObject paths = [];
         foreach (ApiRoute route in ApiV1.Routes)
-            (paths[$"/{route.Path}"] ??= new JsonObject())[route.Method.ToLowerInvariant()] = Operation(route, schemas);
+        {
+            string path = $"/{route.Path}";
+            paths[path] ??= new JsonObject();
+            paths[path]![route.Method.ToLowerInvariant()] = Operation(route, schemas);
+        }
+
         JsonObject document = new()
         {
             ["openapi"] = "3.1.0",
@@ -85,9 +90,13 @@ internal static class OpenApi
     {
         if (node is not JsonObject schema) return node;
         if (schema["$ref"] is { } reference) schema["$ref"] = place + reference.GetValue<string>()[1..];
-        (schema["required"] as JsonArray)?.RemoveAll(name =>
-            (schema["properties"]![name!.GetValue<string>()] as JsonObject)?["type"] is JsonArray types
-            && types.Any(one => one!.GetValue<string>() == "null"));
+        if (schema["required"] is JsonArray required) required.RemoveAll(name => IsNullable(name!.GetValue<string>()));
         return schema;
+
+        bool IsNullable(string name)
+        {
+            if (schema["properties"]![name] is not JsonObject property) return false;
+            return property["type"] is JsonArray types && types.Any(type => type!.GetValue<string>() == "null");
+        }
     }
 }

@@ -102,7 +102,8 @@ internal static class RecordsApi
         where T : class
     {
         string topic = call.Topic(AclOperation.Read).Name;
-        (int partition, long offset) = (call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset"));
+        int partition = call.NumberInPath<int>("partition");
+        long offset = call.NumberInPath<long>("offset");
         using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         KafkaCluster cluster = call.Cluster;
         int[] one = (await cluster.TopicAsync(topic)).Choose([partition]);

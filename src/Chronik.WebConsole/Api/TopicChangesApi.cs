@@ -70,7 +70,7 @@ internal static class TopicChangesApi
 
     public static async Task<Change> EmptyAsync(ApiCall call)
     {
-        TopicImage topic = OwnTopic(call, call.Topic(AclOperation.Delete));
+        TopicImage topic = RequireNotInternal(call, call.Topic(AclOperation.Delete));
         if (TopicConfigs.Parse(call.Metadata, topic, call.Api.Node.Id, call.Api.Node.Settings) is { IsCompacted: true, IsDeleted: false })
             throw TopicChanges.OnlyCompacted(topic.Name);
         Change change = new(
@@ -89,7 +89,7 @@ internal static class TopicChangesApi
     {
         // As in Kafka, Delete on the cluster allows deleting every topic.
         if (!call.May(AclOperation.Delete, AclResource.Cluster)) call.Require(AclOperation.Delete, AclResource.Topic(call["topic"]));
-        TopicImage topic = OwnTopic(
+        TopicImage topic = RequireNotInternal(
             call, call.Metadata.Topics.GetValueOrDefault(call["topic"])
             ?? throw Refusal.Of(call["topic"], KafkaError.UnknownTopicOrPartition));
         Change change = new(
@@ -108,7 +108,7 @@ internal static class TopicChangesApi
             call.Caller.Sees(source.Kind == ConfigResourceKind.Topic ? AclResourceType.Topic : AclResourceType.Group, source.Name);
     }
 
-    private static TopicImage OwnTopic(ApiCall call, TopicImage topic) => TopicNames.IsInternal(topic.Name)
+    private static TopicImage RequireNotInternal(ApiCall call, TopicImage topic) => TopicNames.IsInternal(topic.Name)
         ? throw ApiException.BadRequest($"{call["topic"]} belongs to the brokers: its records cannot be deleted here")
         : topic;
 

@@ -20,10 +20,12 @@ internal static class WaitingSearch
         WaitingPlaces places = await WaitingPlaces.FindAsync(call.Cluster, topic, Schedules.ListedMax);
         SearchLimits limits = call.Api.Host.SearchLimits;
         List<WaitingRow<ShownRecord>> hits = [];
-        (int searched, long bytes, long began) = (0, 0, Stopwatch.GetTimestamp());
-        foreach (WaitingPlaces.Place[] some in places.Next.Take(Schedules.ListedMax).Chunk(RecordsAtOnce))
+        int searched = 0;
+        long bytes = 0;
+        long began = Stopwatch.GetTimestamp();
+        foreach (WaitingPlaces.Place[] chunk in places.Next.Take(Schedules.ListedMax).Chunk(RecordsAtOnce))
         {
-            foreach (WaitingRow<ShownRecord?> row in (await places.ReadAsync(some, ShowHit)).TakeWhile(_ => hits.Count < limit))
+            foreach (WaitingRow<ShownRecord?> row in (await places.ReadAsync(chunk, ShowHit)).TakeWhile(_ => hits.Count < limit))
             {
                 searched++;
                 if (row.Record is { } hit) hits.Add(new(row.Due, row.Id, hit));

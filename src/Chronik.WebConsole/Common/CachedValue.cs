@@ -4,18 +4,18 @@ namespace Chronik.WebConsole;
 /// <param name="age">How long the value is used. A value that took long lives up to 5 s, so that collecting leaves time for work.</param>
 internal sealed class CachedValue<T>(Func<Task<T>> collect, TimeSpan age)
 {
-    private const int RestFactor = 4;
-    private const int RestMaxMs = 5000;
+    private const int PauseFactor = 4;
+    private const int PauseMaxMs = 5000;
 
     private readonly Lock _lock = new();
     private Task<T>? _value;
-    private long _untilMs;
+    private long _expiresAtMs;
 
     public Task<T> GetAsync()
     {
         lock (_lock)
         {
-            if (_value is null || (_value.IsCompleted && Environment.TickCount64 >= _untilMs)) _value = Task.Run(CollectAsync);
+            if (_value is null || (_value.IsCompleted && Environment.TickCount64 >= _expiresAtMs)) _value = Task.Run(CollectAsync);
             return _value;
         }
     }
@@ -31,7 +31,8 @@ internal sealed class CachedValue<T>(Func<Task<T>> collect, TimeSpan age)
         long began = Environment.TickCount64;
         T value = await collect().ConfigureAwait(false);
         long now = Environment.TickCount64;
-        lock (_lock) _untilMs = now + Math.Max((long)age.TotalMilliseconds, Math.Min(RestMaxMs, RestFactor * (now - began)));
+        long pauseMs = Math.Min(PauseMaxMs, PauseFactor * (now - began));
+        lock (_lock) _expiresAtMs = now + Math.Max((long)age.TotalMilliseconds, pauseMs);
         return value;
     }
 }

@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 /// A Kafka connection to another node, which serves it in the caller's name (<see cref="Tunnels"/>). The bytes travel in requests between
 /// nodes, so the console needs no Kafka port and no login there.
 /// </summary>
-internal sealed class TunnelStream(ChronikNode node, NodeId other, Client caller, TimeSpan timeout) : Stream
+internal sealed class TunnelStream(ChronikNode node, NodeId peer, Client caller, TimeSpan timeout) : Stream
 {
     private readonly Guid _id = Guid.NewGuid();
     private readonly MemoryStream _unsent = new();
@@ -81,5 +81,5 @@ internal sealed class TunnelStream(ChronikNode node, NodeId other, Client caller
     }
 
     private Task<NodeReply> AskAsync(TunnelPiece piece) =>
-        node.RequestAsync(other, new NodeRequest { About = NodeRequest.Tunnel, Piece = piece }, timeout);
+        node.RequestAsync(peer, new NodeRequest { About = NodeRequest.Tunnel, Piece = piece }, timeout);
 }

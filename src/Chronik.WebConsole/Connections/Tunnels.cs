@@ -38,7 +38,8 @@ internal sealed class Tunnels(ConsoleHost host)
 
     private Tunnel Open(Guid id, Client caller)
     {
-        Tunnel tunnel = _open[id] = new Tunnel(host.Connect(caller));
+        Tunnel tunnel = new(host.Connect(caller));
+        _open[id] = tunnel;
         tunnel.Ended.Token.Register(() =>
         {
             _open.TryRemove(id, out _);

@@ -3,7 +3,7 @@ using Chronik.Clients;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Decides which fields the results of a search show by themselves.</summary>
+/// <summary>Decides which fields the results of a search show as columns.</summary>
 internal static partial class Columns
 {
     public const int ChosenMax = 8;
@@ -18,7 +18,8 @@ internal static partial class Columns
         string[] names = [.. Name.Matches(chosen).Select(name => name.Value.Trim()).Where(name => name.Length > 0)];
         if (names.Length > ChosenMax) throw ApiException.BadRequest($"columns: at most {ChosenMax} fields, not {names.Length}");
         IEnumerable<RecordField> named = filter.Terms(isNegated: null).Select(term => term.Field).OfType<RecordField>();
-        return [.. named.DistinctBy(one => one.Id).Take(OfFilterMax).Concat(names.Select(RecordField.Parse)).DistinctBy(one => one.Id)];
+        IEnumerable<RecordField> ofFilter = named.DistinctBy(field => field.Id).Take(OfFilterMax);
+        return [.. ofFilter.UnionBy(names.Select(RecordField.Parse), field => field.Id)];
     }
 
     /// <summary>A name in quotes may have commas.</summary>

@@ -22,8 +22,12 @@ internal sealed class HitMarker(FilterCondition condition)
     private static IEnumerable<Hit> Occurrences(string word, string text)
     {
         if (word.Length == 0) yield break;
-        for (int at = 0; (at = text.IndexOf(word, at, StringComparison.OrdinalIgnoreCase)) >= 0; at += word.Length)
+        int at = text.IndexOf(word, StringComparison.OrdinalIgnoreCase);
+        while (at >= 0)
+        {
             yield return new Hit(at, at + word.Length);
+            at = text.IndexOf(word, at + word.Length, StringComparison.OrdinalIgnoreCase);
+        }
     }
 
     private IEnumerable<FilterTerm> TermsOfHeader(string name) =>
@@ -61,8 +65,8 @@ internal sealed class HitMarker(FilterCondition condition)
     private Hit[] HitsInJson(FilterTerm term, string text)
     {
         byte[] json = Encoding.UTF8.GetBytes(text);
-        return [.. _filter.PlacesIn(term, json).Take(HitsMax).Select(place => new Hit(Letters(place.Start), Letters(place.End)))];
+        return [.. _filter.PlacesIn(term, json).Take(HitsMax).Select(place => new Hit(CharIndex(place.Start), CharIndex(place.End)))];
 
-        int Letters(Index end) => Encoding.UTF8.GetCharCount(json, 0, end.Value);
+        int CharIndex(Index end) => Encoding.UTF8.GetCharCount(json, 0, end.Value);
     }
 }

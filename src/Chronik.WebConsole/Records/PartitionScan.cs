@@ -15,7 +15,8 @@ internal sealed record ScanOptions(
 /// </summary>
 /// <remarks>
 /// A log can only be read forwards. For the newest records first, the scan reads a window at the end of the range, then the one before it.
-/// Windows grow while few records match.
+/// Windows grow while few records match. The offsets are then ordered: _low &lt;= _windowStart &lt;= _next &lt;= _high, and _high falls
+/// after each window. For the oldest records first there are no windows: _low follows _next after each fetch.
 /// </remarks>
 /// <param name="low">The first offset of the range.</param>
 /// <param name="high">The offset after the range.</param>
@@ -31,8 +32,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     private long _low = low;
     private long _high = high;
     private long _width = options.Ahead;
-    private long _from = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low; // The start of the current window.
-    private long _at = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
+    private long _windowStart = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
+    private long _next = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
     private long _windowBytes;
     private long _windowOffsets;
     private long? _windowTime;
@@ -54,9 +55,9 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool HasAdvanced => _high - _low < _length;
 
     /// <summary>The offset to fetch next.</summary>
-    public long At => _at;
+    public long At => _next;
 
-    public bool IsStable => _at < stable;
+    public bool IsStable => _next < stable;
 
     /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
     public long Mark
@@ -84,23 +85,27 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     {
         bool hasBatch = false;
         _lineBytes = 0;
-        for (BatchEnumerator batches = answer.Batches; _at < _high && batches.MoveNext();)
+        for (BatchEnumerator batches = answer.Batches; _next < _high && batches.MoveNext();)
         {
             hasBatch = true;
             RecordBatchView batch = batches.Batch;
 
             // The batch is here anyway. Reading all of it saves fetching it again for the next window.
-            if (options.IsNewestFirst && _at == _from && !options.Filter.IsEmpty)
-                _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
+            if (options.IsNewestFirst && _next == _windowStart && !options.Filter.IsEmpty)
+            {
+                _next = Math.Clamp(batch.BaseOffset.Value, _low, _next);
+                _windowStart = _next;
+            }
+
             _windowBytes += batch.Size;
             _windowOffsets += batch.LastOffsetDelta + 1L;
             if (!Read(batch, batches.IsHidden)) break;
-            _at = Math.Clamp(batch.NextOffset.Value, _at, _high);
+            _next = Math.Clamp(batch.NextOffset.Value, _next, _high);
         }
 
-        if (!options.IsNewestFirst) _low = _at;
-        else if (_at == _high) EndWindow(fetchBytes);
-        else if (hasBatch && _high - _from > WindowFetchesMax * (_at - _from)) Narrow();
+        if (!options.IsNewestFirst) _low = _next;
+        else if (_next == _high) EndWindow(fetchBytes);
+        else if (hasBatch && _high - _windowStart > WindowFetchesMax * (_next - _windowStart)) Narrow();
         return hasBatch;
     }
 
@@ -111,10 +116,10 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
         foreach (RecordView record in batch.BoundedRecords())
         {
             long offset = record.Offset.Value;
-            if (offset < _at) continue;
+            if (offset < _next) continue;
             if (offset >= _high) break;
             if (Found.Count == options.Ahead || _lineBytes > options.AheadBytes) return false;
-            _at = offset + 1;
+            _next = offset + 1;
             if (options.IsNewestFirst) _windowTime ??= record.Timestamp;
             else Time = record.Timestamp;
             RecordView decoded = options.Schemas is { } schemas && !batch.IsControl ? schemas.Decode(record) : record;
@@ -122,7 +127,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             RecordView viewed = options.Viewer.KeepsBytes ? record : decoded;
             ShownRecord shown = options.Viewer.Show(partition, batch, viewed, isHidden, stable).DescribedBy(options.Schemas);
             if (shown.Line is { } line) _lineBytes += line.Length + LineOverheadBytes;
-            (options.IsNewestFirst ? _window : Found).Enqueue(shown);
+            if (options.IsNewestFirst) _window.Enqueue(shown);
+            else Found.Enqueue(shown);
             if (_window.Count > options.Ahead) _hasDropped = _window.TryDequeue(out _);
         }
 
@@ -131,26 +137,31 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
 
     private void EndWindow(int fetchBytes)
     {
-        (_high, Time) = _hasDropped ? (_window.Peek().Offset, _window.Peek().Timestamp) : (_from, _windowTime ?? Time);
+        // If older matches were dropped for lack of room, the next window must read them again.
+        _high = _hasDropped ? _window.Peek().Offset : _windowStart;
+        Time = _hasDropped ? _window.Peek().Timestamp : _windowTime ?? Time;
         foreach (ShownRecord record in _window.Reverse()) Found.Enqueue(record);
 
         // The next window should fit into one fetch.
         long fitting = (long)(0.8 * fetchBytes * Math.Max(1, _windowOffsets) / Math.Max(1, _windowBytes));
-        _width = Math.Max(1, Math.Min(fitting, _window.Count < options.Ahead ? _width * WindowGrowth : _width));
-        if (_windowTime is null) _width = Math.Max(_width, Math.Min(2 * (_at - _from), long.MaxValue / WindowGrowth)); // Compacted.
+        long wanted = _window.Count < options.Ahead ? _width * WindowGrowth : _width;
+        _width = Math.Max(1, Math.Min(fitting, wanted));
+        bool wasCompactedAway = _windowTime is null;
+        if (wasCompactedAway) _width = Math.Max(_width, Math.Min(2 * (_next - _windowStart), long.MaxValue / WindowGrowth));
         BeginWindow();
     }
 
     // The records are larger than expected. The newest ones should not wait for a long window.
     private void Narrow()
     {
-        _width = Math.Max(1, _at - _from);
+        _width = Math.Max(1, _next - _windowStart);
         BeginWindow();
     }
 
     private void BeginWindow()
     {
-        _from = _at = options.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
+        _windowStart = options.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
+        _next = _windowStart;
         _window.Clear();
         _windowBytes = 0;
         _windowOffsets = 0;

@@ -38,12 +38,14 @@ internal sealed class JsonLinesExport : RecordExport
     public override byte[] Incomplete(string why) =>
         [.. "{\"incomplete\":\""u8, .. JsonEncodedText.Encode(why).EncodedUtf8Bytes, .. "\"}\n"u8];
 
-    /// <summary>A record that is not committed must not become a committed one in another topic.</summary>
+    /// <summary>The file must have the original bytes, so that <c>produce</c> writes the same records.</summary>
     public override bool KeepsBytes => true;
 
     protected override byte[] LineOf(int partition, in RecordView record, string? transaction)
     {
         _line.ResetWrittenCount();
+
+        // A record that is not committed must not become a committed one in another topic.
         if (transaction is null or "committed") RecordJson.Write(_line, partition, record);
         return _line.WrittenSpan.ToArray();
     }

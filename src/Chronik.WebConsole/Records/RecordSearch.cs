@@ -93,16 +93,16 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     public async IAsyncEnumerable<SearchLine> RunAsync()
     {
         (string Ended, string? Why)? end = null;
-        long told = 0;
+        long lastProgressAt = 0;
         for (int count = 0; count != request.Records;)
         {
             PartitionScan? best = _scans.Values.Where(scan => scan.Found.Count > 0).MinBy(scan => Rank(scan.Found.Peek().Timestamp));
             PartitionScan[] toFetch = end is null ? ScansToFetch(best) : [];
             if (toFetch.Length > 0)
             {
-                if (Stopwatch.GetElapsedTime(told) > ProgressInterval)
+                if (Stopwatch.GetElapsedTime(lastProgressAt) > ProgressInterval)
                 {
-                    told = Stopwatch.GetTimestamp();
+                    lastProgressAt = Stopwatch.GetTimestamp();
                     yield return new SearchLine(Progress: Progress());
                 }
 
@@ -146,11 +146,15 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     {
         try
         {
-            bool hasMoved = false;
-            foreach (IGrouping<bool, PartitionScan> same in toFetch.GroupBy(scan => scan.IsStable))
-                hasMoved |= await FetchAsync(same.Key ? _committed : _uncommitted, same.ToDictionary(one => one.Partition, one => one.At));
+            bool hasAdvanced = false;
+            foreach (IGrouping<bool, PartitionScan> scans in toFetch.GroupBy(scan => scan.IsStable))
+            {
+                Fetcher fetcher = scans.Key ? _committed : _uncommitted;
+                hasAdvanced |= await FetchAsync(fetcher, scans.ToDictionary(scan => scan.Partition, scan => scan.At));
+            }
+
             _fetchBytes = Math.Min(FetchBytesMax, 2 * _fetchBytes);
-            if (!hasMoved) await Task.Delay(Pause, cluster.Stop);
+            if (!hasAdvanced) await Task.Delay(Pause, cluster.Stop);
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException or Protocol.ProtocolException)
         {
@@ -168,7 +172,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     // Returns false if no partition has got further.
     private async Task<bool> FetchAsync(Fetcher fetcher, Dictionary<int, long> unanswered)
     {
-        bool hasMoved = false;
+        bool hasAdvanced = false;
         fetcher.PartitionBytes = _fetchBytes;
         try
         {
@@ -179,7 +183,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
                     unanswered.Remove(answer.Partition);
                     _bytes += answer.Bytes.Length;
                     if (answer.RestartAt is { } start) _scans[answer.Partition].SkipTo(start);
-                    else hasMoved |= _scans[answer.Partition].Take(answer, _fetchBytes);
+                    else hasAdvanced |= _scans[answer.Partition].Take(answer, _fetchBytes);
                 }
             }
         }
@@ -188,7 +192,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
             _unavailable.UnionWith(e.Partitions);
         }
 
-        return hasMoved;
+        return hasAdvanced;
     }
 
     private SearchProgress Progress()

@@ -35,8 +35,12 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
     /// <summary>The fields of the records that were shown.</summary>
     public FieldNames Names { get; } = new();
 
-    public static string? TransactionOf(in RecordBatchView batch, in RecordView record, bool isHidden, long stable) =>
-        !batch.IsTransactional ? null : record.Offset.Value >= stable ? "pending" : isHidden ? "aborted" : "committed";
+    public static string? TransactionOf(in RecordBatchView batch, in RecordView record, bool isHidden, long stable)
+    {
+        if (!batch.IsTransactional) return null;
+        if (record.Offset.Value >= stable) return "pending";
+        return isHidden ? "aborted" : "committed";
+    }
 
     public ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable)
     {

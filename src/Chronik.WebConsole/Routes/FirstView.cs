@@ -27,21 +27,21 @@ internal static class FirstView
         HttpResponse response = context.Response;
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.CacheControl = "no-store";
-        await using GZipStream? packed =
+        await using GZipStream? gzip =
             Gzip.IsAccepted(context.Request) ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
-        if (packed is not null) response.Headers.ContentEncoding = "gzip";
-        Stream body = packed ?? response.Body;
+        if (gzip is not null) response.Headers.ContentEncoding = "gzip";
+        Stream body = gzip ?? response.Body;
         ReadOnlyMemory<byte> page = WebFiles.Page;
         int place = page.Span.IndexOf("{}</script>"u8);
         await body.WriteAsync(page[..place], context.RequestAborted);
         await body.FlushAsync(context.RequestAborted);
         await Task.WhenAny(Task.WhenAll(answers), Task.Delay(MaxWait, context.RequestAborted));
-        await body.WriteAsync(Together(addresses, answers), context.RequestAborted);
+        await body.WriteAsync(CombineAsJson(addresses, answers), context.RequestAborted);
         await body.WriteAsync(page[(place + "{}".Length)..], context.RequestAborted);
     }
 
     /// <summary>The writer escapes the characters of HTML, so a name cannot end the element.</summary>
-    private static byte[] Together(List<string> addresses, Task<JsonElement?>[] answers)
+    private static byte[] CombineAsJson(List<string> addresses, Task<JsonElement?>[] answers)
     {
         using MemoryStream json = new();
         using (Utf8JsonWriter writer = new(json))

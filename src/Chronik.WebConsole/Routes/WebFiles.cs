@@ -72,7 +72,9 @@ internal static class WebFiles
 
         // The tag is weak, because the plain and the compressed bytes share it.
         string tag = $"W/\"{Convert.ToHexStringLower(SHA256.HashData(plain), 0, 8)}\"";
-        return Loaded[name] = new WebFile(type, tag, plain, Gzip.Compress(plain, CompressionLevel.Optimal));
+        WebFile file = new(type, tag, plain, Gzip.Compress(plain, CompressionLevel.Optimal));
+        Loaded[name] = file;
+        return file;
     }
 
     private sealed record WebFile(string Type, string Tag, byte[] Plain, byte[] Packed);

@@ -9,7 +9,7 @@ internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsI
     public static async Task<BlockedList> OfNodeAsync(ChronikNode node)
     {
         BlockedDelivery[] all = Merge((await node.FindBlockedSendersAsync().ConfigureAwait(false))
-            .Select(move => new BlockedDelivery(move.Topic, move.Group, move.Waiting, move.Cause)));
+            .Select(sender => new BlockedDelivery(sender.Topic, sender.Group, sender.Waiting, sender.Cause)));
         return new([.. all.Take(NodeAnswer.RowsMax)], IsIncomplete: all.Length > NodeAnswer.RowsMax);
     }
 
@@ -21,7 +21,7 @@ internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsI
         NodeReply[] replies = await node.RequestAllAsync(
             node.Metadata.Brokers.Keys.Where(node.IsThere), _ => new NodeRequest { About = NodeRequest.Blocked }).ConfigureAwait(false);
         BlockedList?[] lists = [.. replies.Select(reply => reply.Answer?.Blocked)];
-        bool isIncomplete = !node.Controller.IsSome || lists.Any(list => list?.IsIncomplete != false);
+        bool isIncomplete = !node.Controller.IsSome || lists.Any(list => list is null || list.IsIncomplete);
         return new(Merge(lists.SelectMany(list => list?.Rows ?? [])), isIncomplete);
     }
 

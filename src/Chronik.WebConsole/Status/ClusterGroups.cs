@@ -86,8 +86,11 @@ internal sealed class ClusterGroups
     /// <summary>True for a group whose offsets mark handled letters. It reads nothing, so its lag raises no alarm.</summary>
     public static bool HoldsMarks(string id) => id.StartsWith(LetterMarks.GroupPrefix, StringComparison.Ordinal);
 
-    private static GroupReport Narrowed(GroupReport group, Func<string, bool> isShown) =>
-        group.Topics?.All(read => isShown(read.Topic)) == false ? group.With([.. group.Topics.Where(read => isShown(read.Topic))]) : group;
+    private static GroupReport Narrowed(GroupReport group, Func<string, bool> isShown)
+    {
+        if (group.Topics is null || group.Topics.All(lag => isShown(lag.Topic))) return group;
+        return group.With([.. group.Topics.Where(lag => isShown(lag.Topic))]);
+    }
 
     private async Task<GroupSnapshot> CollectAsync()
     {
@@ -96,10 +99,11 @@ internal sealed class ClusterGroups
         NodeId[] nodes = [.. image.Brokers.Keys];
         GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
             id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
-        bool isComplete = lists.All(list => list is null || list.Groups.Count >= list.Total)
-            && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
+        GroupList[] answered = [.. lists.OfType<GroupList>()];
+        int coordinators = answered.Sum(list => list.Coordinators ?? offsets.Partitions.Length); // Old versions name no number.
+        bool isComplete = answered.All(list => list.Groups.Count >= list.Total) && coordinators >= offsets.Partitions.Length;
 
-        // While a coordinator moves, two nodes may report its groups.
+        // While a coordinator's leadership transfers, two nodes may report its groups.
         GroupReport[] groups =
         [
             .. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)
@@ -114,7 +118,8 @@ internal sealed class ClusterGroups
     private async Task<GroupList?> OfAsync(NodeId id)
     {
         List<GroupReport> groups = [];
-        for (string after = ""; ;)
+        string after = "";
+        while (true)
         {
             NodeRequest request = new() { About = NodeRequest.Groups, Most = NodeAnswer.RowsMax, After = after };
             if ((await _node.RequestAsync(id, request, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;

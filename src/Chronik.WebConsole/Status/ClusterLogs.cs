@@ -31,7 +31,8 @@ internal static class ClusterLogs
         NodeRequest first = new() { About = NodeRequest.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
         await Task.WhenAll(image.Brokers.Keys.Select(async id =>
         {
-            for (string? after = ""; after is not null;)
+            string? after = "";
+            while (after is not null)
             {
                 LogList? list = id == node.Id
                     ? OfNode(node, first.Topics, after)
@@ -55,8 +56,8 @@ internal static class ClusterLogs
         MetadataImage image = node.Metadata;
         List<TopicLogs> found = [];
         long bytes = 0;
-        foreach (string name in (topics ?? image.Topics.Keys).Where(one => string.CompareOrdinal(one, after) > 0)
-            .Order(StringComparer.Ordinal))
+        IEnumerable<string> remaining = (topics ?? image.Topics.Keys).Where(name => string.CompareOrdinal(name, after) > 0);
+        foreach (string name in remaining.Order(StringComparer.Ordinal))
         {
             if (!image.Topics.TryGetValue(name, out TopicImage? topic)) continue;
             List<long> figures = [];

@@ -10,7 +10,7 @@ internal sealed class ClusterSamples(TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, NodeHistory> _nodes = [];
-    private readonly Dictionary<int, long> _clocks = []; // How many steps each node's clock is behind.
+    private readonly Dictionary<int, long> _clockOffsets = []; // How many steps each node's clock is behind.
     private int _turn;
 
     private long Now => time.GetUtcNow().ToUnixTimeSeconds() / Step;
@@ -19,15 +19,24 @@ internal sealed class ClusterSamples(TimeProvider time)
     /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So an idle node asks
     /// no more often in a large cluster than in a small one.
     /// </summary>
-    public List<int> Due(IEnumerable<int> others)
+    public List<int> Due(IEnumerable<int> peers)
     {
         List<int> due = [];
         List<int> idle = [];
         lock (_lock)
         {
-            foreach (int node in others) (_nodes.TryGetValue(node, out NodeHistory? past) && past.IsIdle ? idle : due).Add(node);
+            foreach (int node in peers)
+            {
+                if (_nodes.TryGetValue(node, out NodeHistory? history) && history.IsIdle) idle.Add(node);
+                else due.Add(node);
+            }
+
             idle.Sort();
-            for (int i = 0; i < Math.Min(IdleAtOnce, idle.Count); i++) due.Add(idle[_turn = (_turn + 1) % idle.Count]);
+            for (int i = 0; i < Math.Min(IdleAtOnce, idle.Count); i++)
+            {
+                _turn = (_turn + 1) % idle.Count;
+                due.Add(idle[_turn]);
+            }
         }
 
         return due;
@@ -38,8 +47,8 @@ internal sealed class ClusterSamples(TimeProvider time)
     {
         lock (_lock)
         {
-            return _nodes.TryGetValue(node, out NodeHistory? past)
-                ? (int)Math.Min(Samples.Count, Now - past.Heard + FreshSteps)
+            return _nodes.TryGetValue(node, out NodeHistory? history)
+                ? (int)Math.Min(Samples.Count, Now - history.AnsweredAt + FreshSteps)
                 : Samples.Count;
         }
     }
@@ -47,7 +56,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     /// <summary>When a node last answered, in seconds since 1970; null if it never did.</summary>
     public long? HeardAt(int node)
     {
-        lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? past) ? past.Heard * Step : null;
+        lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? history) ? history.AnsweredAt * Step : null;
     }
 
     /// <summary>Adds a node's samples of itself.</summary>
@@ -56,24 +65,24 @@ internal sealed class ClusterSamples(TimeProvider time)
     {
         lock (_lock)
         {
-            long behind = Behind(node, clock);
-            NodeHistory past = PastOf(node);
-            past.Heard = Now;
-            Take(past, samples, behind);
+            long clockOffset = ClockOffset(node, clock);
+            NodeHistory history = HistoryOf(node);
+            history.AnsweredAt = Now;
+            Take(history, samples, clockOffset);
         }
     }
 
     /// <summary>Adds the samples of all nodes that another node has collected.</summary>
-    public void Take(int teller, IReadOnlyList<HeardNode> told)
+    public void Take(int peer, IReadOnlyList<HeardNode> collected)
     {
         lock (_lock)
         {
-            foreach (HeardNode one in told)
+            foreach (HeardNode one in collected)
             {
-                long behind = Behind(teller, one.Samples.End);
-                NodeHistory past = PastOf(one.Node);
-                past.Heard = Math.Max(past.Heard, Math.Min(Now, (one.HeardAt / Step) + behind));
-                Take(past, one.Samples, behind);
+                long clockOffset = ClockOffset(peer, one.Samples.End);
+                NodeHistory history = HistoryOf(one.Node);
+                history.AnsweredAt = Math.Max(history.AnsweredAt, Math.Min(Now, (one.HeardAt / Step) + clockOffset));
+                Take(history, one.Samples, clockOffset);
             }
         }
     }
@@ -84,7 +93,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         lock (_lock)
         {
             long now = Now;
-            return [.. _nodes.Select(one => new HeardNode(one.Key, one.Value.Heard * Step, Lay(now, slot => one.Value.At(slot))))];
+            return [.. _nodes.Select(one => new HeardNode(one.Key, one.Value.AnsweredAt * Step, SeriesOf(now, one.Value.At)))];
         }
     }
 
@@ -95,13 +104,13 @@ internal sealed class ClusterSamples(TimeProvider time)
         {
             // The newest moment for which all nodes that still answer have sent samples.
             long now = Now;
-            long newest = _nodes.Values.Select(past => past.Newest).Where(slot => slot > now - FreshSteps).DefaultIfEmpty(now).Min();
-            return Lay(newest, slot =>
+            long newest = _nodes.Values.Select(history => history.Newest).Where(slot => slot > now - FreshSteps).DefaultIfEmpty(now).Min();
+            return SeriesOf(newest, slot =>
             {
                 double?[]? sum = null;
-                foreach (NodeHistory past in _nodes.Values)
+                foreach (NodeHistory history in _nodes.Values)
                 {
-                    if (past.At(slot) is not { } values) continue;
+                    if (history.At(slot) is not { } values) continue;
                     sum ??= new double?[SampleSeries.Rings];
                     for (int ring = 0; ring < sum.Length; ring++)
                         if (values[ring] is { } value)
@@ -113,7 +122,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         }
     }
 
-    private static SampleSeries Lay(long newest, Func<long, double?[]?> at)
+    private static SampleSeries SeriesOf(long newest, Func<long, double?[]?> at)
     {
         double?[][] rings = new double?[SampleSeries.Rings][];
         for (int ring = 0; ring < rings.Length; ring++) rings[ring] = new double?[Samples.Count];
@@ -126,7 +135,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         return SampleSeries.Of(newest * Step, Step, rings);
     }
 
-    private static void Take(NodeHistory past, SampleSeries samples, long behind)
+    private static void Take(NodeHistory history, SampleSeries samples, long clockOffset)
     {
         if (samples.End == 0 || samples.Step != Step) return;
         double?[][] rings = samples.All;
@@ -134,31 +143,40 @@ internal sealed class ClusterSamples(TimeProvider time)
         if (rings.Any(ring => ring.Length != count)) return;
         for (int i = 0; i < count; i++)
             if (samples.BytesIn[i] is not null)
-                past.Put((samples.End / Step) + behind - (count - 1 - i), [.. rings.Select(ring => ring[i])]);
+                history.Put((samples.End / Step) + clockOffset - (count - 1 - i), [.. rings.Select(ring => ring[i])]);
     }
 
     /// <summary>A node's clock may differ by one step from one answer to the next. A larger difference means that it was set.</summary>
-    private long Behind(int node, long clock)
+    private long ClockOffset(int node, long clock)
     {
-        long behind = Now - (clock / Step);
-        if (_clocks.TryGetValue(node, out long known) && Math.Abs(known - behind) <= 1) return known;
-        return _clocks[node] = behind;
+        long clockOffset = Now - (clock / Step);
+        if (_clockOffsets.TryGetValue(node, out long known) && Math.Abs(known - clockOffset) <= 1) return known;
+        _clockOffsets[node] = clockOffset;
+        return clockOffset;
     }
 
-    private NodeHistory PastOf(int node) => _nodes.TryGetValue(node, out NodeHistory? past) ? past : _nodes[node] = new NodeHistory();
+    private NodeHistory HistoryOf(int node)
+    {
+        if (!_nodes.ContainsKey(node)) _nodes[node] = new NodeHistory();
+        return _nodes[node];
+    }
 
     private sealed class NodeHistory
     {
         private readonly (long Slot, double?[] Values)[] _ring = new (long, double?[])[Samples.Count];
 
-        public long Heard { get; set; }
+        public long AnsweredAt { get; set; }
 
         public long Newest { get; private set; }
 
         /// <summary>True if the newest sample counts no request, no record and no election.</summary>
         public bool IsIdle => At(Newest) is { } values && Array.TrueForAll(values[..SampleSeries.FirstTime], value => value is not > 0);
 
-        public double?[]? At(long slot) => _ring[slot % _ring.Length] is var (held, values) && held == slot ? values : null;
+        public double?[]? At(long slot)
+        {
+            (long storedSlot, double?[] values) = _ring[slot % _ring.Length];
+            return storedSlot == slot ? values : null;
+        }
 
         public void Put(long slot, double?[] values)
         {

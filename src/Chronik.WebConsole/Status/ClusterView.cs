@@ -13,22 +13,22 @@ internal sealed class ClusterView : IDisposable
 {
     private const int RisksShown = 6;
 
-    private static readonly TimeSpan Age = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Watch = TimeSpan.FromSeconds(Samples.StepSeconds);
+    private static readonly TimeSpan ReportAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(Samples.StepSeconds);
 
     private readonly ChronikNode _node;
-    private readonly ClusterSamples _heard;
-    private readonly PeriodicTimer _watch = new(Watch);
+    private readonly ClusterSamples _samples;
+    private readonly PeriodicTimer _watch = new(WatchInterval);
     private CachedValue<ClusterReport>? _report;
     private NodeGroups? _ownGroups;
     private ClusterGroups? _groups;
     private volatile bool _hasAskedForHistory;
 
-    /// <param name="heard">Keeps the samples of all nodes.</param>
-    public ClusterView(ChronikNode node, ClusterSamples heard)
+    /// <param name="samples">Keeps the samples of all nodes.</param>
+    public ClusterView(ChronikNode node, ClusterSamples samples)
     {
         _node = node;
-        _heard = heard;
+        _samples = samples;
         States = new PartitionStates(node);
         _ = WatchAsync();
     }
@@ -46,7 +46,8 @@ internal sealed class ClusterView : IDisposable
     public void Dispose() => _watch.Dispose();
 
     /// <summary>The cluster and its nodes. Collected at most every 2 s, however many browsers ask.</summary>
-    public Task<ClusterReport> ClusterAsync() => LazyInitializer.EnsureInitialized(ref _report, () => new(CollectAsync, Age)).GetAsync();
+    public Task<ClusterReport> ClusterAsync() =>
+        LazyInitializer.EnsureInitialized(ref _report, () => new(CollectAsync, ReportAge)).GetAsync();
 
     /// <summary>The console has changed the cluster: the next report shows that.</summary>
     public void NoteChange() => _report?.Forget();
@@ -78,7 +79,7 @@ internal sealed class ClusterView : IDisposable
             try
             {
                 States.Step();
-                List<int> due = _heard.Due(_node.Metadata.Brokers.Keys.Where(IsOtherAndThere).Select(id => id.Value));
+                List<int> due = _samples.Due(_node.Metadata.Brokers.Keys.Where(IsReachablePeer).Select(id => id.Value));
                 await AskNodesAsync([_node.Id, .. due.Select(id => new NodeId(id))]).ConfigureAwait(false);
             }
             catch (Exception)
@@ -88,7 +89,7 @@ internal sealed class ClusterView : IDisposable
         }
     }
 
-    private bool IsOtherAndThere(NodeId id) => id != _node.Id && _node.IsThere(id);
+    private bool IsReachablePeer(NodeId id) => id != _node.Id && _node.IsThere(id);
 
     /// <summary>
     /// Asks nodes about themselves. Once, also asks the first other node that answers for the samples from before this node started.
@@ -96,16 +97,16 @@ internal sealed class ClusterView : IDisposable
     private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
         NodeReply[] answers = await _node.RequestAllAsync(
-            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
+            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.Missing(id.Value) }).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
-            if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
-        NodeReply other = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
-        if (!_hasAskedForHistory && other.Answer is not null)
+            if (answer?.Self is { } self) _samples.Take(id.Value, self.Clock > 0 ? self.Clock : self.Samples.End, self.Samples);
+        NodeReply peer = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
+        if (!_hasAskedForHistory && peer.Answer is not null)
         {
             _hasAskedForHistory = true;
             NodeRequest request = new() { About = NodeRequest.Heard };
-            (_, NodeAnswer? answer, _) = await _node.RequestAsync(other.Node, request).ConfigureAwait(false);
-            if (answer?.Heard is { } told) _heard.Take(other.Node.Value, told);
+            (_, NodeAnswer? answer, _) = await _node.RequestAsync(peer.Node, request).ConfigureAwait(false);
+            if (answer?.Heard is { } history) _samples.Take(peer.Node.Value, history);
         }
 
         return answers;
@@ -139,7 +140,7 @@ internal sealed class ClusterView : IDisposable
             AtRisk = [.. risks.Take(RisksShown)],
             AtRiskCount = risks.Count,
             Backup = _node.Backup.SumUp(answers.Select(one => one.Answer?.Self?.Backup)),
-            Samples = _heard.Together(),
+            Samples = _samples.Together(),
         };
     }
 
@@ -162,7 +163,7 @@ internal sealed class ClusterView : IDisposable
     {
         string address = broker.Endpoints.Length == 0 ? "" : $"{broker.Endpoints[0].Host}:{broker.Endpoints[0].Port}";
         (NodeId _, NodeAnswer? answer, string? why) = answers.GetValueOrDefault(broker.Id);
-        long? heardAt = _heard.HeardAt(broker.Id.Value);
+        long? heardAt = _samples.HeardAt(broker.Id.Value);
         if (answer?.Self is { } report)
             return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, States.WithoutFalseAlarm(report));
         return _node.IsThere(broker.Id)
@@ -178,7 +179,9 @@ internal sealed class ClusterView : IDisposable
         foreach ((TopicImage? topic, int partition) in all)
         {
             if (onlyProblems && States.ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
-            if (total++ >= offset && rows.Count < limit && Row(image, topic, partition, null) is { } row) rows.Add(row);
+            bool isOnPage = total >= offset && rows.Count < limit;
+            total++;
+            if (isOnPage && Row(image, topic, partition, null) is { } row) rows.Add(row);
         }
 
         // Asks the leaders only about the partitions that are shown.
@@ -219,7 +222,7 @@ internal sealed class ClusterView : IDisposable
     private static IEnumerable<(TopicImage Topic, int Partition)> All(MetadataImage image, string filter, Func<string, bool>? ofTopic)
     {
         // Internal topics come last.
-        IOrderedEnumerable<TopicImage> topics = image.Topics.Values.Where(topic => ofTopic?.Invoke(topic.Name) != false)
+        IOrderedEnumerable<TopicImage> topics = image.Topics.Values.Where(topic => ofTopic is null || ofTopic(topic.Name))
             .OrderBy(topic => TopicNames.IsInternal(topic.Name)).ThenBy(topic => topic.Name, StringComparer.Ordinal);
         foreach (TopicImage topic in topics)
         {

@@ -47,19 +47,20 @@ internal sealed class NodeGroups
     {
         GroupList all = await AllAsync().ConfigureAwait(false);
         List<GroupReport> matching = [.. all.Groups.Where(group => group.Id.Contains(request.Filter, StringComparison.OrdinalIgnoreCase))];
-        List<GroupReport> some = [];
+        List<GroupReport> page = [];
         long bytes = 0;
-        foreach (GroupReport group in request.After is { } after
+        IEnumerable<GroupReport> requested = request.After is { } after
             ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
-            : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax)))
+            : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax));
+        foreach (GroupReport group in requested)
         {
             bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf);
-            if (bytes > NodeAnswer.BytesMax && some.Count > 0)
-                return all with { Total = matching.Count, Groups = some, Next = some[^1].Id };
-            some.Add(group);
+            if (bytes > NodeAnswer.BytesMax && page.Count > 0)
+                return all with { Total = matching.Count, Groups = page, Next = page[^1].Id };
+            page.Add(group);
         }
 
-        return all with { Total = matching.Count, Groups = some };
+        return all with { Total = matching.Count, Groups = page };
     }
 
     private static int BytesOf(TopicLag topic) => TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0));
@@ -72,9 +73,10 @@ internal sealed class NodeGroups
                 .OfType<ListGroupsResponse>(),
         ];
         List<Described> groups = [];
-        foreach (ListGroupsResponse.ListedGroup[] some in answers.SelectMany(answer => answer.Groups)
-            .OrderBy(group => group.GroupId, StringComparer.Ordinal).Chunk(AtOnce))
-            groups.AddRange(await Task.WhenAll(some.Select(DescribeAsync)).ConfigureAwait(false));
+        IEnumerable<ListGroupsResponse.ListedGroup> listed =
+            answers.SelectMany(answer => answer.Groups).OrderBy(group => group.GroupId, StringComparer.Ordinal);
+        foreach (ListGroupsResponse.ListedGroup[] chunk in listed.Chunk(AtOnce))
+            groups.AddRange(await Task.WhenAll(chunk.Select(DescribeAsync)).ConfigureAwait(false));
         Dictionary<string, LogFigures?[]> logs =
             await ClusterLogs.CollectAsync(_node, groups.SelectMany(group => group.Topics).ToHashSet()).ConfigureAwait(false);
         PaceRound round = new(_node, _time.GetUtcNow().ToUnixTimeMilliseconds(), Volatile.Read(ref _lastRound));
@@ -147,12 +149,13 @@ internal sealed class NodeGroups
     }
 
     /// <summary>A leader of an older version does not answer the request. A replica that follows it is recent enough.</summary>
-    private LogFigures? OfOwnReplica(TopicPartition name) =>
-        _node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)
-        && _node.Locate(topic.Id, name.Partition) is { Leader.IsSome: true } location && location.Isr.Contains(_node.Id)
-        && _node.Find(topic.Id, name.Partition)?.View is { } view
-            ? new LogFigures(view.LogStartOffset.Value, view.ShownEnd().Value, view.Log.SizeBytes)
-            : null;
+    private LogFigures? OfOwnReplica(TopicPartition name)
+    {
+        if (!_node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)) return null;
+        bool isInSync = _node.Locate(topic.Id, name.Partition) is { Leader.IsSome: true } location && location.Isr.Contains(_node.Id);
+        if (!isInSync || _node.Find(topic.Id, name.Partition)?.View is not { } view) return null;
+        return new LogFigures(view.LogStartOffset.Value, view.ShownEnd().Value, view.Log.SizeBytes);
+    }
 
     /// <param name="Roster">Null if the coordinator did not answer.</param>
     /// <param name="Progress">Null if the coordinator did not answer.</param>

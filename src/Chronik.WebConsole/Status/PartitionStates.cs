@@ -4,6 +4,9 @@ using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
 
+/// <summary>The worst problem of a topic's partitions, how many have it, and whether all of these are starting.</summary>
+internal readonly record struct TopicProblem(PartitionProblem Problem, int Partitions, bool IsStarting);
+
 /// <summary>Judges partitions by what this node knows, and tells a partition that is starting from one with a problem.</summary>
 internal sealed class PartitionStates(ChronikNode node)
 {
@@ -14,11 +17,13 @@ internal sealed class PartitionStates(ChronikNode node)
     public void Step() => _past = [.. _past[1..], node.Metadata];
 
     /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
-    public PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition) =>
-        node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count
-        && !topic.Partitions[partition].IsMoving
-            ? PartitionProblem.None
-            : HealthOf(image, topic, partition).Problem;
+    public PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition)
+    {
+        bool isFullyInSync =
+            node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count;
+        if (isFullyInSync && !topic.Partitions[partition].IsMoving) return PartitionProblem.None;
+        return HealthOf(image, topic, partition).Problem;
+    }
 
     public PartitionHealth HealthOf(MetadataImage image, TopicImage topic, int partition) =>
         node.Locate(topic.Id, partition) is not { } location
@@ -31,12 +36,11 @@ internal sealed class PartitionStates(ChronikNode node)
     public bool IsStarting(TopicImage topic, int partition, PartitionProblem problem) =>
         problem > PartitionProblem.Moving && IsNew(topic, partition) && topic.Partitions[partition].Replicas.All(node.IsThere);
 
-    /// <summary>The worst problem of a topic's partitions, how many have it, and whether all of these are starting.</summary>
-    public (PartitionProblem Problem, int Partitions, bool IsStarting) TroubleOf(MetadataImage image, TopicImage topic)
+    public TopicProblem TroubleOf(MetadataImage image, TopicImage topic)
     {
         IGrouping<PartitionProblem, int> worst = Enumerable.Range(0, topic.Partitions.Length)
             .GroupBy(partition => ProblemOf(image, topic, partition)).MaxBy(alike => alike.Key)!;
-        return (worst.Key, worst.Count(), worst.All(partition => IsStarting(topic, partition, worst.Key)));
+        return new TopicProblem(worst.Key, worst.Count(), worst.All(partition => IsStarting(topic, partition, worst.Key)));
     }
 
     /// <summary>The problem that an operator should know of: none while a partition is starting.</summary>

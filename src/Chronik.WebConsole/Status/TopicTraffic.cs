@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// The records that topics get each second, from the growth of their ends between two looks. It asks no node and has no timer, so it
+/// The records that topics get each second, from the growth of their ends between two requests. It asks no node and has no timer, so it
 /// costs nothing while nobody looks. Thread-safe.
 /// </summary>
 internal sealed class TopicTraffic
@@ -13,15 +13,15 @@ internal sealed class TopicTraffic
     private const long StaleMs = 90_000; // Long enough for a script that asks once a minute.
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<TopicId, (Look Older, Look Newer)> _looks = [];
+    private readonly Dictionary<TopicId, (Sample Older, Sample Newer)> _samples = [];
     private long _sweptAtMs;
 
-    /// <summary>Notes a look at a topic. Returns null at the first look, and while the end of a partition is unknown.</summary>
+    /// <summary>Takes a sample of a topic. Returns null for the first one, and while the end of a partition is unknown.</summary>
     public double? RecordsPerSecond(TopicId topic, LogFigures?[]? logs)
     {
         if (logs.Sum(log => log.End) is not { } end) return null;
-        Look now = new(logs!.Max(log => log!.Value.AtMs), end);
-        Look since = Note(topic, now);
+        Sample now = new(logs!.Max(log => log!.Value.AtMs), end);
+        Sample since = AddSample(topic, now);
         long spanMs = now.AtMs - since.AtMs;
 
         // A new leader may report an earlier end for a moment.
@@ -29,17 +29,18 @@ internal sealed class TopicTraffic
         return Math.Round((now.End - since.End) * 1000.0 / spanMs, 2);
     }
 
-    /// <summary>Returns the look to compare with.</summary>
-    private Look Note(TopicId topic, Look now)
+    /// <summary>Returns the sample to compare with.</summary>
+    private Sample AddSample(TopicId topic, Sample now)
     {
         lock (_lock)
         {
             Sweep(now.AtMs);
-            bool isWatched = _looks.TryGetValue(topic, out (Look Older, Look Newer) looks) && now.AtMs - looks.Newer.AtMs <= StaleMs;
-            if (!isWatched) looks = (now, now);
-            else if (now.AtMs - looks.Newer.AtMs >= StepMs) looks = (looks.Newer, now);
-            _looks[topic] = looks;
-            return looks.Older;
+            bool isWatched =
+                _samples.TryGetValue(topic, out (Sample Older, Sample Newer) samples) && now.AtMs - samples.Newer.AtMs <= StaleMs;
+            if (!isWatched) samples = (now, now);
+            else if (now.AtMs - samples.Newer.AtMs >= StepMs) samples = (samples.Newer, now);
+            _samples[topic] = samples;
+            return samples.Older;
         }
     }
 
@@ -47,11 +48,11 @@ internal sealed class TopicTraffic
     {
         if (nowMs - _sweptAtMs < StaleMs) return;
         _sweptAtMs = nowMs;
-        foreach ((TopicId topic, (_, Look newer)) in _looks)
+        foreach ((TopicId topic, (_, Sample newer)) in _samples)
         {
-            if (nowMs - newer.AtMs > StaleMs) _looks.Remove(topic);
+            if (nowMs - newer.AtMs > StaleMs) _samples.Remove(topic);
         }
     }
 
-    private readonly record struct Look(long AtMs, long End);
+    private readonly record struct Sample(long AtMs, long End);
 }

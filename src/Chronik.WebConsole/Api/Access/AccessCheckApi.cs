@@ -16,7 +16,7 @@ internal static class AccessCheckApi
         AclRequest question = new(
             call.Required("user"), call.Text("role"), call.Text("operation"), call.Text("topic"), call.Text("group"),
             call.Text("transactionalId"), call.Flag("cluster"), Host: call.Text("host"));
-        AclRule[] needed = [.. AclRequests.RulesOf(question).Where(one => question.Role is null || AclSets.IsNeeded(one.Operation))];
+        AclRule[] needed = [.. AclRequests.RulesOf(question).Where(rule => question.Role is null || AclSets.IsNeeded(rule.Operation))];
         if (needed[0].Operation == AclOperation.All) throw ApiException.BadRequest("ask for one operation, not for All");
         string user = AclSets.NameOf(needed[0].Principal);
         Client client = new(Principal.OfUser(user), needed[0].Host);
@@ -36,7 +36,7 @@ internal static class AccessCheckApi
         [
             AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(verdict.HostsThatDiffer),
             .. verdict.Caveats.Select(caveat => $"{caveat}."),
-            .. verdict.DeliveryNotes.Append(links.Doubt).OfType<string>().Select(note => $"Note: {note}."),
+            .. verdict.DeliveryNotes.Append(links.Warning).OfType<string>().Select(note => $"Note: {note}."),
         ];
         return new AccessAnswer(
             verdict.IsAllowed, SummaryOf(verdict, client), [.. warnings.OfType<string>()], [.. verdict.Permissions.Select(RowOf)], command);

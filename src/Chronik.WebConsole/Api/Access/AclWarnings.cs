@@ -17,7 +17,7 @@ internal sealed class AclWarnings(ApiCall call)
         AclTable after = rules.Where(rule => !_before.Contains(rule)).Aggregate(_before, (table, rule) => table.Add(rule));
         string?[] warnings =
         [
-            LockOut(after), OfPrincipal(rules[0]), .. rules.Select(OfPower), .. rules.Select(OfDenial), .. rules.Select(OfTopic),
+            LockOut(after), OfPrincipal(rules[0]), .. rules.Select(OfClusterAlter), .. rules.Select(OfDenial), .. rules.Select(OfTopic),
             .. rules.Select(OfFirstRule), AccessFacts.UncheckedWarning(call),
         ];
         return warnings.OfType<string>().Distinct();
@@ -35,7 +35,7 @@ internal sealed class AclWarnings(ApiCall call)
         return new[] { LockOut(after), opened, stopped, AccessFacts.UncheckedWarning(call) }.OfType<string>();
     }
 
-    private static string? OfPower(AclRule rule) =>
+    private static string? OfClusterAlter(AclRule rule) =>
         rule is { ResourceType: AclResourceType.Cluster, Operation: AclOperation.Alter or AclOperation.All }
         && rule.Permission == AclPermission.Allow
             ? "With Alter on the cluster, a user can change all ACLs and passwords, and so get every other permission."

@@ -45,7 +45,12 @@ internal sealed class FailureWatches(ConsoleApi api)
         {
             foreach ((Client client, Watch old) in _watches)
                 if (nowMs - old.AskedAtMs > IdleMaxMs) _watches.Remove(client);
-            Watch watch = _watches.GetValueOrDefault(caller.Client) ?? (_watches[caller.Client] = new(new LetterCounter(api, caller)));
+            if (!_watches.TryGetValue(caller.Client, out Watch? watch))
+            {
+                watch = new Watch(new LetterCounter(api, caller));
+                _watches[caller.Client] = watch;
+            }
+
             watch.AskedAtMs = nowMs;
             if (_watches.Count > CallersMax) _watches.Remove(_watches.MinBy(one => one.Value.AskedAtMs).Key);
             return watch;

@@ -13,8 +13,8 @@ namespace Chronik.WebConsole;
 internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
 {
     private const int RoundMs = 1_000;
-    private const int RestFactor = 20;
-    private const int RestMaxMs = 60_000;
+    private const int PauseFactor = 20; // After a count, a topic pauses for this many times as long as the count took.
+    private const int PauseMaxMs = 60_000;
 
     private readonly ConcurrentDictionary<string, Counted> _counted = new();
     private volatile Dictionary<string, Extent?>? _extents;
@@ -25,19 +25,23 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
     public bool IsComplete => _extents?.Keys.All(Knows) == true;
 
     /// <summary>False if the topic may have letters that its count lacks.</summary>
-    public bool Knows(string topic) =>
-        _extents?.GetValueOrDefault(topic) is { } now && (now.IsEmpty || _counted.GetValueOrDefault(topic)?.Extent == now);
+    public bool Knows(string topic)
+    {
+        if (_extents?.GetValueOrDefault(topic) is not { } current) return false;
+        return current.IsEmpty || _counted.GetValueOrDefault(topic)?.Extent == current;
+    }
 
     /// <returns>How many topics were due.</returns>
     public async Task<int> RunRoundAsync()
     {
-        Dictionary<string, Extent?> extents = _extents = await ExtentsAsync();
+        Dictionary<string, Extent?> extents = await ExtentsAsync();
+        _extents = extents;
         foreach (string topic in _counted.Keys)
             if (!extents.TryGetValue(topic, out Extent? extent) || extent is { IsEmpty: true }) _counted.TryRemove(topic, out _);
         string[] due =
         [
             .. extents.Keys.Where(topic => extents[topic] is { IsEmpty: false } && IsDue(topic))
-                .OrderBy(topic => _counted.GetValueOrDefault(topic)?.RestsUntilMs),
+                .OrderBy(topic => _counted.GetValueOrDefault(topic)?.NextCountAtMs),
         ];
         using KafkaCluster cluster = api.Connect(caller.Client, ApiCall.ReadTimeout, CancellationToken.None);
         long endMs = Environment.TickCount64 + RoundMs;
@@ -45,12 +49,12 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
         return due.Length;
     }
 
-    /// <summary>A count that no mark can lower stays right until the log changes, or somebody deletes the marks.</summary>
+    /// <summary>A count of 0, or one that includes handled letters, rarely changes without the log. It is repeated less often.</summary>
     private bool IsDue(string topic)
     {
         if (_counted.GetValueOrDefault(topic) is not { } last) return true;
-        bool isSettled = Knows(topic) && last.Letters is { Count: 0 } or { Doubt: not null };
-        return Environment.TickCount64 >= last.RestsUntilMs + (isSettled ? RestMaxMs : 0);
+        bool isStable = Knows(topic) && last.Letters is { Count: 0 } or { Doubt: not null };
+        return Environment.TickCount64 >= last.NextCountAtMs + (isStable ? PauseMaxMs : 0);
     }
 
     private async Task CountAsync(KafkaCluster cluster, string topic, Extent? extent)
@@ -67,7 +71,7 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
         }
 
         long nowMs = Environment.TickCount64;
-        _counted[topic] = new(letters, extent, nowMs + Math.Min(RestMaxMs, RestFactor * (nowMs - beganMs)));
+        _counted[topic] = new(letters, extent, nowMs + Math.Min(PauseMaxMs, PauseFactor * (nowMs - beganMs)));
     }
 
     /// <summary>The extent of a topic is null if one of its leaders did not answer.</summary>
@@ -91,5 +95,5 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
             (logs.Sum(log => log.Start), logs.Sum(log => log.End)) is (long starts, long ends) ? new(id, starts, ends) : null;
     }
 
-    private sealed record Counted(OpenLetters? Letters, Extent? Extent, long RestsUntilMs);
+    private sealed record Counted(OpenLetters? Letters, Extent? Extent, long NextCountAtMs);
 }

@@ -18,8 +18,8 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
     private FailedRecords[] Letters => field ??=
     [
         .. counter.Counts.Where(open => MayRead(open.Topic))
-            .SelectMany(open => open.ByGroup, (open, one) =>
-                new FailedRecords(open.Topic, one.Key is "" ? null : one.Key, one.Value, open.IsPartial, open.Doubt))
+            .SelectMany(open => open.ByGroup, (open, group) =>
+                new FailedRecords(open.Topic, group.Key is "" ? null : group.Key, group.Value, open.IsPartial, open.Doubt))
             .OrderByDescending(row => row.Count).ThenBy(row => row.Topic, StringComparer.Ordinal),
     ];
 
@@ -58,11 +58,12 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             : null;
 
     /// <summary>The group's topic for letters, if that may have letters that are not counted.</summary>
-    private string? UncountedTopicOf(string group) =>
-        QueueSettings.LetterTopicOf(image, group) is { } topic && image.Topics.ContainsKey(topic)
-        && (!MayRead(topic) || !counter.Knows(topic) || Letters.Any(row => row.IsPartial && row.Topic == topic))
-            ? topic
-            : null;
+    private string? UncountedTopicOf(string group)
+    {
+        if (QueueSettings.LetterTopicOf(image, group) is not { } topic || !image.Topics.ContainsKey(topic)) return null;
+        bool isFullyCounted = MayRead(topic) && counter.Knows(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
+        return isFullyCounted ? null : topic;
+    }
 
     private bool MayRead(string topic) => caller.May(AclOperation.Read, AclResourceType.Topic, topic);
 }

@@ -11,7 +11,7 @@ internal static class GroupFindings
     private const string Note = "note";
     private const string Warn = "warn";
     private const string Bad = "bad";
-    private const int SkewFrom = 100; // A smaller lag is normal between two commits.
+    private const int MinNotableLag = 100; // A smaller lag is normal between two commits.
     private const long TrendMinMs = LagRules.CommitGapMs;
     private const long TrendMaxMs = LagRules.RateSpanMs;
 
@@ -22,7 +22,7 @@ internal static class GroupFindings
     {
         if (ClusterGroups.HoldsMarks(described.Group))
             return [new(Note, "The offsets of this group mark which dead letters are handled.", "Deleting it makes them all open again.")];
-        LagRow[] waiting = [.. described.Partitions.Select(row => IsRead(row) ? row with { Lag = 0 } : row)];
+        LagRow[] waiting = [.. described.Partitions.Select(row => HasOnlyMarkers(row) ? row with { Lag = 0 } : row)];
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
         Finding? judged = Judged(group, verdict);
@@ -39,11 +39,11 @@ internal static class GroupFindings
                 : new Finding(Note, $"The group has members, and {Words.Count(lag, "record")} left to read."));
         }
 
-        if (NamesOf(described.Partitions.Where(IsRead)) is { Length: > 0 } names)
+        if (NamesOf(described.Partitions.Where(HasOnlyMarkers)) is { Length: > 0 } names)
             found.Add(new Finding(Note, $"The lag of {names} is only markers of transactions, or aborted records."));
         return found;
 
-        bool IsRead(LagRow row) => onlyMarkers.Contains(new TopicPartition(row.Topic, row.Partition));
+        bool HasOnlyMarkers(LagRow row) => onlyMarkers.Contains(new TopicPartition(row.Topic, row.Partition));
     }
 
     /// <summary>A group also gets rid of its lag by failing. So beside a finding about letters, none is good.</summary>
@@ -110,9 +110,11 @@ internal static class GroupFindings
 
     private static Finding? Trend(IReadOnlyList<LagSample> samples)
     {
-        if (samples is not [.., { Lag: >= SkewFrom and { } lag, End: { } end } now]) return null;
-        if (samples.First(sample => now.Time - sample.Time <= TrendMaxMs) is not { Lag: { } lagThen, End: { } endThen } then
-            || now.Time - then.Time < TrendMinMs) return null;
+        if (samples.Count == 0) return null;
+        LagSample now = samples[^1];
+        if (now is not { Lag: { } lag, End: { } end } || lag < MinNotableLag) return null;
+        LagSample then = samples.First(sample => now.Time - sample.Time <= TrendMaxMs);
+        if (then is not { Lag: { } lagThen, End: { } endThen } || now.Time - then.Time < TrendMinMs) return null;
         double seconds = (now.Time - then.Time) / 1000.0;
         double written = (end - endThen) / seconds;
         double read = written - ((lag - lagThen) / seconds);
@@ -129,18 +131,25 @@ internal static class GroupFindings
                 Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
     }
 
-    private static Finding? Skew(GroupDetails group, long lag) =>
-        lag >= SkewFrom && group.Partitions.Count > 2 && group.Partitions.MaxBy(row => row.Lag) is { } worst && worst.Lag > lag * 0.8
-            ? new Finding(
-                Note, $"{worst.Topic}-{worst.Partition} has {worst.Lag * 100 / lag} % of the lag.",
-                "Either one key has most records, or the member that reads this partition is slow.")
-            : null;
+    private static Finding? Skew(GroupDetails group, long lag)
+    {
+        if (lag < MinNotableLag || group.Partitions.Count <= 2) return null;
+        LagRow worst = group.Partitions.MaxBy(row => row.Lag)!;
+        bool hasMostOfLag = worst.Lag > lag * 0.8;
+        if (!hasMostOfLag) return null;
+        return new Finding(
+            Note, $"{worst.Topic}-{worst.Partition} has {worst.Lag * 100 / lag} % of the lag.",
+            "Either one key has most records, or the member that reads this partition is slow.");
+    }
 
-    private static Finding? Idle(GroupDetails group) =>
-        group.Partitions.Count > 0 && group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf).ToList() is [_, ..] idle
-            ? new Finding(
-                Note, $"Without a partition: {Words.Some(idle)}.", "Only one member reads a partition. More members need more partitions.")
-            : null;
+    private static Finding? Idle(GroupDetails group)
+    {
+        if (group.Partitions.Count == 0) return null;
+        string[] idle = [.. group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf)];
+        if (idle.Length == 0) return null;
+        return new Finding(
+            Note, $"Without a partition: {Words.Some(idle)}.", "Only one member reads a partition. More members need more partitions.");
+    }
 
     private static string NameOf(MemberRow member) => $"{member.Client}{member.Host}";
 

@@ -124,10 +124,12 @@ internal static class GroupsApi
                 new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age)),
         ];
 
-        (string, int, long, long) BacklogOf(LagRow row) =>
-            (kind == GroupRoster.Share ? row.Committed : row.End - row.Lag) is { } next
-                ? (row.Topic, row.Partition, next, row.Lag ?? 0)
-                : (row.Topic, row.Partition, 0, 0);
+        UnreadRange BacklogOf(LagRow row)
+        {
+            long? next = kind == GroupRoster.Share ? row.Committed : row.End - row.Lag;
+            if (next is null) return new UnreadRange(row.Topic, row.Partition, Offset: 0, Lag: 0);
+            return new UnreadRange(row.Topic, row.Partition, next.Value, row.Lag ?? 0);
+        }
     }
 
     private static string IdOf(ApiCall call, AclOperation needed)

@@ -12,7 +12,7 @@ namespace Chronik.WebConsole;
 internal sealed class LagWatches(ConsoleApi api, Task ended)
 {
     private const int WatchesMax = 32;
-    private const int RestFactor = 20; // A large group is asked less often.
+    private const int PauseFactor = 20; // A large group is asked less often.
     private const long SpanMs = 15 * 60_000;
     private const long SampleGapMs = 1_500;
 
@@ -31,19 +31,21 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             if (!_watches.TryGetValue((caller, group.Group), out Watched? watch))
             {
                 if (_watches.Count == WatchesMax) _watches.Remove(_watches.MinBy(one => one.Value.SeenMs).Key);
-                _watches[(caller, group.Group)] = watch = new Watched();
+                watch = new Watched();
+                _watches[(caller, group.Group)] = watch;
                 _ = FollowAsync(caller, group.Group, watch);
             }
 
             watch.SeenMs = NowMs;
-            watch.Note(group);
+            watch.AddSample(group);
             return [.. watch.Samples];
         }
     }
 
     private async Task FollowAsync(Client caller, string id, Watched watch)
     {
-        for (TimeSpan rest = Step; await Task.WhenAny(Task.Delay(rest), ended) != ended;)
+        TimeSpan pause = Step;
+        while (await Task.WhenAny(Task.Delay(pause), ended) != ended)
         {
             lock (_lock)
             {
@@ -57,7 +59,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             {
                 using KafkaCluster cluster = api.Connect(caller, ApiCall.ReadTimeout, CancellationToken.None);
                 group = await GroupDescription.OfAsync(cluster, id);
-                rest = TimeSpan.FromTicks(Math.Max(Step.Ticks, RestFactor * Stopwatch.GetElapsedTime(began).Ticks));
+                pause = TimeSpan.FromTicks(Math.Max(Step.Ticks, PauseFactor * Stopwatch.GetElapsedTime(began).Ticks));
             }
             catch (ClientException e) when (!e.IsTemporary)
             {
@@ -70,7 +72,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
                 // The chart shows a gap.
             }
 
-            lock (_lock) watch.Note(group);
+            lock (_lock) watch.AddSample(group);
         }
     }
 
@@ -82,7 +84,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
         public List<LagSample> Samples { get; } = [];
 
         /// <param name="group">Null if the group could not be described.</param>
-        public void Note(GroupDetails? group)
+        public void AddSample(GroupDetails? group)
         {
             long now = NowMs;
             IReadOnlyList<LagRow> rows = group?.Partitions ?? [];

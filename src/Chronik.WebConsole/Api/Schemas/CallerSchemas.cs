@@ -65,9 +65,9 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     {
         string own = RecordSchemas.SubjectOf(topic, isKey);
         TopicImage? seen = call.Caller.SeesTopic(topic) ? call.Metadata.Topics.GetValueOrDefault(topic) : null;
-        return seen is not null && QueueSettings.ScheduleTargetOf(seen) is { } target && image.Latest(image.Resolve(own)) is null
-            ? RecordSchemas.SubjectOf(target, isKey)
-            : own;
+        if (seen is null || QueueSettings.ScheduleTargetOf(seen) is not { } target) return own;
+        bool hasOwnSubject = image.Latest(image.Resolve(own)) is not null;
+        return hasOwnSubject ? own : RecordSchemas.SubjectOf(target, isKey);
     }
 
     public bool MayRead(StoredSchema schema) => SubjectAccess.MayRead(call.Caller, schema.Subject);
@@ -94,7 +94,8 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         string resolved = image.Resolve(subject);
         StoredSchema? own = id.Guid is null ? Subjects.WithId(image, resolved, id.Number) : image.FindLive(subject, id);
         IEnumerable<StoredSchema> uses = image.Uses(id, own?.Context ?? SubjectName.Parse(resolved).Context);
-        if ((own is null ? uses : uses.Prepend(own)).FirstOrDefault(MayRead) is not { } stored) return null;
+        if (own is not null) uses = uses.Prepend(own);
+        if (uses.FirstOrDefault(MayRead) is not { } stored) return null;
         if (!image.ReferencedSubjects(stored).All(referenced => SubjectAccess.MayRead(call.Caller, referenced))) return null;
         try
         {

@@ -1,5 +1,8 @@
 namespace Chronik.WebConsole;
 
+/// <summary>The records of a partition that a group has not read, beginning at <paramref name="Offset"/>.</summary>
+internal readonly record struct UnreadRange(string Topic, int Partition, long Offset, long Lag);
+
 /// <summary>Adds the condition and the lag in time to the reports of groups. Thread-safe.</summary>
 internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
 {
@@ -9,9 +12,9 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     public Task LoadWorstAsync(IReadOnlyList<GroupReport> all)
     {
         unread.KeepOnly(BacklogsOf(all));
-        return LoadAsync(all.OrderByDescending(StandsWithMembers).ThenByDescending(group => group.Lag));
+        return LoadAsync(all.OrderByDescending(IsStalledWithMembers).ThenByDescending(group => group.Lag));
 
-        static bool StandsWithMembers(GroupReport group) =>
+        static bool IsStalledWithMembers(GroupReport group) =>
             group.Members > 0 && PlacesOf(group).Any(one => one.Place.StillMs >= LagRules.StandstillMs);
     }
 
@@ -47,7 +50,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     });
 
     /// <summary>The age of the oldest unread record of each backlog, in seconds; null if unknown.</summary>
-    public async Task<long?[]> AgesAsync(IEnumerable<(string Topic, int Partition, long Offset, long Lag)> asked)
+    public async Task<long?[]> AgesAsync(IEnumerable<UnreadRange> asked)
     {
         Backlog?[] backlogs = [.. asked.Select(one => unread.BacklogOf(one.Topic, one.Partition, one.Offset, one.Lag))];
         await unread.LoadAsync(backlogs.OfType<Backlog>().Where(one => one.Lag > 0)).ConfigureAwait(false);

@@ -4,7 +4,7 @@ namespace Chronik.WebConsole;
 
 /// <summary>A group's lag in one topic. A figure is null if it is unknown.</summary>
 /// <param name="AgeMs">The age of the oldest unread record.</param>
-/// <param name="StalledMs">The longest time for which a record has waited while the group did not move in its partition.</param>
+/// <param name="StalledMs">The longest time for which a record has waited while the group did not advance in its partition.</param>
 internal sealed record GroupLag(string Group, string Topic, long? Records, long? AgeMs, long? StalledMs);
 
 /// <summary>
@@ -31,7 +31,7 @@ internal sealed class GroupLags(ChronikNode node, NodeGroups groups, TimeProvide
             if (_measuring.IsCompleted) _measuring = Task.Run(MeasureAsync);
         }
 
-        // A group whose coordinator has moved since then belongs to another node's metrics.
+        // A group whose coordinator has changed since then belongs to another node's metrics.
         return last is not null && time.GetElapsedTime(last.Began) < ValidFor ? last.Lags.Where(lag => Coordinates(lag.Group)) : [];
     }
 

@@ -4,7 +4,7 @@ namespace Chronik.WebConsole;
 internal static class LagRules
 {
     /// <summary>
-    /// A group is stuck or stopped when a record has waited this long, and the offset before it has not moved. Kafka Streams commits
+    /// A group is stuck or stopped when a record has waited this long, and the offset before it has not advanced. Kafka Streams commits
     /// every 30 s, and Kafka Connect every 60 s.
     /// </summary>
     public const long StandstillMs = 90_000;
@@ -42,8 +42,8 @@ internal static class LagRules
     };
 
     /// <summary>
-    /// For how long a record has waited while the group did not move. New members do not reset the time that the node has watched, so it
-    /// also grows if consumers crash at one record again and again.
+    /// For how long a record has waited while the group did not advance. New members do not reset the time that the node has watched, so
+    /// it also grows if consumers crash at one record again and again.
     /// </summary>
     public static long StalledMs(LagPlace place, UnreadRecord? first, long nowMs) =>
         HasRecords(place, first) ? Math.Max(place.WatchedMs, Math.Min(place.StillMs, AgeMs(first, nowMs) ?? 0)) : 0;
@@ -61,7 +61,7 @@ internal static class LagRules
         // Consumers that assign their own partitions commit without being members.
         if (!hasMembers && !IsMoving(place)) return LagCondition.Stopped;
         if (place.StillMs >= StandstillMs) return LagCondition.Stuck;
-        if (ageMs is not (>= BehindMs and { } age)) return LagCondition.Fine;
+        if (ageMs is not { } age || age < BehindMs) return LagCondition.Fine;
         if (place.NeedsMs() is not { } needsMs) return LagCondition.Watching;
         if (needsMs > Math.Max(BehindMs, age / CatchUpFactor)) return LagCondition.Behind;
         return place.StillMs > CommitGapMs ? LagCondition.Watching : LagCondition.CatchingUp;

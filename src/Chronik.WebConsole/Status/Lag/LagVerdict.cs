@@ -17,9 +17,9 @@ internal enum LagCondition
 
 /// <summary>A partition in which a group has lag, as its coordinator sees it.</summary>
 /// <param name="Offset">The first unread offset.</param>
-/// <param name="StillMs">For at least this long, the group has not moved here, and has had the same members.</param>
+/// <param name="StillMs">For at least this long, the group has not advanced here, and has had the same members.</param>
 /// <param name="WatchedMs">For how long the node has seen lag at this offset.</param>
-/// <param name="Rate">Records a second, up to the last move; null if unknown.</param>
+/// <param name="Rate">Records a second, up to the last advance; null if unknown.</param>
 internal sealed record LagPlace(int Partition, long Offset, long Lag, long StillMs, long WatchedMs, double? Rate)
 {
     /// <summary>How long the group needs for the records that wait now; null if unknown.</summary>

@@ -1,13 +1,13 @@
 namespace Chronik.WebConsole;
 
-/// <summary>How a group moves through one partition. Times are milliseconds since 1970.</summary>
+/// <summary>How fast a group advances through one partition. Times are milliseconds since 1970.</summary>
 /// <param name="Offset">Where the group is.</param>
 /// <param name="SinceMs">The group has been there at least since this time. Committing the same offset again does not change it.</param>
 /// <param name="EarlierOffset">The rate is measured from here.</param>
 /// <param name="EarlierMs">When the group reached that offset.</param>
 internal readonly record struct Pace(long Offset, long SinceMs, long EarlierOffset, long EarlierMs)
 {
-    /// <summary>Records a second; null until the group has moved forward.</summary>
+    /// <summary>Records a second; null until the group has advanced.</summary>
     public double? Rate => Offset > EarlierOffset && SinceMs > EarlierMs ? (Offset - EarlierOffset) * 1000.0 / (SinceMs - EarlierMs) : null;
 
     public static Pace At(long offset, long timeMs) => new(offset, timeMs, offset, timeMs);

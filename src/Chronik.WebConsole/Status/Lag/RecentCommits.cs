@@ -8,7 +8,7 @@ using Chronik.Storage;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// The past of the groups of one coordinator, from the end of its log. So a node knows when an offset last moved, without having watched.
+/// The recent commits of one coordinator's groups, read from the end of its log. They show when each offset last advanced.
 /// </summary>
 internal sealed class RecentCommits
 {

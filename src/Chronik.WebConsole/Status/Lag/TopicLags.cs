@@ -11,13 +11,15 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
     private const int PlacesOfEachKind = 2;
 
     private readonly HashSet<TopicPartition> _assigned = [.. (roster?.Members ?? []).SelectMany(member => member.Partitions)];
-    private readonly int _members = (roster?.Members ?? []).Aggregate(0, (all, one) => all ^ one.Id.GetHashCode(StringComparison.Ordinal));
+    private readonly int _membersHash =
+        (roster?.Members ?? []).Aggregate(0, (hash, member) => hash ^ member.Id.GetHashCode(StringComparison.Ordinal));
 
     /// <param name="logs">The figures of each partition; null if unknown.</param>
     public TopicLag Of(string topic, IReadOnlyList<LogFigures?> logs)
     {
         long? sum = 0;
-        (int worst, long worstLag) = (0, 0);
+        int worst = 0;
+        long worstLag = 0;
         int committed = Enumerable.Range(0, logs.Count).Count(i => progress?.Committed.ContainsKey(new(topic, i)) == true);
         List<LagPlace> places = [];
         for (int i = 0; i < logs.Count; i++)
@@ -25,15 +27,20 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
             TopicPartition partition = new(topic, i);
             long? lag = progress?.LagOf(partition, logs[i]?.Start, logs[i]?.End);
             sum += lag;
-            if (lag > worstLag) (worst, worstLag) = (i, lag.Value);
+            if (lag > worstLag)
+            {
+                worst = i;
+                worstLag = lag.Value;
+            }
+
             if (lag > 0 && PlaceOf(partition, logs[i], lag.Value, committed > 0) is { } place) places.Add(place);
         }
 
         IEnumerable<LagPlace> largest = places.OrderByDescending(place => place.Lag);
-        IEnumerable<LagPlace> standing = largest.Where(place => Math.Max(place.StillMs, place.WatchedMs) >= LagRules.StandstillMs);
+        IEnumerable<LagPlace> stalled = largest.Where(place => Math.Max(place.StillMs, place.WatchedMs) >= LagRules.StandstillMs);
         return new TopicLag(topic, sum, worst, worstLag, committed)
         {
-            Places = places.Count == 0 ? null : [.. standing.Take(PlacesOfEachKind).Union(largest.Take(PlacesOfEachKind))],
+            Places = places.Count == 0 ? null : [.. stalled.Take(PlacesOfEachKind).Union(largest.Take(PlacesOfEachKind))],
         };
     }
 
@@ -48,6 +55,7 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         // A consumer that began at the end of a quiet partition has nothing to commit there.
         long? committed = progress.Committed.TryGetValue(partition, out long offset) ? offset : null;
         if (committed is null && commitsInTopic) return null;
-        return round.Note(group, roster, partition, committed, figures.End, lag, _members);
+        MeasuredGroup measured = new(group, IsShared: roster.Kind == GroupRoster.Share, _membersHash);
+        return round.Note(measured, partition, committed, figures.End, lag);
     }
 }

@@ -29,9 +29,12 @@ internal sealed class UnreadCache(ChronikNode node)
     }
 
     /// <summary>Loads a limited number of those that are missing, so the most important backlogs must come first.</summary>
-    public Task LoadAsync(IEnumerable<Backlog> backlogs) => Task.WhenAll(
-        backlogs.Where(one => Find(one) is null).Select(one => one.Position).Distinct().Take(ReadsMax)
-            .GroupBy(HolderOf).Where(held => held.Key.IsSome).Select(held => LoadAsync(held.Key, [.. held])));
+    public Task LoadAsync(IEnumerable<Backlog> backlogs)
+    {
+        IEnumerable<ReadPosition> missing = backlogs.Where(backlog => Find(backlog) is null).Select(backlog => backlog.Position);
+        IEnumerable<IGrouping<NodeId, ReadPosition>> byHolder = missing.Distinct().Take(ReadsMax).GroupBy(HolderOf);
+        return Task.WhenAll(byHolder.Where(held => held.Key.IsSome).Select(held => LoadAsync(held.Key, [.. held])));
+    }
 
     /// <summary>Forgets the positions that all groups have left.</summary>
     public void KeepOnly(IEnumerable<Backlog> backlogs)

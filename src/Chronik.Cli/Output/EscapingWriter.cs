@@ -4,7 +4,7 @@ using Chronik.Clients;
 namespace Chronik.Cli;
 
 /// <summary>Passes all text through <see cref="TerminalText.EscapeKeepingLines"/>, so that no command can forget to.</summary>
-internal sealed class HarmlessWriter(TextWriter target) : TextWriter
+internal sealed class EscapingWriter(TextWriter target) : TextWriter
 {
     public override Encoding Encoding => target.Encoding;
 
