@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using Chronik.Broker;
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Schemas;

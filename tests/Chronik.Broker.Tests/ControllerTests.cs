@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -134,8 +135,8 @@ public sealed class ControllerTests : IAsyncLifetime
             CheckInterval = lookInterval,
         };
         CommandRouter router = new(
-            new NodeId(1), _node.Hub, _partitions, new PartitionLocator(NodeId.None, new LocalPartitions(), _node.Hub.Leaders),
-            _node.Others, published, Task.FromResult<IActorRef>(ActorRefs.Nobody));
+            new NodeId(1), _partitions, new PartitionLocator(NodeId.None, new LocalPartitions(), _node.Hub.Leaders),
+            new NodeRpcClient(_node.Hub, _node.Others), published, Task.FromResult<IActorRef>(ActorRefs.Nobody));
         IActorRef controller = _system.ActorOf(
             Props.Create(() => new ControllerActor(setup, router, ActorRefs.Nobody, ActorRefs.Nobody)));
         Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout)); // Its actor now waits for the log.

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -1,6 +1,6 @@
 using Chronik.Broker.Controller;
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
 

@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Threads;
-using Chronik.Broker.Transport;
 using Chronik.Model;
 
-namespace Chronik.Broker;
+namespace Chronik.Broker.Transport;
 
 /// <summary>Sends all requests to /user/chronik/rpc of other nodes. <c>RpcTable</c> lists the requests. Thread-safe.</summary>
 /// <remarks>

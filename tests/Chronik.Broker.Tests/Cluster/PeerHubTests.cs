@@ -221,8 +221,8 @@ public sealed class PeerHubTests : ActorTest
         _two.Announce(PartitionId.Metadata, new LeaderEpoch(1), [Two]);
         LocalPartitions partitions = new();
         CommandRouter router = new(
-            One, _one, partitions, new PartitionLocator(One, partitions, _one.Leaders), new PeerRegistry(), new PublishedMetadata(),
-            Task.FromResult<IActorRef>(ActorRefs.Nobody));
+            One, partitions, new PartitionLocator(One, partitions, _one.Leaders), new NodeRpcClient(_one, new PeerRegistry()),
+            new PublishedMetadata(), Task.FromResult<IActorRef>(ActorRefs.Nobody));
         await Eventually.TrueAsync(() => router.Controller == Two);
         MetadataAppendException refused = await Assert.ThrowsAsync<MetadataAppendException>(
             () => router.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Chronik.Broker.Leadership;
-using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -369,10 +368,8 @@ public sealed class ShutdownTransferTests
             LeadershipsSetup setup = configure(
                 new LeadershipsSetup(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerRegistry()));
             IActorRef leaderships = node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
-            NodeRequests requests = new(id, node.Hub, new PeerRegistry(), new PublishedMetadata());
-            IActorRef rpc = node.ActorOf(
-                Props.Create(() => new RpcActor(
-                    ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null, null, null, null, null)));
+            RpcReceivers receivers = new(Controller: ActorRefs.Nobody, leaderships, node.Hub, Services: null!);
+            IActorRef rpc = node.ActorOf(Props.Create(() => new RpcActor(receivers)));
             _nodes[id] = (leaderships, rpc, setup);
         }
     }

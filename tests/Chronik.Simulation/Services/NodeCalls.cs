@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Partitions;
 using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;

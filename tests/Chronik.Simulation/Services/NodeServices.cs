@@ -1,11 +1,11 @@
 using Akka.Event;
 using Chronik.Broker.Backup;
-using Chronik.Broker.Coordinators;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
