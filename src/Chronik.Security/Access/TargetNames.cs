@@ -4,7 +4,7 @@ namespace Chronik.Security;
 
 /// <summary>
 /// Decides whether a topic may be created while a schedule or a group still names it. Their records would enter the new topic, which may
-/// belong to another team. See docs/decisions/move-permissions.md.
+/// belong to another team. See docs/decisions/delivery-permissions.md.
 /// </summary>
 /// <param name="allows">Whether a client has a permission.</param>
 internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> allows)
