@@ -47,7 +47,6 @@ public sealed partial class TopicSettingsPageTests
         - Where the column "default" also has a name, that [broker setting](operations.md#change-settings) changes the default.
         - An unknown name or an invalid value is refused with `INVALID_CONFIG`. Some features
           [exclude each other](#which-settings-go-together).
-        - An upgraded cluster refuses newer settings until you raise its [level](upgrades.md#levels).
 
         A test writes this page from `TopicConfigTable` and `TopicRules` in [the code](../src/Chronik.Metadata/Configs): change the texts
         there.
@@ -64,9 +63,13 @@ public sealed partial class TopicSettingsPageTests
 
         The broker refuses a request that breaks one of these rules, and says why. A [restore](backup.md) does not check them.
 
-        {string.Join("\n\n", TopicRules.All.GroupBy(rule => rule.Kinds).OrderByDescending(rules => rules.Count()).Select(RuleList))}
+        {string.Join("\n\n", CurrentRules().GroupBy(rule => rule.Kinds).OrderByDescending(rules => rules.Count()).Select(RuleList))}
 
         """;
+
+    /// <summary>The rules for lower levels are in docs/upgrades.md, because a new cluster never meets them.</summary>
+    private static IEnumerable<TopicRule> CurrentRules() =>
+        TopicRules.All.Where(rule => !rule.Doc.StartsWith("Below level", StringComparison.Ordinal));
 
     private static string RuleList(IGrouping<TopicChangeKind, TopicRule> rules)
     {
