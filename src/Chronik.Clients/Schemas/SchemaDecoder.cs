@@ -112,7 +112,7 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
             _writer.Reset();
             schema.Decode(data, _message.AsSpan(0, length), _writer);
             _writer.Flush();
-            Note = schema.Doubt(data, _message.AsSpan(0, length));
+            Note = schema.DecodingWarning(data, _message.AsSpan(0, length));
             return _json.WrittenSpan is [(byte)'"', ..] ? Unquote() : _json.WrittenSpan;
         }
 

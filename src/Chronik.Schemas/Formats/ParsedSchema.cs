@@ -54,7 +54,7 @@ internal abstract class ParsedSchema
     public virtual bool HasMessage(ReadOnlySpan<int> message) => true;
 
     /// <summary>A sentence if valid data may mean something else than <see cref="Decode"/> shows; otherwise null.</summary>
-    public virtual string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => null;
+    public virtual string? DecodingWarning(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => null;
 
     /// <summary>Where and why data does not fit this schema; null if it fits.</summary>
     public abstract string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message);

@@ -93,7 +93,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         return fitsOther ? null : problem;
     }
 
-    public override string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
+    public override string? DecodingWarning(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
     {
         if (Fitting(data, message) is not [var shown, var other]) return null;
         return $"{shown.LocalName} is shown, but the sender may have meant {other.LocalName}: "

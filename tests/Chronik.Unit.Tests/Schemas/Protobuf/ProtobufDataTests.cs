@@ -103,8 +103,8 @@ public sealed class ProtobufDataTests
             """);
         Assert.Equal("{'note':'a'}", Decode(schema, [10, 1, 97], 0, 2));
         Assert.Equal("{'back':5,'all':true}", Decode(schema, [8, 5, 16, 1], 0, 1));
-        Assert.Null(schema.Doubt([10, 1, 97], [0, 2]));
-        Assert.Matches("A.Paid is shown.*A.Refunded", schema.Doubt([8, 5], [0, 1]));
+        Assert.Null(schema.DecodingWarning([10, 1, 97], [0, 2]));
+        Assert.Matches("A.Paid is shown.*A.Refunded", schema.DecodingWarning([8, 5], [0, 1]));
         Assert.NotNull(schema.Validate([10, 7, 97], [0, 2]));
     }
 
