@@ -68,7 +68,7 @@ internal interface IReplicaMeters
     {
     }
 
-    void Moved(bool areLetters, int records)
+    void Delivered(bool areLetters, int records)
     {
     }
 

@@ -33,7 +33,7 @@ internal sealed class DeliveryMeters
 
     public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
 
-    public void Moved(bool areLetters, int records) => (areLetters ? _written : _delivered).Add(records);
+    public void Delivered(bool areLetters, int records) => (areLetters ? _written : _delivered).Add(records);
 
     public void DeliveredLate(TimeSpan time) => _lateness.Record(time.TotalSeconds);
 

@@ -137,7 +137,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
 
     public void ReadTimedOut() => _readTimeouts.Add();
 
-    public void Moved(bool areLetters, int records) => _deliveries.Moved(areLetters, records);
+    public void Delivered(bool areLetters, int records) => _deliveries.Delivered(areLetters, records);
 
     public void DeliveredLate(TimeSpan time) => _deliveries.DeliveredLate(time);
 

@@ -97,7 +97,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
             _stage = Stage.Written;
             Problem = null;
             source.DeliveryEnded();
-            group.Node.Meters.Moved(areLetters: name != DeliveryChange.Schedule, delivery.Records);
+            group.Node.Meters.Delivered(areLetters: name != DeliveryChange.Schedule, delivery.Records);
         }
         else if (error is KafkaError.OutOfOrderSequenceNumber or KafkaError.InvalidProducerEpoch) _stage = Stage.SequenceRejected;
         else Fail($"{delivery.Target} does not take them: {message ?? error.ToString()}");

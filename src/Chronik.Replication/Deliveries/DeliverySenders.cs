@@ -31,7 +31,7 @@ internal sealed class DeliverySenders(
     private (KafkaOffset, KafkaOffset) Log => (machine.LogStartOffset, machine.Log.NextOffset);
 
     public static bool AreNeeded(GroupContext group, StateMachine machine) =>
-        group.Config.Schedule is not null || !machine.Shares.WithDead.IsEmpty || !machine.Moves.Open.IsEmpty;
+        group.Config.Schedule is not null || !machine.Shares.WithDead.IsEmpty || !machine.Deliveries.Open.IsEmpty;
 
     /// <summary>Called after each step.</summary>
     public void AfterStep()
@@ -123,7 +123,7 @@ internal sealed class DeliverySenders(
 
     private TimeSpan? RunSenders()
     {
-        foreach (string name in machine.Shares.WithDead.Concat(machine.Moves.Open.Keys)) Add(name);
+        foreach (string name in machine.Shares.WithDead.Concat(machine.Deliveries.Open.Keys)) Add(name);
         if (Schedule is not null) Add(DeliveryChange.Schedule);
         if (Schedule?.ReadMore() == true) RunSoon();
         TimeSpan? next = null;
@@ -131,7 +131,7 @@ internal sealed class DeliverySenders(
         {
             if (sender.Run() is { } delay && (next is null || delay <= next)) next = delay;
             bool isOfDeletedGroup = name != DeliveryChange.Schedule && machine.Shares.Find(name) is null;
-            if (isOfDeletedGroup && sender.IsIdle && !machine.Moves.Open.ContainsKey(name)) _senders.Remove(name);
+            if (isOfDeletedGroup && sender.IsIdle && !machine.Deliveries.Open.ContainsKey(name)) _senders.Remove(name);
         }
 
         return next;
@@ -141,7 +141,7 @@ internal sealed class DeliverySenders(
     {
         if (_senders.ContainsKey(name)) return;
         IDeliverySource source = name == DeliveryChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);
-        Delivery? open = group.Has(ReplicaFault.ForgetOpenDelivery) ? null : machine.Moves.Open.GetValueOrDefault(name);
+        Delivery? open = group.Has(ReplicaFault.ForgetOpenDelivery) ? null : machine.Deliveries.Open.GetValueOrDefault(name);
         _senders[name] = new DeliverySender(group, raft, name, source, open);
     }
 

@@ -11,10 +11,10 @@ namespace Chronik.Replication;
 /// To add a part, add a parameter. Then <see cref="Read"/> does not compile until the part is declared. <see cref="StateMachine"/> applies
 /// the entries, because one entry may change several parts and the log.
 /// </remarks>
-internal readonly record struct StateParts(DeliveryStates Moves, ShareStates Shares, RemoteLog Remote)
+internal readonly record struct StateParts(DeliveryStates Deliveries, ShareStates Shares, RemoteLog Remote)
 {
     private static readonly StatePart<DeliveryStates> DeliveriesPart = new(
-        Format: 6, EntryKind.Move, parts => parts.Moves, DeliveryStates.Empty, deliveries => deliveries.IsEmpty,
+        Format: 6, EntryKind.Move, parts => parts.Deliveries, DeliveryStates.Empty, deliveries => deliveries.IsEmpty,
         DeliveryStates.ReadFrom, (deliveries, writer) => deliveries.WriteTo(writer));
 
     private static readonly StatePart<ShareStates> SharesPart = new(

@@ -40,7 +40,7 @@ public sealed record PartitionView
     /// <summary>What the share groups have finished, as far as it is committed.</summary>
     public ShareStates Shares { get; init; } = ShareStates.Empty;
 
-    internal DeliveryStates Moves { get; init; } = DeliveryStates.Empty;
+    internal DeliveryStates Deliveries { get; init; } = DeliveryStates.Empty;
 
     /// <summary>The object store must have both the old and the new record, or a restored cluster might have neither.</summary>
     internal KafkaOffset CompactionLimit => Config.IsCopied && Remote.End < LastStableOffset ? Remote.End : LastStableOffset;

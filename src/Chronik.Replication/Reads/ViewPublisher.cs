@@ -45,7 +45,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             Isr = isLeader ? followers.InSync : core.Membership.Voters,
             Remote = machine.Remote,
             Shares = machine.Shares,
-            Moves = machine.Moves,
+            Deliveries = machine.Deliveries,
             Keys = machine.Keys,
             HeaderValues = machine.HeaderValues,
             IsRestoring = machine.IsRestoring,

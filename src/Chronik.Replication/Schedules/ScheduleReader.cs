@@ -61,7 +61,7 @@ internal sealed class ScheduleReader
 
     private bool HasReadStable => _readTo >= _scanner.End;
 
-    private bool HasLostCursor => _machine.Moves.Cursor is null && _group.Name.Partition < _group.Config.RestoredPartitions;
+    private bool HasLostCursor => _machine.Deliveries.Cursor is null && _group.Name.Partition < _group.Config.RestoredPartitions;
 
     private bool HasReachedHorizon => Waiting is { LeftOut: > 0, Count: 0 } && HasReadStable;
 
@@ -121,8 +121,8 @@ internal sealed class ScheduleReader
     private void Begin()
     {
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
-        ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Moves.Cursor ?? ScheduleCursor.Start;
-        if (_machine.Moves.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
+        ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Deliveries.Cursor ?? ScheduleCursor.Start;
+        if (_machine.Deliveries.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
         _isExtended = cursor.IsExtended; // This node may hear of the level late.
         ReadAgain(cursor);
     }

@@ -115,6 +115,6 @@ public sealed class RestoredStateTests
     /// <summary>A new part of a replica's state must get into the backup, too. Add it to StoredPositions, and then here.</summary>
     [Fact]
     public void The_backup_has_every_part_of_a_replicas_state() => Assert.Equal(
-        [nameof(StateParts.Moves), nameof(StateParts.Shares), nameof(StateParts.Remote)],
+        [nameof(StateParts.Deliveries), nameof(StateParts.Shares), nameof(StateParts.Remote)],
         typeof(StateParts).GetConstructors().Single().GetParameters().Select(part => part.Name));
 }

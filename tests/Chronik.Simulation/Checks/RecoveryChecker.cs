@@ -149,8 +149,8 @@ internal sealed class RecoveryChecker(Simulation sim)
                 $"{producer.ProducerId}/{producer.ProducerEpoch}:{producer.LastSequence}-{producer.CoordinatorEpoch}@{producer.OpenSince}");
         IEnumerable<string> epochs = replica.View.Epochs.From(start).Starts.Select(epoch => $"{epoch.Epoch}@{epoch.Start}");
         IEnumerable<string> shares = replica.View.Shares.Groups.Select(one => $"{one.Key}@{one.Value.Start}+{one.Value.Ranges.Length}");
-        IEnumerable<string> moves = replica.Replica.Moves.Open.Select(one => $"{one.Value.Target}:{Batches.Hash(one.Value.Batch):x}");
+        IEnumerable<string> moves = replica.Replica.Deliveries.Open.Select(one => $"{one.Value.Target}:{Batches.Hash(one.Value.Batch):x}");
         return $"log start {start}, epochs {string.Join(' ', epochs)}, producers {string.Join(' ', producers)}, "
-            + $"share groups {string.Join(' ', shares)}, {replica.Replica.Moves.Cursor}, moves {string.Join(' ', moves)}";
+            + $"share groups {string.Join(' ', shares)}, {replica.Replica.Deliveries.Cursor}, moves {string.Join(' ', moves)}";
     }
 }

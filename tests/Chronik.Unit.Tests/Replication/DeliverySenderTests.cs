@@ -104,8 +104,8 @@ public sealed class DeliverySenderTests : DeliveryRig
         ScheduleCursor cursor = new(Oldest: 1, Mark: 1, new WaitingRecord(1_000, 0), ResumedAtMs: 0) { RepeatsTo = 1 };
         DeliveryStates moves = DeliveryStates.Empty.With(new DeliveryChange(DeliveryChange.Schedule, open) { Cursor = cursor });
         Start(Self, Other, Third);
-        InstallSnapshot(StateParts.Empty with { Moves = moves }, isLogAhead ? [.. Batch(0), .. Batch(1)] : Batch(0));
-        Assert.Equal(cursor, ReplicaState.ReadParts(_outside.Checkpoints[0].State).Moves.Cursor);
+        InstallSnapshot(StateParts.Empty with { Deliveries = moves }, isLogAhead ? [.. Batch(0), .. Batch(1)] : Batch(0));
+        Assert.Equal(cursor, ReplicaState.ReadParts(_outside.Checkpoints[0].State).Deliveries.Cursor);
         if (isLogAhead) return; // This replica lacks a committed entry, so it cannot be elected.
 
         Elect(term: _replica.Core.Term.Next.Value);

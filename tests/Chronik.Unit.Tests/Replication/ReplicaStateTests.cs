@@ -24,7 +24,7 @@ public sealed class ReplicaStateTests
     private static readonly Membership Members = new([new NodeId(1), new NodeId(2), new NodeId(3)]);
     private static readonly EpochHistory Epochs = EpochHistory.Empty.With(new LeaderEpoch(3), new KafkaOffset(2));
 
-    private static readonly DeliveryStates Moves = DeliveryStates.Empty
+    private static readonly DeliveryStates Deliveries = DeliveryStates.Empty
         .With(new DeliveryChange("g", new Delivery(new TopicPartition("dlq.t", 1), [1, 2, 3])))
         .With(new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = new ScheduleCursor(4, 5, new WaitingRecord(6, 7), 8) });
 
@@ -51,12 +51,13 @@ public sealed class ReplicaStateTests
     [InlineData(true, false, true, 5)]
     [InlineData(true, true, false, 5)]
     [InlineData(true, true, true, 5)]
-    public void Each_set_of_parts_keeps_its_released_bytes(bool hasMoves, bool hasShares, bool hasRemote, int level)
+    public void Each_set_of_parts_keeps_its_released_bytes(bool hasDeliveries, bool hasShares, bool hasRemote, int level)
     {
-        string hex = (hasMoves ? DeliveriesHex : "") + (hasShares ? SharesHex : "") + (hasRemote ? RemoteHex : "") + RestHex;
+        string hex = (hasDeliveries ? DeliveriesHex : "") + (hasShares ? SharesHex : "") + (hasRemote ? RemoteHex : "") + RestHex;
         byte[] released = Convert.FromHexString(hex);
         StateParts parts = new(
-            hasMoves ? Moves : DeliveryStates.Empty, hasShares ? Shares : ShareStates.Empty, hasRemote ? Remote : RemoteLog.Empty);
+            hasDeliveries ? Deliveries : DeliveryStates.Empty, hasShares ? Shares : ShareStates.Empty,
+            hasRemote ? Remote : RemoteLog.Empty);
         Assert.Equal(released, ReplicaState.Write(Members, Epochs, Producers(), parts));
         Assert.Equal(level, ReplicaState.LevelOfParts(released));
 
@@ -68,7 +69,7 @@ public sealed class ReplicaStateTests
     [Fact]
     public void A_rewrite_keeps_all_parts()
     {
-        byte[] state = ReplicaState.Write(Membership.Empty, EpochHistory.Empty, new ProducerStates(1), new(Moves, Shares, Remote));
+        byte[] state = ReplicaState.Write(Membership.Empty, EpochHistory.Empty, new ProducerStates(1), new(Deliveries, Shares, Remote));
         byte[] rewritten = ReplicaState.Rewrite(state, Members, Epochs, Producers());
         Assert.Equal(DeliveriesHex + SharesHex + RemoteHex + RestHex, Convert.ToHexString(rewritten));
     }

@@ -21,7 +21,7 @@ public sealed class ScheduleCursorTests : DeliveryRig
         Assert.Equal(["soon"], DeliverAfter(1));
         Restart();
         Assert.Equal(["late", "holds the log"], DeliverAfter(90_000));
-        Assert.False(_replica.Moves.Cursor!.IsExtended);
+        Assert.False(_replica.Deliveries.Cursor!.IsExtended);
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class ScheduleCursorTests : DeliveryRig
         Write("d", In(20));
         Write("c", In(10));
         Assert.Equal(["b"], DeliverAfter(0));
-        Assert.False(_replica.Moves.Cursor!.IsExtended);
+        Assert.False(_replica.Deliveries.Cursor!.IsExtended);
         Level = FeatureLevel.Recoverable;
         Assert.Equal(["c", "d"], DeliverAfter(600));
     }

@@ -20,7 +20,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
 
     /// <summary>True while one of these deliveries or dead letters may not have reached its target. Positions pass them earlier.</summary>
     public static bool IsAnyOpen(IEnumerable<Delivery> deliveries, PartitionView view) =>
-        deliveries.Any(delivery => view.Moves.Open.Values.Any(open => IsSame(delivery, open)));
+        deliveries.Any(delivery => view.Deliveries.Open.Values.Any(open => IsSame(delivery, open)));
 
     /// <summary>True if both have the same groups, and either both or none has a schedule.</summary>
     public bool HasReadersOf(PartitionPositions other) =>
@@ -54,7 +54,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
         MetadataImage image = node.Metadata.Image;
         if (view.Config.Schedule is not { } schedule || !image.Topics.TryGetValue(schedule.Target, out TopicImage? target)) return null;
         if (!RemoteConfigs.IsCopied(image, target, node.Self, node.Settings)) return null;
-        if (view.Moves.Cursor is { } cursor) return cursor;
+        if (view.Deliveries.Cursor is { } cursor) return cursor;
         bool isRestored = id.Partition < view.Config.RestoredPartitions;
         return isRestored ? null : ScheduleCursor.Start;
     }

@@ -39,7 +39,7 @@ internal sealed class PendingPositions
     public long? SavedAt => _saved?.At;
 
     /// <summary>The store has the positions of this view.</summary>
-    public void AreStored(PartitionView view, long now) => _saved = new Saved(now, view.Shares, view.Moves.Cursor);
+    public void AreStored(PartitionView view, long now) => _saved = new Saved(now, view.Shares, view.Deliveries.Cursor);
 
     /// <summary>The store has the positions of an earlier time.</summary>
     public void WereStored(long at) => _saved = new Saved(at, null, null);
@@ -48,7 +48,7 @@ internal sealed class PendingPositions
     public TimeSpan? AgeOf(PartitionView view, TimeProvider time)
     {
         if (_saved is not { } saved) return null;
-        bool isCurrent = saved.Shares == view.Shares && saved.Cursor == view.Moves.Cursor;
+        bool isCurrent = saved.Shares == view.Shares && saved.Cursor == view.Deliveries.Cursor;
         return isCurrent ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Max(1, time.GetElapsedTime(saved.At).Ticks));
     }
 

@@ -122,7 +122,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     {
         PendingPositions positions = backup.Positions;
         if (positions.SavedAt is { } at) positions.WereStored(at);
-        if (positions.Next is null && IsWriteDue(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
+        if (positions.Next is null && IsWriteDue(backup)) positions.Next = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
         if (positions.Next is not { } next) return;
         if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Deliveries, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];

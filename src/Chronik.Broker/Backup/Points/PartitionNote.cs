@@ -25,7 +25,7 @@ internal sealed class PartitionNote
         _id = partition.Id;
         _epoch = view.Epoch;
         _copiedTo = PartitionBackup.UncopiedFrom(view);
-        _openDeliveries = [.. view.Moves.Open.Values];
+        _openDeliveries = [.. view.Deliveries.Open.Values];
         Positions = PartitionPositions.Of(node, _id, view);
         if (view.IsRestoring) return;
         _isCompactedAhead = view.Config.IsCopied && view.Log.Cleaning.ChangedTo > _copiedTo;
