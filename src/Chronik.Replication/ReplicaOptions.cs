@@ -52,7 +52,7 @@ internal sealed record ReplicaServices(
     public Func<bool> IsClockDisputed { get; init; } = () => false;
 
     /// <summary>True while this node's clock may be far ahead.</summary>
-    public bool DoubtsClock => NowMs - ExpiryMs > TimeSpan.MillisecondsPerMinute;
+    public bool MayClockBeAhead => NowMs - ExpiryMs > TimeSpan.MillisecondsPerMinute;
 
     private static long HeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 }

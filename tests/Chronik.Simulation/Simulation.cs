@@ -180,7 +180,7 @@ internal sealed class Simulation
 
     /// <summary>The interval at which leaders check the ISR.</summary>
     public long TicksPerLook =>
-        Math.Max(1, Parameters.InSyncMicros / InSyncReplicas.LooksPerLag / Parameters.TickMicros);
+        Math.Max(1, Parameters.InSyncMicros / InSyncReplicas.ChecksPerLag / Parameters.TickMicros);
 
     public long Transfers { get; set; }
 

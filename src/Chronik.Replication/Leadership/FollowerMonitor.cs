@@ -18,7 +18,7 @@ internal sealed class FollowerMonitor
         _group = group;
         _core = group.Core;
         ReplicaServices node = group.Node;
-        _ticksPerCheck = Math.Max(1, (long)(node.Limits.ReplicaLagMax / InSyncReplicas.LooksPerLag / node.TickInterval));
+        _ticksPerCheck = Math.Max(1, (long)(node.Limits.ReplicaLagMax / InSyncReplicas.ChecksPerLag / node.TickInterval));
         _isr = new InSyncReplicas(group.Self, node.Time, node.Limits.ReplicaLagMax, node.TickInterval * _ticksPerCheck);
     }
 

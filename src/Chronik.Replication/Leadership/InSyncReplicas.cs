@@ -13,7 +13,7 @@ namespace Chronik.Replication;
 internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan maxLag, TimeSpan interval)
 {
     /// <summary>Checks per permitted lag: the set is out of date by at most this part of the lag.</summary>
-    public const int LooksPerLag = 20;
+    public const int ChecksPerLag = 20;
 
     private const long Never = long.MinValue;
 

@@ -13,7 +13,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
         bool isWanted = group is { IsConfigured: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
         if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
         // A pass both stores the time and expires tombstones by it, so no time is safe.
-        if (config.IsCompacted && group.Node.DoubtsClock) return null;
+        if (config.IsCompacted && group.Node.MayClockBeAhead) return null;
         return new CleaningTerms
         {
             Limit = group.Has(ReplicaFault.CompactUncopied) ? view.Current.LastStableOffset : view.Current.CompactionLimit,

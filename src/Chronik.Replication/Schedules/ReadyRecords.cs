@@ -28,7 +28,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
 
     private long Share => group.Node.ScheduleMemory.ShareOfCache(waiting.Bytes);
 
-    private long Room => Math.Min(Share - _bytes, group.Node.ScheduleMemory.Copies.Limit - group.Node.ScheduleMemory.Copies.Used);
+    private long Room => Math.Min(Share - _bytes, group.Node.ScheduleMemory.Cache.Limit - group.Node.ScheduleMemory.Cache.Used);
 
     /// <summary>Notes a batch by its first waiting record.</summary>
     public void Add(WaitingRecord first, int records)
@@ -98,7 +98,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     private void AccountBytes(long bytes)
     {
         _bytes += bytes;
-        group.Node.ScheduleMemory.Copies.Add(group.Name.Topic, bytes);
+        group.Node.ScheduleMemory.Cache.Add(group.Name.Topic, bytes);
     }
 
     private void ReadRun(long nowMs)

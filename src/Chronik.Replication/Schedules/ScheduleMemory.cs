@@ -14,7 +14,7 @@ internal sealed class ScheduleMemory(long limit)
     public MemoryAccount Account { get; } = new(limit);
 
     /// <summary>For <see cref="ReadyRecords"/>, in addition. They must not take the room of waiting records.</summary>
-    public MemoryAccount Copies { get; } = new(Math.Min(limit / 4, CacheBytesMax));
+    public MemoryAccount Cache { get; } = new(Math.Min(limit / 4, CacheBytesMax));
 
     public string Shortage => $"the node's waiting records use {Account.Used} of {limit} bytes ({Key})";
 
@@ -42,7 +42,7 @@ internal sealed class ScheduleMemory(long limit)
     }
 
     /// <summary>The bytes of <see cref="ReadyRecords"/> that a partition of this size may keep.</summary>
-    public long ShareOfCache(long bytes) => (long)((double)Copies.Limit * bytes / Math.Max(bytes + 1, Account.Used));
+    public long ShareOfCache(long bytes) => (long)((double)Cache.Limit * bytes / Math.Max(bytes + 1, Account.Used));
 
     private void WakeLarge()
     {

@@ -43,7 +43,7 @@ public sealed class ClockTests
         scenario.Sim.RunFor(2_000_000);
         Assert.Equal(0, scenario.Nodes[0].Context!.ExpiryMs);
         scenario.Sim.Network.RestoreAll();
-        scenario.Until(() => !scenario.Nodes[0].Context!.DoubtsClock, "trust in the clock");
+        scenario.Until(() => !scenario.Nodes[0].Context!.MayClockBeAhead, "trust in the clock");
     }
 
     [Fact]

@@ -116,13 +116,13 @@ public sealed class ScheduleLimitTests : DeliveryRig
         List<List<string>> moves = [];
         while (_outside.Moves.Count > 0)
         {
-            Assert.InRange(Node.ScheduleMemory.Copies.Used, 0, Limits.ScheduleMemory / 4);
+            Assert.InRange(Node.ScheduleMemory.Cache.Used, 0, Limits.ScheduleMemory / 4);
             moves.Add(ValuesOf(AnswerDelivery(KafkaError.None)));
         }
 
         Assert.Equal(Enumerable.Range(0, Records).Select(due => $"{due}"), moves.SelectMany(values => values));
         Assert.InRange(moves.Count, 2, 20);
-        Assert.Equal(0, Node.ScheduleMemory.Copies.Used);
+        Assert.Equal(0, Node.ScheduleMemory.Cache.Used);
 
         static byte[] Text(long number) => Encoding.ASCII.GetBytes($"{number}");
     }
