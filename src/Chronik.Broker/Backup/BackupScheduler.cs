@@ -75,7 +75,7 @@ internal sealed class BackupScheduler
     public TimeSpan Run()
     {
         TimeSpan interval = _context.Options.CheckInterval;
-        if (_node.Level < FeatureLevel.Compacting || !_node.Storage.Identity.IsFormed) return interval;
+        if (_node.Level < FeatureLevel.RemoteStorage || !_node.Storage.Identity.IsFormed) return interval;
         bool hasNews = _jobs.Collect();
         bool isScanDue = _scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= interval;
         if (hasNews || isScanDue || _isScanWanted) Scan();

@@ -73,8 +73,8 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
         response.FinalizedFeatures =
             [new() { Name = FeatureLevel.Name, MinVersionLevel = (short)metadata.Level, MaxVersionLevel = (short)metadata.Level }];
         response.FinalizedFeaturesEpoch = metadata.Level;
-        if (metadata.Level >= FeatureLevel.Compacting) AddFeature(TransactionVersion, NewestTransactions);
-        if (metadata.Level >= FeatureLevel.Secured)
+        if (metadata.Level >= FeatureLevel.Transactions) AddFeature(TransactionVersion, NewestTransactions);
+        if (metadata.Level >= FeatureLevel.NewGroupProtocols)
         {
             AddFeature(GroupVersion, NewestGroups);
             AddFeature(ShareVersion, metadata.Level >= FeatureLevel.RecordAware ? NewestShares : FirstShares);

@@ -12,7 +12,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>ConsumerGroupHeartbeat: a member joins or leaves a consumer group, or stays in it and gets its assignment (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(GatewayServices services)
     : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-        services, ApiKey.ConsumerGroupHeartbeat, FeatureLevel.Secured)
+        services, ApiKey.ConsumerGroupHeartbeat, FeatureLevel.NewGroupProtocols)
 {
     protected override void Authorize(ConsumerGroupHeartbeatRequest body, RequestAccess<ConsumerGroupHeartbeatResponse> access)
     {

@@ -9,7 +9,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>DeleteShareGroupOffsets: makes a share group without members forget topics.</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(GatewayServices services)
     : GroupHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
-        services, ApiKey.DeleteShareGroupOffsets, FeatureLevel.Secured)
+        services, ApiKey.DeleteShareGroupOffsets, FeatureLevel.NewGroupProtocols)
 {
     protected override void Authorize(DeleteShareGroupOffsetsRequest body, RequestAccess<DeleteShareGroupOffsetsResponse> access)
     {

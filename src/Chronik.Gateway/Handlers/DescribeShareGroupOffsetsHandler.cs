@@ -10,7 +10,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>DescribeShareGroupOffsets: where share groups begin in each partition, and how many records are left.</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
     : GroupHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
-        services, ApiKey.DescribeShareGroupOffsets, FeatureLevel.Secured)
+        services, ApiKey.DescribeShareGroupOffsets, FeatureLevel.NewGroupProtocols)
 {
     protected override void Authorize(
         DescribeShareGroupOffsetsRequest body, RequestAccess<DescribeShareGroupOffsetsResponse> access)

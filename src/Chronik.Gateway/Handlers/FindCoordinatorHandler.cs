@@ -71,11 +71,11 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
     {
         switch (type)
         {
-            case Transaction when Services.Node.Metadata.Level < FeatureLevel.Compacting:
+            case Transaction when Services.Node.Metadata.Level < FeatureLevel.Transactions:
                 KafkaError fatal = request.Version >= FirstVersionWithBatches
                     ? KafkaError.InvalidRequest
                     : KafkaError.TransactionalIdAuthorizationFailed;
-                string how = FeatureLevel.HowToReach(FeatureLevel.Compacting, Services.Node.Metadata.Level);
+                string how = FeatureLevel.HowToReach(FeatureLevel.Transactions, Services.Node.Metadata.Level);
                 return Refused(key, fatal, $"transactions need {how}");
             case Share:
                 return Refused(

@@ -78,7 +78,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, short version)
     {
         // Clients give up on this error.
-        if (Services.Node.Metadata.Level < FeatureLevel.Compacting) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
+        if (Services.Node.Metadata.Level < FeatureLevel.Transactions) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
         if (body.TransactionalId!.Length == 0) return Refused(KafkaError.InvalidRequest);
         IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version)
             .ConfigureAwait(false);

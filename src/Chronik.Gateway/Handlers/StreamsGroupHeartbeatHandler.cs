@@ -15,7 +15,7 @@ namespace Chronik.Gateway.Handlers;
 /// </summary>
 internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
     : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(
-        services, ApiKey.StreamsGroupHeartbeat, FeatureLevel.Secured)
+        services, ApiKey.StreamsGroupHeartbeat, FeatureLevel.NewGroupProtocols)
 {
     private const sbyte MissingInternalTopics = 3;
 

@@ -54,7 +54,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
     public readonly KafkaError CheckRequest()
     {
         if (access is { Refusal: not KafkaError.None }) return access.Refusal;
-        if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Compacting) return KafkaError.InvalidTxnState;
+        if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Transactions) return KafkaError.InvalidTxnState;
         return body.Acks is >= (short)RequiredAcks.All and <= (short)RequiredAcks.Leader ? KafkaError.None : KafkaError.InvalidRequiredAcks;
     }
 

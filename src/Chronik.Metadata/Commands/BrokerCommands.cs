@@ -50,7 +50,7 @@ internal static class BrokerCommands
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {drain.Id}.");
         bool leaves = drain.IsDraining && (drain.ThenRemove || broker.IsLeaving); // A plain drain request does not cancel a removal.
         bool standsBy = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
-        if (standsBy && draft.Requires(FeatureLevel.Compacting, "A standby") is { } tooLow) return tooLow.ToResult();
+        if (standsBy && draft.Requires(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
         if (broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == standsBy)
             return new ItemResult(KafkaError.None, null);
         if (drain.IsDraining)

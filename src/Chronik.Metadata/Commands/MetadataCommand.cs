@@ -65,7 +65,7 @@ public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epo
     internal SettingsToRestore? Settings { get; init; }
 
     public override int Since =>
-        Settings is not null || Topics.Any(topic => topic.Source is not null) ? FeatureLevel.Recoverable : FeatureLevel.Compacting;
+        Settings is not null || Topics.Any(topic => topic.Source is not null) ? FeatureLevel.Recoverable : FeatureLevel.RemoteStorage;
 }
 
 /// <param name="Records">The old cluster's settings, users, ACLs and quotas, as encoded metadata records.</param>
@@ -168,7 +168,7 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
     /// <summary>The protocol levels that it supports between brokers.</summary>
     public ProtocolVersions Protocol { get; init; } = ProtocolVersions.Current;
 
-    /// <summary>Recorded from <see cref="FeatureLevel.Compacting"/> on.</summary>
+    /// <summary>Recorded from <see cref="FeatureLevel.DataCenters"/> on.</summary>
     public string? DataCenter { get; init; }
 
     /// <summary>The broker's entry in the metadata of a cluster at the given level.</summary>
@@ -177,7 +177,7 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
         Directory = Directory,
         Incarnation = Incarnation,
         Protocol = Protocol,
-        DataCenter = level >= FeatureLevel.Compacting ? DataCenter : null,
+        DataCenter = level >= FeatureLevel.DataCenters ? DataCenter : null,
     };
 }
 

@@ -94,7 +94,7 @@ internal static class RemoteConfigs
     {
         if (!IsSet(change.Configs, RemoteStorageEnable)) return null;
         return change.Draft.Context.Settings.HasObjectStore
-            ? change.Draft.Requires(FeatureLevel.Compacting, "To copy records to an object store")?.Message
+            ? change.Draft.Requires(FeatureLevel.RemoteStorage, "To copy records to an object store")?.Message
             : NoStoreFor(RemoteStorageEnable);
     }
 

@@ -89,7 +89,7 @@ public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : Meta
     /// <summary>Null if the records come from the cluster's own store, which has the plan.</summary>
     internal RestoreSource? Source { get; init; }
 
-    public override int Since => Source is null ? FeatureLevel.Compacting : FeatureLevel.Recoverable;
+    public override int Since => Source is null ? FeatureLevel.RemoteStorage : FeatureLevel.Recoverable;
 }
 
 /// <summary>Where a restored topic's records come from, if they are objects of another cluster or of another topic.</summary>
@@ -141,7 +141,7 @@ public sealed record BrokerRegistered(NodeId Id, ImmutableArray<BrokerEndpoint> 
 
     public string? DataCenter { get; init; }
 
-    public override int Since => DataCenter is null ? FeatureLevel.Oldest : FeatureLevel.Compacting;
+    public override int Since => DataCenter is null ? FeatureLevel.Oldest : FeatureLevel.DataCenters;
 }
 
 /// <summary>A broker was unreachable for too long, or has returned. A registration also makes it live.</summary>
@@ -155,7 +155,7 @@ public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLe
     /// <summary>True to give the broker a replica of every partition, which never votes; only if it drains.</summary>
     public bool IsStandby { get; init; }
 
-    public override int Since => IsStandby ? FeatureLevel.Compacting : FeatureLevel.Operable;
+    public override int Since => IsStandby ? FeatureLevel.DataCenters : FeatureLevel.Operable;
 }
 
 /// <summary>A partition's move has started, changed or ended. The values replace those of the <see cref="PartitionImage"/>.</summary>
