@@ -1,11 +1,27 @@
-using BenchmarkDotNet.Configs;
-using BenchmarkDotNet.Diagnosers;
-using BenchmarkDotNet.Jobs;
-using BenchmarkDotNet.Running;
-using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Chronik.Benchmarks;
 
-ManualConfig config = DefaultConfig.Instance
-    .AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance))
-    .AddDiagnoser(MemoryDiagnoser.Default);
-BenchmarkSwitcher.FromAssembly(typeof(PathBenchmarks).Assembly).Run(args, config);
+switch (args)
+{
+    case ["journal" or "keys" or "hosting", ..]:
+        return await ClientRun.RunAsync(args);
+    case ["storage", .. var rest]:
+        StorageRun.Run(rest);
+        return 0;
+    case ["test-brokers", .. var rest]:
+        await TestBrokerRun.RunAsync(rest);
+        return 0;
+    case [['-', ..], ..]:
+        AllocationRun.Run(args);
+        return 0;
+    default:
+        Console.Error.WriteLine("""
+            Arguments:
+              journal CHRONIK EVENTS...     the journal; CHRONIK is the path of the program
+              keys CHRONIK KEYS             reads by key
+              hosting CHRONIK RECORDS       Chronik.Hosting beside Confluent.Kafka
+              storage [FOLDER [SECONDS]]    the storage alone
+              test-brokers [COUNT]          starts of Chronik.Testing
+              --filter PATTERN              allocations, with any options of BenchmarkDotNet
+            """);
+        return 2;
+}

@@ -8,7 +8,7 @@ using LinqToDB;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>An actor system with one of the journals. Both have Akka's defaults, and neither has the replay filter.</summary>
 internal sealed class Application(string name, string queries, IHost host) : IAsyncDisposable

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 internal static class Machine
 {

@@ -7,7 +7,7 @@ using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Writes and reads the same records with Chronik.Hosting and with Confluent.Kafka, in turns. The first round warms up.</summary>
 internal sealed class HostingRounds(ActorSystem system, string servers, int count)

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Persists the events in groups, each after the last is confirmed.</summary>
 internal sealed class Write(int events, int together = 1, string? tag = null)

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Debian's PostgreSQL with default settings, which include fsync, in a temporary folder.</summary>
 internal sealed class Postgres : IDisposable

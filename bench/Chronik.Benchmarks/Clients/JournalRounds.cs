@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Measures Chronik.Journal beside Akka.Persistence.Sql. They take turns, so other load on the machine hits both.</summary>
 /// <param name="scale">1,000 for a real run. A smaller number tests this program quickly.</param>

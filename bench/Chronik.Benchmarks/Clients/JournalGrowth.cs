@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Lets actors fill a journal.</summary>
 internal static class JournalGrowth

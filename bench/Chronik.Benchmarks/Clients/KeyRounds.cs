@@ -1,7 +1,7 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>Measures reads by key over HTTP, the memory of the index, and the time to rebuild it.</summary>
 internal static class KeyRounds

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Confluent.Kafka;
 
-namespace Chronik.Journal.Measure;
+namespace Chronik.Benchmarks;
 
 /// <summary>One broker with default settings, in a temporary folder.</summary>
 internal sealed class ChronikProcess(string program) : IDisposable
