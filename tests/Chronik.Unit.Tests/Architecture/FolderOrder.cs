@@ -7,19 +7,22 @@ namespace Chronik.Architecture.Tests;
 /// <summary>Finds references from a folder of a project to one below it in a list. The compiler says which type a name means.</summary>
 internal static class FolderOrder
 {
+    private static readonly MetadataReference[] Libraries =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Select(library => MetadataReference.CreateFromFile(library)),
+    ];
+
     /// <summary>Each use of a type that is declared only in folders below the file's own. Files outside all folders come last.</summary>
     /// <param name="order">The folders, the one that the others may use first.</param>
     /// <param name="files">Paths relative to the project, and their text.</param>
     public static IReadOnlyList<string> Violations(IReadOnlyList<string> order, IEnumerable<(string Path, string Text)> files)
     {
         CSharpCompilation project = CSharpCompilation.Create(
-            "project", files.Select(file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path)), Libraries());
-        HashSet<string> types =
-        [
-            .. project.SyntaxTrees.SelectMany(file => file.GetRoot().DescendantNodes())
-                .Select(node => (node as BaseTypeDeclarationSyntax)?.Identifier ?? (node as DelegateDeclarationSyntax)?.Identifier)
-                .OfType<SyntaxToken>().Select(name => name.ValueText),
-        ];
+            "project", files.Select(file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path)), Libraries);
+        ILookup<string, int> placesOfType = project.SyntaxTrees.SelectMany(file => file.GetRoot().DescendantNodes())
+            .Select(node => (node as BaseTypeDeclarationSyntax)?.Identifier ?? (node as DelegateDeclarationSyntax)?.Identifier)
+            .OfType<SyntaxToken>().ToLookup(name => name.ValueText, name => PlaceOf(order, name.SyntaxTree!.FilePath));
         SortedSet<string> wrong = new(StringComparer.Ordinal);
         foreach (SyntaxTree file in project.SyntaxTrees)
         {
@@ -28,7 +31,8 @@ internal static class FolderOrder
             SemanticModel model = project.GetSemanticModel(file);
             foreach (SimpleNameSyntax name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>())
             {
-                if (!types.Contains(name.Identifier.ValueText)) continue; // Most names: asking the compiler takes long.
+                // Asking the compiler takes long, and only the name of a type below can be wrong.
+                if (!placesOfType[name.Identifier.ValueText].Any(other => other > place)) continue;
                 if (TypeOf(model.GetSymbolInfo(name).Symbol) is not { } type || type.DeclaringSyntaxReferences.IsEmpty) continue;
                 IEnumerable<string> declarations = type.DeclaringSyntaxReferences.Select(one => one.SyntaxTree.FilePath);
                 string declaredIn = declarations.MinBy(path => PlaceOf(order, path))!;
@@ -52,7 +56,4 @@ internal static class FolderOrder
         int slash = path.IndexOf('/', StringComparison.Ordinal);
         return slash < 0 ? order.Count : order.ToList().IndexOf(path[..slash]);
     }
-
-    private static IEnumerable<MetadataReference> Libraries() => ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
-        .Split(Path.PathSeparator).Select(library => MetadataReference.CreateFromFile(library));
 }
