@@ -4,11 +4,10 @@ using Chronik.Protocol;
 using Chronik.Protocol.Compression;
 using Chronik.Security;
 using Chronik.Server.Tests.Logins;
-using Chronik.Server.Tests.Page;
 
 namespace Chronik.Server.Tests.Api;
 
-/// <summary>One broker and one browser for all tests of the console. Each test has topics and groups of its own.</summary>
+/// <summary>One broker for a collection of tests of the console. Each test has topics and groups of its own.</summary>
 [CollectionDefinition(nameof(ConsoleBroker))]
 public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBroker>
 {
@@ -20,8 +19,6 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
     internal ChronikHost Host => _cluster![1];
 
     internal ApiClient Api { get; private set; } = null!;
-
-    internal Browser Browser { get; } = new();
 
     /// <summary>A Kafka client with the permissions of a user.</summary>
     internal static KafkaCluster Connect(ChronikHost host, string user = Anonymous) =>
@@ -87,7 +84,6 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
 
     public async Task DisposeAsync()
     {
-        await Browser.DisposeAsync();
         Api.Dispose();
         if (_secured is not null) await _secured.DisposeAsync();
         await _cluster!.DisposeAsync();

@@ -5,12 +5,12 @@ using Chronik.Server.Tests.Api;
 namespace Chronik.Server.Tests.Page;
 
 [Collection(nameof(ConsoleBroker))]
-public sealed class KeyBrowserTests(ConsoleBroker broker)
+public sealed class KeyTests(ConsoleBroker broker)
 {
     [Fact]
     public async Task A_history_comes_in_pages()
     {
-        await FillAsync("stock");
+        await FillAsync(broker, "stock");
         Assert.Equal("third", Value(await broker.Api.GetAsync("topics/stock/keys/tea%2Fgreen")));
         JsonElement page = await broker.Api.GetAsync("topics/stock/keys/-?id=tea/green&history=true&limit=2");
         Assert.Equal("third", Value(await broker.Api.GetAsync($"topics/stock/keys/-?id=tea/green&after={page.Text("next")}")));
@@ -19,21 +19,7 @@ public sealed class KeyBrowserTests(ConsoleBroker broker)
         static string? Value(JsonElement answer) => Assert.Single(answer.GetProperty("records").EnumerateArray()).Text("value.text");
     }
 
-    [ChromiumFact(needsAxe: true)]
-    [Trait("Tier", "2")]
-    public async Task A_key_is_looked_up_with_its_history()
-    {
-        await FillAsync("shelf");
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/shelf/keys");
-        await tab.Page.Locator("input[name=id]").FillAsync("tea/green");
-        await tab.ClickAsync("Look up");
-        await tab.ShowsAsync("third");
-        await tab.Page.GetByText("History").ClickAsync();
-        await tab.ShowsAsync("first", "second", "third");
-        Assert.Empty(await tab.FindingsAsync());
-    }
-
-    private async Task FillAsync(string name)
+    internal static async Task FillAsync(ConsoleBroker broker, string name)
     {
         await broker.Api.CallAsync("POST", "topics", new { name, settings = new Dictionary<string, string> { ["key.index"] = "on" } });
         foreach (string value in (string[])["first", "second", "third"])

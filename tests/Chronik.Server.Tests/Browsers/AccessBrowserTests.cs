@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Logins;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>Users, ACLs, quotas and broker settings in a browser.</summary>
-[Collection(nameof(ConsoleBroker))]
-public sealed class AccessBrowserTests(ConsoleBroker shared)
+[Collection(nameof(BrowserCollection))]
+public sealed class AccessBrowserTests(ConsoleBroker shared, Browser browser)
 {
     private const string User = "CN=<img src=x>,O=a/b";
 
@@ -15,7 +15,7 @@ public sealed class AccessBrowserTests(ConsoleBroker shared)
     public async Task An_application_gets_access_to_one_topic_and_the_check_says_what_it_lacks()
     {
         LoginHost broker = await shared.SecuredAsync();
-        await using Tab tab = await shared.Browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=img", ("admin", "first"));
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=img", ("admin", "first"));
         ConcurrentQueue<string> sent = new();
         tab.Page.Request += (_, request) => sent.Enqueue($"{request.Url} {request.PostData}");
 
@@ -46,7 +46,7 @@ public sealed class AccessBrowserTests(ConsoleBroker shared)
         using ApiClient admin = new(broker.Host, "admin:first");
         await broker.AddUserAsync(Name, "former");
         await admin.CallAsync("POST", "rights", new { user = Name, role = "producer", topic = "orders" });
-        await using Tab tab = await shared.Browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=../", ("admin", "first"));
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=../", ("admin", "first"));
         List<string> findings = [];
         foreach (string button in (string[])["Create user", "Add ACLs", "Set quota"])
         {
@@ -87,7 +87,7 @@ public sealed class AccessBrowserTests(ConsoleBroker shared)
         await admin.CallAsync("PATCH", "quotas", new { user = "viewer", limits = new { consumer_byte_rate = "1GB" } });
         foreach (string operation in (string[])["Describe", "DescribeConfigs"])
             await admin.CallAsync("POST", "rights", new { user = "viewer", operation, cluster = true });
-        await using Tab tab = await shared.Browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=viewer", ("viewer", "looks"));
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/rights?filter=viewer", ("viewer", "looks"));
         await tab.ShowsAsync("describe configs", "2 rules", "consumer_byte_rate");
         Assert.Equal(["Check access"], await tab.Page.Locator("main button").AllTextContentsAsync());
         await tab.GoAsync("#/nodes");

@@ -1,4 +1,4 @@
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>A test that needs a browser; skipped with the reason where there is none.</summary>
 [AttributeUsage(AttributeTargets.Method)]

@@ -2,19 +2,19 @@ using Chronik.Server.Tests.Api;
 using Microsoft.Playwright;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>The results of a search in a browser.</summary>
-[Collection(nameof(ConsoleBroker))]
+[Collection(nameof(BrowserCollection))]
 [Trait("Tier", "2")]
-public sealed class SearchBrowserTests(ConsoleBroker broker)
+public sealed class SearchBrowserTests(ConsoleBroker broker, Browser browser)
 {
     [ChromiumFact(needsAxe: true)]
     public async Task A_misspelt_search_is_corrected_gets_a_column_and_is_exported()
     {
         await broker.CreateAsync("corrected");
         await broker.WriteAsync("corrected", Record("o-1", """{"customer":{"id":4700},"ref":9007199254740993}"""), Record("o-2", "{}"));
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/corrected?filter=custmer.id%3D4700");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/topics/corrected?filter=custmer.id%3D4700");
         await tab.ShowsAsync("No record has a field custmer.id; did you mean customer.id?");
         List<string> findings = [.. await tab.FindingsAsync()];
         await tab.ClickAsync("Search for that");

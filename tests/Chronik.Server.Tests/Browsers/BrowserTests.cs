@@ -6,12 +6,12 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Playwright;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>The console in a browser.</summary>
-[Collection(nameof(ConsoleBroker))]
+[Collection(nameof(BrowserCollection))]
 [Trait("Tier", "2")]
-public sealed class BrowserTests(ConsoleBroker broker)
+public sealed class BrowserTests(ConsoleBroker broker, Browser browser)
 {
     private const string Script = "<script>alert(1)</script><img src=x onerror=alert(2)>\"'&/../?#%";
 
@@ -52,7 +52,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await broker.WriteAsync("proxied", new NewRecord(new byte[] { 0, 0, 0, 42 }, "two\r\nlines"u8.ToArray(), [], null));
         using HttpClient behind = new() { BaseAddress = broker.Host.HttpAddress };
         await using WebApplication proxy = await StartProxyAsync(behind, "/tools/kafka");
-        await using Tab tab = await broker.Browser.OpenAsync(new Uri(proxy.Urls.Single()), "tools/kafka/#/topics/proxied?open=0@0");
+        await using Tab tab = await browser.OpenAsync(new Uri(proxy.Urls.Single()), "tools/kafka/#/topics/proxied?open=0@0");
         await tab.ShowsAsync("Auto: Integer", "42");
         await tab.Field("Format of keys").SelectOptionAsync("hex");
         await tab.ShowsAsync("000000  00 00 00 2a");
@@ -201,7 +201,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await tab.ShowsAsync("first-view", Group, "Elections in 5 s");
     }
 
-    private Task<Tab> OpenAsync(string address) => broker.Browser.OpenAsync(broker.Host.HttpAddress, address);
+    private Task<Tab> OpenAsync(string address) => browser.OpenAsync(broker.Host.HttpAddress, address);
 
     /// <summary>Passes the requests below a path on, with their own Host, as docs/console.md asks of a proxy.</summary>
     private static async Task<WebApplication> StartProxyAsync(HttpClient behind, string path)

@@ -5,12 +5,12 @@ using Chronik.WebConsole;
 using Microsoft.Playwright;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>The picture of the cluster, the message about a lost node, and the traffic and the form of topics.</summary>
-[Collection(nameof(ConsoleBroker))]
+[Collection(nameof(BrowserCollection))]
 [Trait("Tier", "2")]
-public sealed class OverviewTests(ConsoleBroker broker)
+public sealed class OverviewTests(ConsoleBroker broker, Browser browser)
 {
     private const string Refresh = "dispatchEvent(new Event('refresh'))";
 
@@ -21,7 +21,7 @@ public sealed class OverviewTests(ConsoleBroker broker)
         JsonNode own = report["nodes"]![0]!;
         report["nodes"] = new JsonArray([.. Enumerable.Range(1, 12).Select(id => NodeLike(own, id))]);
         report["moves"] = JsonNode.Parse("""[{"from":1,"to":12,"replicas":17},{"from":2,"to":1,"replicas":1}]""");
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/");
         await tab.Page.RouteAsync("**/api/v1/cluster", route => route.FulfillAsync(new() { Body = report.ToJsonString() }));
         await tab.Page.EvaluateAsync(Refresh);
         await tab.ShowsAsync("rack-2", "Node 12", "Arrows count");
@@ -45,7 +45,7 @@ public sealed class OverviewTests(ConsoleBroker broker)
     [ChromiumFact]
     public async Task The_form_shows_the_defaults_and_takes_units_and_the_topic_shows_its_traffic()
     {
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics?filter=with-units");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/topics?filter=with-units");
         await tab.ClickAsync("Create topic");
         await tab.UntilAsync(
             "() => [...document.querySelectorAll('dialog .fields input')].map(one => one.placeholder) "

@@ -1,36 +1,12 @@
-using System.Net;
-using System.Text.Json;
-using Chronik.Clients;
 using Chronik.Server.Tests.Api;
+using static Chronik.Server.Tests.Page.LetterTests;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>Working off dead letters in the console. The letters are those of a subscription.</summary>
-[Collection(nameof(ConsoleBroker))]
-public sealed class LetterBrowserTests(ConsoleBroker broker)
+[Collection(nameof(BrowserCollection))]
+public sealed class LetterBrowserTests(ConsoleBroker broker, Browser browser)
 {
-    [Fact]
-    public async Task The_list_finds_old_letters_and_a_change_leaves_out_later_ones()
-    {
-        const string Path = "topics/bills-failed/dead-letters";
-        await broker.CreateAsync("bills-failed", 2);
-        await broker.WriteAsync("bills-failed", Enumerable.Range(0, 50).Select(i => Letter("bills", i, i < 3 ? "old" : "new", $"x{i}x")));
-        Assert.Equal("49 48 more", await OffsetsAsync("limit=2"));
-        Assert.Equal("2 1 0", await OffsetsAsync("limit=3&group=old"));
-        Assert.Equal("7", await OffsetsAsync("limit=2&filter=x7x"));
-        await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", $"{Path}/dismiss?ends=all", new { });
-        await broker.Api.CallAsync("POST", $"{Path}/dismiss?group=new&ends=49,0", new { });
-        Assert.Equal("49 2 1 0", await OffsetsAsync("limit=4"));
-        Assert.Equal("49 48 more", await OffsetsAsync("limit=2&handled=true"));
-
-        async Task<string> OffsetsAsync(string query)
-        {
-            JsonElement list = await broker.Api.GetAsync($"{Path}?{query}");
-            string more = list.At("hasMore").GetBoolean() ? " more" : "";
-            return string.Join(' ', list.Items("rows").Select(row => row.At("letter.offset"))) + more;
-        }
-    }
-
     [ChromiumFact(needsAxe: true)]
     [Trait("Tier", "2")]
     public async Task The_console_searches_dismisses_and_sends_the_letters_of_a_group()
@@ -40,7 +16,7 @@ public sealed class LetterBrowserTests(ConsoleBroker broker)
         await broker.WriteAsync(
             "crates-failed", Letter("crates", 5, "packers", "tea"), Letter("crates", 6, "loaders", "rye"),
             Letter("crates", 7, "packers", "oat"), Letter("no-crates", 8, "packers", "fig"));
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/crates-failed");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/topics/crates-failed");
         await tab.ClickAsync("Show as dead letters");
         await tab.ShowsAsync("4 open letters", "crates-0@6", "IOException: no rye");
         Assert.Empty(await tab.FindingsAsync());
@@ -70,8 +46,4 @@ public sealed class LetterBrowserTests(ConsoleBroker broker)
 
         Task RowsAsync(int count) => Eventually.TrueAsync(async () => await tab.Page.Locator("tbody tr").CountAsync() == count);
     }
-
-    private static NewRecord Letter(string topic, int offset, string group, string value) => ConsoleBroker.Record(
-        key: null, value, timestamp: null, ("chronik.topic", topic), ("chronik.partition", "0"), ("chronik.offset", $"{offset}"),
-        ("chronik.group", group), ("chronik.error", $"IOException: no {value}"));
 }

@@ -6,12 +6,12 @@ using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Api;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>The console of a cluster. One test does it all, because a cluster takes long to start.</summary>
-[Collection(nameof(ConsoleBroker))]
+[Collection(nameof(BrowserCollection))]
 [Trait("Tier", "2")]
-public sealed class ClusterConsoleTests(ConsoleBroker shared)
+public sealed class ClusterConsoleTests(Browser browser)
 {
     [Fact]
     public async Task Any_node_answers_for_all_and_says_what_it_does_not_know()
@@ -20,7 +20,7 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
             3, ("chronik.broker.replica.lag.time.max.ms", "2000"), ("chronik.kafka.acls", "on"),
             ("chronik.broker.super.users", "User:ANONYMOUS"));
         using ApiClient api = new(cluster[1]);
-        await using Tab? tab = Chromium.Path is null ? null : await shared.Browser.OpenAsync(cluster[1].HttpAddress, "");
+        await using Tab? tab = Chromium.Path is null ? null : await browser.OpenAsync(cluster[1].HttpAddress, "");
         if (tab is not null) await WalkAsNewUserAsync(tab, cluster[2]);
 
         // Each node has one partition of this topic. The records are larger than a piece between nodes.

@@ -6,15 +6,15 @@ using Chronik.Server.Tests.Api;
 namespace Chronik.Server.Tests.Page;
 
 [Collection(nameof(ConsoleBroker))]
-public sealed class SchemaBrowserTests(ConsoleBroker broker)
+public sealed class SchemaTests(ConsoleBroker broker)
 {
-    private const string Item = """{"name":"item","type":"string"}""";
+    internal const string Item = """{"name":"item","type":"string"}""";
 
     [Fact]
     public async Task The_subject_of_a_topic_tells_what_its_bytes_mean()
     {
-        await RegisterAsync("payments-value", """{"name":"euros","type":"long"}""");
-        await RegisterAsync(":.plant:ovens-value", """{"name":"degrees","type":"int"}""");
+        await RegisterAsync(broker, "payments-value", """{"name":"euros","type":"long"}""");
+        await RegisterAsync(broker, ":.plant:ovens-value", """{"name":"degrees","type":"int"}""");
         Assert.Contains("\"degrees\": 8512", (await ShowAsync("ovens")).Text("value.text"));
         Assert.DoesNotContain("subject", $"{await ShowAsync("counts")}");
 
@@ -31,7 +31,7 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
     {
         const string Send = "topics/avro-orders/records?value-schema=latest";
         await broker.CreateAsync("avro-orders");
-        await RegisterAsync("avro-orders-value", Item);
+        await RegisterAsync(broker, "avro-orders-value", Item);
         foreach (string item in (string[])["tea", "rye"]) await broker.Api.CallAsync("POST", Send, new { value = new { item } });
         Assert.Contains("item", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", Send, new { value = new { item = 1 } }));
 
@@ -40,32 +40,6 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
         Assert.Equal("hex", (await broker.Api.GetAsync("topics/avro-orders/records/0/1?value=hex")).Text("value.format"));
         JsonElement exported = await broker.Api.GetAsync("topics/avro-orders/export?filter=item%3Drye");
         Assert.DoesNotContain("item", exported.GetRawText());
-    }
-
-    [ChromiumFact(needsAxe: true)]
-    [Trait("Tier", "2")]
-    public async Task JSON_is_sent_as_Avro_and_leads_to_the_differences_of_its_schema()
-    {
-        await broker.CreateAsync("receipts");
-        await RegisterAsync("receipts-value", Item);
-        await RegisterAsync("receipts-value", Item + """,{"name":"amount","type":"int","default":1}""");
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/receipts");
-        await tab.Page.Locator(".heading button").ClickAsync();
-        await tab.ShowsAsync("Write the value as Avro: receipts-value, version 2");
-        await tab.Page.Locator("textarea[name=value]").FillAsync("""{"item": "tea"}""");
-        List<string> findings = [.. await tab.FindingsAsync()];
-        await tab.ReviewAsync("--value-schema 2");
-        await tab.ClickAsync("Send");
-        await tab.ShowsAsync("""{"item": "tea", "amount": 1}""");
-
-        await tab.Page.Locator("td.time a").ClickAsync();
-        await tab.ClickAsync("receipts-value, version 2");
-        await tab.UntilAsync("() => [...document.querySelectorAll('ins')].some(line => line.textContent.includes('amount'))");
-        findings.AddRange(await tab.FindingsAsync());
-        await tab.GoAsync("#/schemas");
-        await tab.ShowsAsync("Latest version", "receipts-value", "BACKWARD");
-        findings.AddRange(await tab.FindingsAsync());
-        Assert.True(findings.Count == 0, string.Join('\n', findings));
     }
 
     [Fact]
@@ -85,30 +59,7 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
         static object Body(string type) => new { subject = "weights-value", type = "AVRO", schema = $"\"{type}\"" };
     }
 
-    [ChromiumFact(needsAxe: true)]
-    [Trait("Tier", "2")]
-    public async Task The_console_registers_a_schema_and_its_next_version()
-    {
-        const string Syntax = "syntax = \"proto3\";\n";
-        await broker.Api.CallAsync("POST", "subjects", new { subject = "lid", type = "PROTOBUF", schema = Syntax + "message Lid {}" });
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/schemas");
-        await tab.ClickAsync("Register schema");
-        await tab.Field("Subject").FillAsync("boxes-value");
-        await tab.Field("Type").SelectOptionAsync("PROTOBUF");
-        await tab.Field("Schema").FillAsync(Syntax + "import \"lid.proto\"; message Box { Lid lid = 1; }");
-        await tab.Field("References").FillAsync("lid.proto = lid\n");
-        Assert.Empty(await tab.FindingsAsync());
-        await tab.ReviewAsync("version 1 of boxes-value");
-        await tab.ClickAsync("Register");
-
-        await tab.ClickAsync("New version");
-        await tab.Field("Schema").FillAsync(await tab.Field("Schema").InputValueAsync() + "\nmessage Label {}");
-        await tab.ReviewAsync("-r lid.proto=lid@1");
-        await tab.ClickAsync("Register");
-        await tab.ShowsAsync("2 versions", "+ message Label");
-    }
-
-    private async Task RegisterAsync(string subject, string fields)
+    internal static async Task RegisterAsync(ConsoleBroker broker, string subject, string fields)
     {
         string schema = $$"""{"type":"record","name":"Order","fields":[{{fields}}]}""";
         using HttpClient http = new() { BaseAddress = broker.Host.RegistryAddress };

@@ -6,12 +6,12 @@ using Chronik.WebConsole;
 using Microsoft.Extensions.Time.Testing;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>The condition of a group in a browser, and its deletion.</summary>
-[Collection(nameof(ConsoleBroker))]
+[Collection(nameof(BrowserCollection))]
 [Trait("Tier", "2")]
-public sealed class GroupBrowserTests(ConsoleBroker broker)
+public sealed class GroupBrowserTests(ConsoleBroker broker, Browser browser)
 {
     [ChromiumFact(needsAxe: true)]
     public async Task A_hung_group_raises_an_alarm_on_the_overview_and_in_the_header_with_one_request()
@@ -26,7 +26,7 @@ public sealed class GroupBrowserTests(ConsoleBroker broker)
         await member.LeaveAsync();
         await broker.Api.CallAsync("DELETE", "groups/frozen");
 
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/");
         await tab.Page.RouteAsync(
             url => new Uri(url).AbsolutePath == "/api/v1/groups", route => route.FulfillAsync(new() { Body = answer }));
 
@@ -52,7 +52,7 @@ public sealed class GroupBrowserTests(ConsoleBroker broker)
         await broker.CreateAsync("invoices");
         await broker.WriteAsync("invoices", Record("k", "v", DateTimeOffset.UtcNow.AddHours(-2).ToUnixTimeMilliseconds()));
         await broker.CommitAsync("retired", "invoices", 0);
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/groups?filter=retired");
+        await using Tab tab = await browser.OpenAsync(broker.Host.HttpAddress, "#/groups?filter=retired");
         await tab.ShowsAsync("stopped", "2 h", "No consumer is running, and invoices-0 has 1 record waiting.");
         Assert.Empty(await tab.FindingsAsync());
         await tab.ClickAsync("retired");

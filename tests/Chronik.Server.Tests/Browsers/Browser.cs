@@ -1,16 +1,16 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
 
-namespace Chronik.Server.Tests.Page;
+namespace Chronik.Server.Tests.Browsers;
 
 /// <summary>A headless Chromium. It starts when a test first opens a tab.</summary>
-internal sealed class Browser : IAsyncDisposable
+public sealed class Browser : IAsyncLifetime
 {
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
     /// <param name="path">Below the address, such as #/topics.</param>
-    public async Task<Tab> OpenAsync(Uri address, string path, (string User, string Password)? login = null)
+    internal async Task<Tab> OpenAsync(Uri address, string path, (string User, string Password)? login = null)
     {
         _playwright ??= await Playwright.CreateAsync();
         _browser ??= await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium.Path, Args = ["--disable-gpu"] });
@@ -26,7 +26,9 @@ internal sealed class Browser : IAsyncDisposable
         return tab;
     }
 
-    public async ValueTask DisposeAsync()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
         if (_browser is not null) await _browser.DisposeAsync();
         _playwright?.Dispose();

@@ -1,0 +1,60 @@
+using System.Net;
+using Chronik.Server.Tests.Api;
+
+namespace Chronik.Server.Tests.Page;
+
+/// <summary>Waiting records and dead letters, in the commands and in the console's API.</summary>
+[Collection(nameof(ConsoleBroker))]
+public sealed class QueueTests(ConsoleBroker broker) : QueueSteps(broker)
+{
+    [Fact]
+    public async Task Waiting_records_are_listed_by_time_and_cancelled()
+    {
+        await ScheduleAsync("mail");
+        await UntilAsync("schedule list mail-later", @"^0 \S+\t1\t0\tsoon\t-\n\S+\t0\t0\t-\ta b\n\|$");
+        Assert.Contains("1 of 2 waiting records", await RunAsync("schedule list mail-later -n 1"));
+        Assert.StartsWith("0 ", await RunAsync("schedule cancel mail-later --id soon"));
+        await UntilAsync("schedule list mail-later", @"^0 \S+\t0\t0\t-\ta b\n\|$");
+        Assert.StartsWith("0 ", await RunAsync("schedule cancel mail-later -p 0 -o 0"));
+        await UntilAsync("schedule list mail-later --json", "\"total\":0");
+
+        Assert.Matches("^1 .*no offset 9", await RunAsync("schedule cancel mail-later -p 0 -o 9"));
+        Assert.Matches("^1 .*no partition 7", await RunAsync("schedule cancel mail-later -p 7 -o 0"));
+        Assert.Matches("^1 .*no schedule.target", await RunAsync("schedule cancel mail --id soon"));
+        Assert.Matches("^1 .*no schedule.target", await RunAsync("produce mail --deliver-at 10m", "x"));
+        Assert.Matches("^2 .*from now", await RunAsync("produce mail-later --deliver-at 10", "x"));
+        Assert.Equal("0 |", await RunAsync("consume mail"));
+    }
+
+    [Theory]
+    [InlineData("copied", true)]
+    [InlineData("uncopied", false)]
+    public async Task A_letter_is_sent_back_as_the_original_record(string name, bool copies)
+    {
+        await PrepareAsync(name, copies);
+        await RejectAsync(name);
+        await UntilAsync($"dead-letter list dlq.{name}", $"\t0\t0\t{name}-1@0\t{name}\t1\tOffset rejected");
+        string original = (await RunAsync($"consume {name} -p 1 -K : --headers"))[2..^1];
+        Assert.StartsWith("2 ", await RunAsync($"dead-letter resend dlq.{name}"));
+        Assert.StartsWith("0 Would send 1 record", await RunAsync($"dead-letter resend dlq.{name} --all --dry-run"));
+        await RunAsync($"produce dlq.{name}", "no letter");
+        Assert.Matches("(?s)^1 Sent 1 record.*0@1 .*no origin", await RunAsync($"dead-letter resend dlq.{name} --all"));
+        Assert.Equal($"0 {original}{original}|", await RunAsync($"consume {name} -p 1 -K : --headers"));
+
+        await RunAsync($"topic empty {name}");
+        Assert.Matches(copies ? "^0 Sent 1 record" : "^1 .*no copy", await RunAsync($"dead-letter resend dlq.{name} -p 0 -o 0 --again"));
+        string missing = $"topics/dlq.{name}/dead-letters/0/9/resend";
+        Assert.Contains("no such dead letter", await Broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", missing, new { }));
+    }
+
+    [Fact]
+    public async Task A_group_says_why_its_letters_cannot_be_written()
+    {
+        await PrepareAsync("barred", copies: false);
+        Assert.StartsWith("0 ", await RunAsync($"topic config dlq.barred {Consent}=false"));
+        await RejectAsync("barred");
+        const string Cause = $"1 dead letter for barred cannot be written: .*{Consent}";
+        await UntilAsync("group describe barred", Cause);
+        Assert.Matches(Cause, (await Broker.Api.GetAsync("groups/barred")).GetProperty("findings")[0].Text("text"));
+    }
+}
