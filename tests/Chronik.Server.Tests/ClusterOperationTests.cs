@@ -4,15 +4,13 @@ using System.Text;
 using System.Text.Json;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Tests;
 
 /// <summary>Operators' requests and commands to nodes in this process.</summary>
 public sealed class ClusterOperationTests : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("chronik-operate-").FullName;
-    private readonly List<ChronikHost> _hosts = [];
+    private readonly TestCluster _cluster = new();
     private readonly HttpClient _http = new();
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -20,15 +18,13 @@ public sealed class ClusterOperationTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         _http.Dispose();
-        foreach (ChronikHost host in _hosts) await host.StopAsync();
-        Directory.Delete(_folder, recursive: true);
+        await _cluster.DisposeAsync();
     }
 
     [Fact]
     public async Task A_single_node_answers_operators_commands_or_refuses_them_with_the_reason()
     {
-        ChronikHost host = await StartAsync(1, isAlone: true);
-        await host.Ready.WaitAsync(Eventually.Timeout);
+        ChronikHost host = await _cluster.StartAloneAsync([("chronik.node-id", "1")]);
         await TestCluster.CreateTopicAsync(host.Node!, "t", partitions: 3, replicas: 1);
 
         HttpStatusCode code;
@@ -146,7 +142,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
     [Fact]
     public async Task A_node_joins_gets_its_share_is_drained_and_removed()
     {
-        ChronikHost first = await StartAsync(1, expect: 1);
+        ChronikHost first = await _cluster.BeginAsync(1, expect: 1, more: TestCluster.AkkaAt(0));
         await first.Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(first.Node!, "t", partitions: 6, replicas: 1);
         (int exit, string? text) = await RunAsync(first, "add");
@@ -154,7 +150,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         Assert.Matches(@"--node-id 2 --data DIR --kafka HOST:9092 --akka HOST:(\d+) --seed \S+:\1\b", text);
         Assert.Contains($"--seed 127.0.0.1:{first.AkkaPort}", text, StringComparison.Ordinal);
 
-        ChronikHost second = await StartAsync(2, expect: 1, seed: first.AkkaPort);
+        ChronikHost second = await _cluster.BeginAsync(2, expect: 1, more: TestCluster.AkkaAt(0));
         (exit, text) = await RunAsync(first, "add", "2", "--wait");
         Assert.True(exit == 0, text);
         Assert.Contains("broker 2 has 3 replicas", text, StringComparison.Ordinal);
@@ -218,28 +214,5 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         if (content is not null) request.Content = new StringContent("", Encoding.UTF8, content);
         using HttpResponseMessage response = await _http.SendAsync(request);
         return (response.StatusCode, JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement);
-    }
-
-    private async Task<ChronikHost> StartAsync(int id, int expect = 1, bool isAlone = false, int? seed = null)
-    {
-        List<(string Key, string Value)> values =
-        [
-            ("chronik.node-id", $"{id}"),
-            ("chronik.data", Path.Combine(_folder, $"{id}")),
-            ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"),
-            ("chronik.http", "127.0.0.1:0"),
-            ("chronik.storage.reserve-bytes", "64 MiB"),
-        ];
-        if (!isAlone)
-        {
-            values.Add(("chronik.cluster.bootstrap-expect", $"{expect}"));
-            values.Add(("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"));
-            values.Add(("akka.remote.dot-netty.tcp.port", "0"));
-        }
-
-        if (seed is not null) values.Add(("akka.cluster.seed-nodes", $"[\"akka.tcp://chronik@127.0.0.1:{seed}\"]"));
-        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), TextWriter.Null);
-        _hosts.Add(host);
-        return host;
     }
 }

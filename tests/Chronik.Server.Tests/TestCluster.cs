@@ -8,9 +8,10 @@ using Chronik.Storage;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>Several nodes in this process that reach each other over loopback, like processes.</summary>
+/// <summary>Starts brokers in this process: one alone, or nodes that reach each other over loopback, like processes.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
+    private const int Alone = -1; // Stands for the broker without a cluster, whose id only its settings tell.
     private const string Seeds = "akka.cluster.seed-nodes";
     private const string AkkaPort = "akka.remote.dot-netty.tcp.port";
 
@@ -56,10 +57,6 @@ internal sealed class TestCluster : IAsyncDisposable
         List<(string Key, string Value)> values =
         [
             ("chronik.node-id", $"{id}"),
-            ("chronik.data", Path.Combine(_folder, folder ?? $"{id}")),
-            ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"),
-            ("chronik.http", "127.0.0.1:0"),
-            ("chronik.storage.reserve-bytes", "64 MiB"),
             ("chronik.cluster.bootstrap-expect", $"{expect}"),
             ("chronik.broker.offsets.topic.num.partitions", "4"),
             ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"),
@@ -70,8 +67,16 @@ internal sealed class TestCluster : IAsyncDisposable
             values.Add(SeedAt(seed.Host.AkkaPort));
         HostParts parts = Disks is null ? new() : new() { Disk = Disks(id) };
         if (Clocks is not null) parts = parts with { Time = HostParts.Compared(Clocks(id)) };
-        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null, parts);
-        _hosts.Add((id, host));
+        return await LaunchAsync(id, folder ?? $"{id}", values, progress, parts);
+    }
+
+    /// <summary>Starts or restarts a broker without the settings of a cluster, and waits until it is ready.</summary>
+    public async Task<ChronikHost> StartAloneAsync(
+        IEnumerable<(string Key, string Value)> settings, TextWriter? progress = null, HostParts? parts = null)
+    {
+        if (_hosts.Exists(node => node.Id == Alone)) await StopAsync(Alone);
+        ChronikHost host = await LaunchAsync(Alone, "data", settings, progress, parts ?? new HostParts());
+        await host.Ready.WaitAsync(Eventually.Timeout);
         return host;
     }
 
@@ -178,5 +183,21 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         foreach (ChronikHost host in Hosts) await host.StopAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task<ChronikHost> LaunchAsync(
+        int id, string folder, IEnumerable<(string Key, string Value)> settings, TextWriter? progress, HostParts parts)
+    {
+        List<(string Key, string Value)> values =
+        [
+            ("chronik.data", Path.Combine(_folder, folder)),
+            ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"),
+            ("chronik.http", "127.0.0.1:0"),
+            ("chronik.storage.reserve-bytes", "64 MiB"),
+            .. settings,
+        ];
+        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null, parts);
+        _hosts.Add((id, host));
+        return host;
     }
 }

@@ -2,15 +2,14 @@ using System.Security.Cryptography;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
-using Chronik.Server.Configuration;
 using Chronik.Server.Hosting;
 
 namespace Chronik.Server.Tests.Logins;
 
-/// <summary>A broker where clients log in, and its folder.</summary>
+/// <summary>A broker where clients log in, and its log.</summary>
 internal sealed class LoginHost : IAsyncDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("chronik-logins-").FullName;
+    private readonly TestCluster _cluster = new();
     private readonly StringWriter _log = new();
     private readonly HostParts _parts;
     private ChronikHost? _host;
@@ -48,20 +47,8 @@ internal sealed class LoginHost : IAsyncDisposable
     }
 
     /// <summary>Starts the broker on its folder, after it was stopped.</summary>
-    public async Task RestartAsync(params (string Key, string Value)[] more)
-    {
-        if (_host is not null) await _host.DisposeAsync();
-        List<(string, string)> values =
-        [
-            ("chronik.data", Path.Combine(_folder, "data")),
-            ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"),
-            ("chronik.http", "127.0.0.1:0"),
-            ("chronik.storage.reserve-bytes", "64 MiB"),
-            .. more,
-        ];
-        _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log), _parts);
-        await _host.Ready.WaitAsync(Eventually.Timeout);
-    }
+    public async Task RestartAsync(params (string Key, string Value)[] more) => _host = await _cluster.StartAloneAsync(
+        [("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), .. more], new LockedWriter(_log), _parts);
 
     /// <summary>Gives a user a password, as AlterUserScramCredentials does.</summary>
     public Task AddUserAsync(string name, string password, params ScramMechanism[] mechanisms) =>
@@ -79,30 +66,5 @@ internal sealed class LoginHost : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        if (_host is not null) await _host.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
-    }
-
-    /// <summary>Writes under the lock that readers take.</summary>
-    private sealed class LockedWriter(StringWriter inner) : TextWriter
-    {
-        public override System.Text.Encoding Encoding => inner.Encoding;
-
-        public override void Write(char value)
-        {
-            lock (inner) inner.Write(value);
-        }
-
-        public override void Write(string? value)
-        {
-            lock (inner) inner.Write(value);
-        }
-
-        public override void WriteLine(string? value)
-        {
-            lock (inner) inner.WriteLine(value);
-        }
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 }

@@ -7,26 +7,22 @@ using Chronik.Server.Configuration;
 namespace Chronik.Server.Tests.Tls;
 
 /// <summary>Named listeners: which settings are accepted, and that each client gets the addresses of its own listener.</summary>
-public sealed class ListenerTests : IDisposable
+public sealed class ListenerTests
 {
     private const string Listeners = "chronik.kafka.listeners";
     private const string Advertise = "chronik.kafka.advertise";
     private const string Forward = "chronik.gateway.forward";
     private const string Map = "chronik.broker.listener.security.protocol.map";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("chronik-listeners-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task Each_client_gets_the_addresses_of_its_own_listener()
     {
-        ChronikOptions options = ChronikOptions.Load(
-            ("chronik.data", _folder), ("chronik.http", "127.0.0.1:0"), ("chronik.storage.reserve-bytes", "64 MiB"),
+        await using TestCluster cluster = new();
+        ChronikHost host = await cluster.StartAloneAsync(
+        [
             (Listeners, "[\"127.0.0.1:0\", \"inside://127.0.0.1:0\", \"OUTSIDE://127.0.0.1:0\"]"),
-            (Map, "INSIDE:PLAINTEXT, outside:PLAINTEXT"), (Advertise, "[\"OUTSIDE://kafka1.example:9094\"]"));
-        await using ChronikHost host = await ChronikHost.StartAsync(options, TextWriter.Null);
-        await host.Ready.WaitAsync(Eventually.Timeout);
+            (Map, "INSIDE:PLAINTEXT, outside:PLAINTEXT"), (Advertise, "[\"OUTSIDE://kafka1.example:9094\"]"),
+        ]);
         IReadOnlyList<IPEndPoint> at = host.KafkaEndpoints;
         Assert.Equal(("127.0.0.1", at[0].Port), await AskAsync(at[0]));
         Assert.Equal(("127.0.0.1", at[1].Port), await AskAsync(at[1]));

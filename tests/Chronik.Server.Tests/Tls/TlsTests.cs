@@ -10,7 +10,7 @@ using Chronik.Server.Configuration;
 namespace Chronik.Server.Tests.Tls;
 
 /// <summary>TLS on the ports for clients and browsers.</summary>
-public sealed class TlsTests : IDisposable
+public sealed class TlsTests : IAsyncLifetime
 {
     private const string KeyStore = "chronik.broker.ssl.keystore.location";
     private const string TrustStore = "chronik.broker.ssl.truststore.location";
@@ -19,9 +19,13 @@ public sealed class TlsTests : IDisposable
     private readonly TestAuthority _authority = new("trial");
     private readonly TestAuthority _foreign = new("foreign");
     private readonly StringWriter _log = new();
+    private readonly TestCluster _cluster = new();
 
-    public void Dispose()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
+        await _cluster.DisposeAsync();
         _authority.Dispose();
         _foreign.Dispose();
         Directory.Delete(_folder, recursive: true);
@@ -226,20 +230,8 @@ public sealed class TlsTests : IDisposable
         return file;
     }
 
-    private async Task<ChronikHost> StartAsync(params (string Key, string Value)[] more)
-    {
-        List<(string, string)> values =
-        [
-            ("chronik.data", Path.Combine(_folder, "data")),
-            ("chronik.kafka.listeners", "[\"SSL://127.0.0.1:0\"]"),
-            ("chronik.http", "127.0.0.1:0"),
-            ("chronik.storage.reserve-bytes", "64 MiB"),
-            .. more,
-        ];
-        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log));
-        await host.Ready.WaitAsync(Eventually.Timeout);
-        return host;
-    }
+    private Task<ChronikHost> StartAsync(params (string Key, string Value)[] more) =>
+        _cluster.StartAloneAsync([("chronik.kafka.listeners", "[\"SSL://127.0.0.1:0\"]"), .. more], new LockedWriter(_log));
 
     private async Task<KafkaClient> ConnectAsync(
         ChronikHost host, SslStreamCertificateContext? shown = null, TestAuthority? trusted = null, IPEndPoint? to = null) =>
@@ -261,25 +253,4 @@ public sealed class TlsTests : IDisposable
             RevocationMode = X509RevocationMode.NoCheck,
         },
     };
-
-    /// <summary>Writes under the lock that readers take.</summary>
-    private sealed class LockedWriter(StringWriter inner) : TextWriter
-    {
-        public override System.Text.Encoding Encoding => inner.Encoding;
-
-        public override void Write(char value)
-        {
-            lock (inner) inner.Write(value);
-        }
-
-        public override void Write(string? value)
-        {
-            lock (inner) inner.Write(value);
-        }
-
-        public override void WriteLine(string? value)
-        {
-            lock (inner) inner.WriteLine(value);
-        }
-    }
 }
