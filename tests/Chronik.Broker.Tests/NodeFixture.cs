@@ -20,22 +20,24 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     private static readonly BrokerEndpoint Endpoint = new("PLAINTEXT", "localhost", 9092);
 
-    private readonly ActorSystem _system;
-
-    private NodeFixture(ActorSystem system, MemoryDisk disk, NodeStorage storage, BufferPool buffers, ChronikNode node)
+    /// <summary>Starts a node without waiting for it, because a node of a cluster is not ready before the others run.</summary>
+    public NodeFixture(NodeId id, MemoryDisk disk, StorageOptions storage, ChronikNodeOptions options)
     {
-        _system = system;
         Disk = disk;
-        Storage = storage;
-        Buffers = buffers;
-        Node = node;
+        Storage = NodeStorage.Open(storage, id, clusterId: null, disk, Buffers, TimeProvider.System);
+        Actors = ActorSystem.Create($"node-{id.Value}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
+        Node = ChronikNode.Start(Actors, Storage, Buffers, TimeProvider.System, storage.DataDirectory, options);
     }
+
+    public static StorageOptions DefaultStorage { get; } = new() { DataDirectory = "/data", WalFileBytes = 1 << 20 };
+
+    public ActorSystem Actors { get; }
 
     public MemoryDisk Disk { get; }
 
     public NodeStorage Storage { get; }
 
-    public BufferPool Buffers { get; }
+    public BufferPool Buffers { get; } = new();
 
     public ChronikNode Node { get; }
 
@@ -43,19 +45,13 @@ internal sealed class NodeFixture : IAsyncDisposable
         MemoryDisk? disk = null, PartitionLimits? limits = null, long checkpointBytes = 64 << 20, long metadataLogRecords = 10_000,
         long walQueueBytes = 64 << 20, int newestLevel = FeatureLevel.Newest, ObjectStoreOptions? objectStore = null)
     {
-        disk ??= new MemoryDisk();
-        BufferPool buffers = new();
-        StorageOptions options = new()
+        StorageOptions storage = DefaultStorage with
         {
-            DataDirectory = "/data",
-            WalFileBytes = 1 << 20,
             CheckpointBytes = checkpointBytes,
             WalQueueBytes = walQueueBytes,
             NewestLevel = newestLevel,
         };
-        NodeStorage storage = NodeStorage.Open(options, new NodeId(0), clusterId: null, disk, buffers, TimeProvider.System);
-        ActorSystem system = ActorSystem.Create("test", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
-        ChronikNode node = ChronikNode.Start(system, storage, buffers, TimeProvider.System, "/data", new ChronikNodeOptions
+        NodeFixture fixture = new(new NodeId(0), disk ?? new MemoryDisk(), storage, new ChronikNodeOptions
         {
             Endpoints = [Endpoint],
             Limits = limits ?? new PartitionLimits(),
@@ -64,10 +60,9 @@ internal sealed class NodeFixture : IAsyncDisposable
             ObjectStore = objectStore,
             Settings = new BrokerSettings { HasObjectStore = objectStore is not null },
         });
-        NodeFixture fixture = new(system, disk, storage, buffers, node);
         try
         {
-            await node.Ready.WaitAsync(Eventually.Timeout);
+            await fixture.Node.Ready.WaitAsync(Eventually.Timeout);
         }
         catch
         {
@@ -128,9 +123,16 @@ internal sealed class NodeFixture : IAsyncDisposable
         }
     }
 
+    /// <summary>Ends the actor system, as nodes of a cluster do when a test kills them.</summary>
+    public async Task TerminateAsync()
+    {
+        await Actors.Terminate().WaitAsync(Eventually.Timeout);
+        Storage.Dispose();
+    }
+
     public async ValueTask DisposeAsync()
     {
-        await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).WaitAsync(Eventually.Timeout);
+        await CoordinatedShutdown.Get(Actors).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).WaitAsync(Eventually.Timeout);
         Storage.Dispose();
     }
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Transport;
@@ -17,12 +16,7 @@ namespace Chronik.Broker.Tests.Cluster;
 /// <summary>Complete nodes in one process that form a cluster, each with its own actor system and disk.</summary>
 internal sealed class NodeCluster : IAsyncDisposable
 {
-    private const string Config = """
-        akka.loglevel = WARNING
-        akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
-        """;
-
-    private readonly Dictionary<Address, Running> _running = [];
+    private readonly Dictionary<Address, NodeFixture> _running = [];
     private readonly Dictionary<int, MemoryDisk> _disks = [];
     private readonly Lock _lock = new();
     private int _sequence;
@@ -51,13 +45,13 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         NodeCluster cluster = new() { _balances = balances, _objectStore = objectStore };
         for (int id = 1; id <= count; id++) cluster.Boot(id, count, seeds: count);
-        Running[] all = [.. cluster._running.Values];
+        NodeFixture[] all = [.. cluster._running.Values];
         // Its siblings exist when this actor does.
-        foreach (Running one in all) await one.Node.ActorOfAsync(Props.Create(() => new Idle()), "idle");
-        foreach (Running one in all)
+        foreach (NodeFixture one in all) await one.Node.ActorOfAsync(Props.Create(() => new Idle()), "idle");
+        foreach (NodeFixture one in all)
         {
-            foreach (Running other in all.Where(other => other != one)) one.Bootstrap.Tell(new MemberSeen(other.Address));
-            one.Bootstrap.Tell(new MemberSeen(one.Address));
+            foreach (NodeFixture other in all.Where(other => other != one)) BootstrapOf(one).Tell(new MemberSeen(AddressOf(other)));
+            BootstrapOf(one).Tell(new MemberSeen(AddressOf(one)));
         }
 
         await cluster.RegisteredAsync([.. Enumerable.Range(1, count)]);
@@ -92,11 +86,11 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <summary>Kills the node's process; its disk loses all writes that were not synced.</summary>
     public async Task KillAsync(int id)
     {
-        Running killed = Get(id)!;
-        lock (_lock) _running.Remove(killed.Address);
+        NodeFixture killed = Get(id)!;
+        lock (_lock) _running.Remove(AddressOf(killed));
         _disks[id] = killed.Disk.Crash();
-        foreach (Running other in _running.Values) other.Bootstrap.Tell(new AssociationLost(killed.Address));
-        await killed.StopAsync();
+        foreach (NodeFixture other in _running.Values) BootstrapOf(other).Tell(new AssociationLost(AddressOf(killed)));
+        await killed.TerminateAsync();
     }
 
     /// <summary>Removes a broker as an operator does, and waits until the metadata no longer contains it.</summary>
@@ -225,7 +219,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (Running running in _running.Values) await running.StopAsync();
+        foreach (NodeFixture running in _running.Values) await running.TerminateAsync();
     }
 
     public static NodeId[] Ids(params int[] ids) => [.. ids.Select(id => new NodeId(id))];
@@ -243,9 +237,13 @@ internal sealed class NodeCluster : IAsyncDisposable
         return null;
     }
 
+    private static Address AddressOf(NodeFixture node) => BootstrapWorld.AddressOf(7000 + node.Node.Id.Value);
+
+    private static ActorSelection BootstrapOf(NodeFixture node) => node.Actors.ActorSelection("/user/chronik/forming");
+
     private Guid DirectoryOf(int id) => Get(id)!.Storage.Identity.DirectoryId;
 
-    private Running? Get(int id)
+    private NodeFixture? Get(int id)
     {
         lock (_lock) return _running.GetValueOrDefault(BootstrapWorld.AddressOf(7000 + id));
     }
@@ -253,13 +251,9 @@ internal sealed class NodeCluster : IAsyncDisposable
     private void Boot(int id, int expect, int seeds)
     {
         MemoryDisk disk = _disks.TryGetValue(id, out MemoryDisk? left) ? left : new MemoryDisk();
-        BufferPool buffers = new();
-        StorageOptions storageOptions = new() { DataDirectory = "/data", WalFileBytes = 1 << 20, AwaitsCluster = true };
-        NodeStorage storage = NodeStorage.Open(storageOptions, new NodeId(id), null, disk, buffers, TimeProvider.System);
-        ActorSystem system = ActorSystem.Create(
-            $"node-{id}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
+        StorageOptions storage = NodeFixture.DefaultStorage with { AwaitsCluster = true };
         Address address = BootstrapWorld.AddressOf(7000 + id);
-        ChronikNode node = ChronikNode.Start(system, storage, buffers, TimeProvider.System, "/data", new ChronikNodeOptions
+        NodeFixture node = new(new NodeId(id), disk, storage, new ChronikNodeOptions
         {
             Endpoints = [new BrokerEndpoint("PLAINTEXT", "localhost", 9000 + id)],
             Balances = _balances,
@@ -274,13 +268,13 @@ internal sealed class NodeCluster : IAsyncDisposable
                 FenceAfter = TimeSpan.FromSeconds(1),
             },
         });
-        lock (_lock) _running[address] = new Running(address, disk, storage, buffers, system, node);
+        lock (_lock) _running[address] = node;
     }
 
     private ICanTell Reach(Address address, string path)
     {
         ActorSystem? system;
-        lock (_lock) system = _running.GetValueOrDefault(address)?.System;
+        lock (_lock) system = _running.GetValueOrDefault(address)?.Actors;
         if (system is null) return ActorRefs.Nobody;
         ActorSelection there = system.ActorSelection($"/user/{path}");
         return path.StartsWith("chronik/peers/", StringComparison.Ordinal) ? new CopyingLink(there) : there;
@@ -294,16 +288,4 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     private sealed class Idle : ReceiveActor;
-
-    private sealed record Running(
-        Address Address, MemoryDisk Disk, NodeStorage Storage, BufferPool Buffers, ActorSystem System, ChronikNode Node)
-    {
-        public ActorSelection Bootstrap { get; } = System.ActorSelection("/user/chronik/forming");
-
-        public async Task StopAsync()
-        {
-            await System.Terminate().WaitAsync(Eventually.Timeout);
-            Storage.Dispose();
-        }
-    }
 }
