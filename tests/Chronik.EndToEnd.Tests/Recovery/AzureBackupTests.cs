@@ -20,7 +20,7 @@ public sealed class AzureBackupTests
         Assert.Contains("backup: azure://account/backups/kafka-1/ ", await RunAsync(old, "cluster status"));
         Assert.Contains("Azure.Storage.Blobs.dll", old.MappedFiles);
         old.Kill();
-        Assert.DoesNotContain(server.Key, await old.Log);
+        Assert.DoesNotContain(server.Key, old.Log);
 
         await using BrokerProcess trial = new();
         await RestoreAsync(trial, $"--from {Store}");
@@ -59,7 +59,7 @@ public sealed class AzureBackupTests
             await Assert.ThrowsAnyAsync<Exception>(() => RunAsync(broker, "cluster restore --from azure://account/backups?sig=SECRET"));
         Assert.Contains("Secrets belong in environment variables", refused.Message);
         await broker.SignalAsync("TERM");
-        Assert.DoesNotContain("SECRET", await broker.Log);
+        Assert.DoesNotContain("SECRET", broker.Log);
     }
 
     private static async Task BackUpAsync(BrokerProcess broker)

@@ -1,16 +1,18 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
-/// <summary>The executable as a user starts it. It keeps its ports and its folder across restarts.</summary>
+/// <summary>A single broker with the settings that a user gives it. It keeps its ports and its folder across restarts.</summary>
 internal sealed partial class BrokerProcess : IAsyncDisposable
 {
     private const int Interrupt = 2;
     private const nint DefaultHandler = 0;
 
-    private Process? _process;
+    private readonly ConcurrentQueue<string> _lines = new();
+    private ChronikProcess? _process;
 
     // A shell starts background jobs with SIGINT ignored, and their children inherit that.
     static BrokerProcess()
@@ -37,8 +39,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>The limit of the heap, as in a container; null for none.</summary>
     public long? HeapBytes { get; init; }
 
-    /// <summary>What the last process has logged. Completes when it has ended.</summary>
-    public Task<string> Log { get; private set; } = Task.FromResult("");
+    /// <summary>What the last process has logged. It is complete once the process was killed or has ended after a signal.</summary>
+    public string Log => string.Join('\n', _lines);
 
     /// <summary>The files that the running process has mapped. Process.Modules would miss assemblies without native code.</summary>
     public IEnumerable<string> MappedFiles => System.IO.File.ReadLines($"/proc/{_process!.Id}/maps").Select(line => Path.GetFileName(line));
@@ -46,25 +48,19 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>Starts the process, and returns its ready line.</summary>
     public async Task<string> StartAsync()
     {
-        _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache, HeapBytes);
-        Task<string> errors = _process.StandardError.ReadToEndAsync();
-        using CancellationTokenSource timeout = new(Eventually.Timeout);
-        while (await _process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
-        {
-            if (Ready().IsMatch(line))
-            {
-                Log = JoinAsync(errors, _process.StandardOutput.ReadToEndAsync());
-                return line;
-            }
-        }
-
-        throw new InvalidOperationException($"chronik ended before it was ready: {await errors}");
+        ProcessStartInfo start = ChronikProcess.Command(
+            File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache);
+        if (HeapBytes is not null) start.Environment["DOTNET_GCHeapHardLimit"] = $"{HeapBytes:x}";
+        _lines.Clear();
+        _process?.Dispose();
+        _process = new ChronikProcess(start, _lines.Enqueue);
+        return await _process.OutputLineAsync(Ready()) ?? throw new InvalidOperationException($"chronik ended before it was ready: {Log}");
     }
 
     /// <summary>Runs the executable to its end, for options that it refuses.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
-        using Process process = Launch(Shell.Chronik, arguments, cache: "/dev/null");
+        using Process process = Process.Start(ChronikProcess.Command(Shell.Chronik, arguments, cache: "/dev/null"))!;
         using CancellationTokenSource timeout = new(Eventually.Timeout);
         Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
         Task<string> error = process.StandardError.ReadToEndAsync(timeout.Token);
@@ -80,46 +76,23 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         }
     }
 
-    public void Kill()
-    {
-        _process!.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-        _process = null;
-    }
+    public void Kill() => _process!.Kill();
 
     /// <summary>Sends a signal by its name; returns the exit code, and the time until the end.</summary>
     public async Task<(int ExitCode, TimeSpan Took)> SignalAsync(string signal)
     {
         long start = Stopwatch.GetTimestamp();
-        await Shell.RunAsync("/bin/kill", [$"-{signal}", $"{_process!.Id}"]);
-        using CancellationTokenSource timeout = new(Eventually.Timeout);
-        await _process.WaitForExitAsync(timeout.Token);
-        (int ExitCode, TimeSpan) result = (_process.ExitCode, Stopwatch.GetElapsedTime(start));
-        _process.Dispose();
-        _process = null;
-        return result;
+        await _process!.SignalAsync(signal);
+        int exitCode = await _process.EndedAsync();
+        return (exitCode, Stopwatch.GetElapsedTime(start));
     }
 
     public ValueTask DisposeAsync()
     {
-        if (_process is not null)
-        {
-            Kill();
-        }
-
+        _process?.Kill();
+        _process?.Dispose();
         Directory.Delete(Path.GetDirectoryName(Data)!, recursive: true);
         return ValueTask.CompletedTask;
-    }
-
-    private static async Task<string> JoinAsync(params Task<string>[] parts) => string.Concat(await Task.WhenAll(parts));
-
-    private static Process Launch(string file, IEnumerable<string> arguments, string cache, long? heapBytes = null)
-    {
-        ProcessStartInfo start = new(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment[OperatingSystem.IsWindows() ? "LOCALAPPDATA" : "XDG_CACHE_HOME"] = cache;
-        if (heapBytes is not null) start.Environment["DOTNET_GCHeapHardLimit"] = $"{heapBytes:x}";
-        return Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
     }
 
     [LibraryImport("libc", EntryPoint = "signal")]

@@ -94,7 +94,7 @@ public sealed class TwoTeamsTests : IAsyncLifetime
     private async Task KillAsync()
     {
         await _broker.SignalAsync("KILL");
-        Assert.DoesNotMatch("OutOfMemory|Out of memory| stops: ", await _broker.Log);
+        Assert.DoesNotMatch("OutOfMemory|Out of memory| stops: ", _broker.Log);
     }
 
     private async Task WorkAsBlueAsync()

@@ -1,16 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.Model;
 
 namespace Chronik.EndToEnd.Tests.Clusters.Processes;
 
-/// <summary>
-/// A node: the executable as an operator starts it. It keeps its ports and its folder across restarts. Signals are sent only to the process
-/// that this class has started.
-/// </summary>
+/// <summary>A node with the settings that an operator gives it. It keeps its ports and its folder across restarts.</summary>
 internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Func<IReadOnlyList<string>> clusterArguments)
 {
     /// <summary>The password of the user admin, in clusters with logins.</summary>
@@ -19,8 +15,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     private readonly ConcurrentQueue<string> _lines = new();
-    private Process? _process;
-    private bool _isKilled;
+    private ChronikProcess? _process;
 
     public NodeId Id => id;
 
@@ -41,7 +36,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
 
     public bool IsRunning => _process is { HasExited: false };
 
-    public bool HasEndedUnkilled => _process is { HasExited: true } && !_isKilled;
+    public bool HasEndedUnkilled => _process is { HasExited: true, IsKilled: false };
 
     public int ProcessId => _process!.Id;
 
@@ -67,19 +62,12 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         ];
         if (place.RegistryPort is not null) command.AddRange(["--registry", RegistryAddress]);
         if (place.LoginPort is not null) command.AddRange(["--kafka", $"SASL_PLAINTEXT://{place.Host}:{place.LoginPort}"]);
-        ProcessStartInfo start = new(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true };
+        ProcessStartInfo start = ChronikProcess.Command(command[0], command.Skip(1), cache: folder);
         // Nodes run for seconds only, so no code is worth a second compilation.
         start.Environment["DOTNET_TC_CallCounting"] = "0";
-        start.Environment["XDG_CACHE_HOME"] = folder;
         if (IsOld) start.Environment["CHRONIK_TEST_MAX_LEVEL"] = $"{FeatureLevel.Oldest}";
         _lines.Enqueue("--- started");
-        Process process = Process.Start(start) ?? throw new InvalidOperationException($"{command[0]} did not start");
-        process.OutputDataReceived += Note;
-        process.ErrorDataReceived += Note;
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        _process = process;
-        _isKilled = false;
+        _process = new ChronikProcess(start, _lines.Enqueue);
     }
 
     /// <summary>Waits until the node is ready.</summary>
@@ -89,32 +77,21 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     public Task LiveAsync() => PassesAsync("/health/live", "runs");
 
     /// <summary>Waits until the process ends by itself; returns its exit code.</summary>
-    public async Task<int> EndedAsync()
-    {
-        using CancellationTokenSource timeout = new(Eventually.Timeout);
-        await _process!.WaitForExitAsync(timeout.Token);
-        return _process.ExitCode;
-    }
+    public Task<int> EndedAsync() => _process!.EndedAsync();
 
     /// <summary>SIGKILL.</summary>
-    public void Kill()
-    {
-        if (!IsRunning) return;
-        _isKilled = true;
-        _process!.Kill();
-        _process.WaitForExit();
-    }
+    public void Kill() => _process?.Kill();
 
     /// <summary>SIGSTOP.</summary>
-    public Task PauseAsync() => SignalAsync("STOP");
+    public Task PauseAsync() => _process!.SignalAsync("STOP");
 
     /// <summary>SIGCONT.</summary>
-    public Task ResumeAsync() => SignalAsync("CONT");
+    public Task ResumeAsync() => _process!.SignalAsync("CONT");
 
     /// <summary>Sends SIGTERM, and waits for the end.</summary>
     public async Task<int> StopAsync()
     {
-        await SignalAsync("TERM");
+        await _process!.SignalAsync("TERM");
         return await EndedAsync();
     }
 
@@ -155,14 +132,6 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
             return false;
         }
     }, $"node {id} {what}");
-
-    private Task SignalAsync(string signal) =>
-        Shell.RunAsync("/bin/kill", $"-{signal}", _process!.Id.ToString(CultureInfo.InvariantCulture));
-
-    private void Note(object sender, DataReceivedEventArgs line)
-    {
-        if (line.Data is { } text) _lines.Enqueue(text);
-    }
 }
 
 /// <param name="Host">The node's address.</param>
