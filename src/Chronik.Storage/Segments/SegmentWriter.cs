@@ -11,7 +11,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
 {
     private const int PieceBytes = 1 << 20;
 
-    private readonly byte[] _piece = new byte[PieceBytes];
+    private byte[] _piece = []; // Grows up to PieceBytes. Most compacted segments are much smaller.
     private int _gathered;
     private long _written;
     private Hole? _hole; // Not written yet, because the next removed batch may extend it.
@@ -93,6 +93,8 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
             return;
         }
 
+        int needed = _gathered + batch.Length;
+        if (needed > _piece.Length) Array.Resize(ref _piece, Math.Min(PieceBytes, 4 * needed));
         batch.CopyTo(_piece.AsSpan(_gathered));
         _gathered += batch.Length;
     }
