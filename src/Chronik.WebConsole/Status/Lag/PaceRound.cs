@@ -1,5 +1,4 @@
 using Chronik.Broker;
-using Chronik.Clients;
 using Chronik.Model;
 
 namespace Chronik.WebConsole;
