@@ -113,7 +113,8 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
     {
         if (keys.Find(port, ClientsName) is not { } key) return ClientCertificates.None;
         bool isNumber = char.IsAsciiDigit(key.Text[0]); // Enum.TryParse would accept it.
-        if (!isNumber && Enum.TryParse(key.Text, ignoreCase: true, out ClientCertificates clients)) return clients;
+        bool isKnown = Enum.TryParse(key.Text, ignoreCase: true, out ClientCertificates clients) && Enum.IsDefined(clients);
+        if (isKnown && !isNumber) return clients;
         throw new ChronikStartException($"{key.Full} = {key.Text}: must be none, requested or required");
     }
 }

@@ -83,6 +83,14 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
             ($"{Broker}listener.name.SSL.ssl.truststore.location", "no-such.pem")),
         StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("requested,required")]
+    [InlineData("-1")]
+    public void An_unknown_demand_for_certificates_is_refused(string value) => Assert.Contains(
+        "must be none, requested or required",
+        Refusal([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", value)]),
+        StringComparison.Ordinal);
+
     [Fact]
     public void A_listener_named_HTTP_does_not_lose_its_protocol()
     {
