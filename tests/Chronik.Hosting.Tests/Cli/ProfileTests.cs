@@ -100,6 +100,8 @@ public sealed class ProfileTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         await SucceedAsync($"profile create p -b {Brokers}");
         await File.WriteAllTextAsync(Path.Combine(Profiles, "p.json"), "{");
         Assert.Contains("p.json is damaged", (await RunAsync("topic list")).Errors, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(Profiles, "p.json"), "{\n\"brokers\": \"a:1\",}");
+        Assert.Matches("line 2: .*comma", (await RunAsync("topic list")).Errors);
         await SucceedAsync("profile delete p");
     }
 
