@@ -57,7 +57,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         };
         _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
         Backups = new PartitionBackups(Context, _local);
-        ReplicaCalls calls = new(Context, Backups, new(Context, new()));
+        ReplicaCalls calls = new(Context, Backups, new(Hub, new()));
         if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(Backups, calls, _system);
         Storage.CheckpointWanted += partitionId => _partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender);
         _releaser = _system.ActorOf(Props.Create(() => new Releaser()));
