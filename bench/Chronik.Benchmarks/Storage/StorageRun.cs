@@ -42,7 +42,8 @@ internal static class StorageRun
         started = Stopwatch.GetTimestamp();
         WalLoad many = new(storage, pool, payloadBytes: 100, depth: 1000, groups: 1000);
         many.Once();
-        Console.WriteLine($"1000 groups' first write {Stopwatch.GetElapsedTime(started).TotalMilliseconds,7:F1} ms in {times.Writes} writes");
+        Console.WriteLine(
+            $"1000 groups' first write {Stopwatch.GetElapsedTime(started).TotalMilliseconds,7:F1} ms in {times.Writes} writes");
 
         // The process is not killed here, but leaves the same state: no closing record, and pages in the cache.
         long walBytes = Directory.GetFiles(Path.Combine(directory, "wal")).Sum(f => new FileInfo(f).Length);
