@@ -205,6 +205,7 @@ public sealed class MetricsTests
     internal static ChronikOptions Alone() => ChronikOptions.Load(
         ("chronik.data", "/data"), ("chronik.node-id", "7"), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"),
         ("chronik.http", "127.0.0.1:0"), ("chronik.storage.reserve-bytes", "65 MiB"), ("chronik.gateway.max-request-memory", "1 GiB"),
+        ("chronik.remote.flush-timeout", "100 ms"), // A stop would wait for the missing store.
         ("chronik.remote.store", "/there-is-no-such-folder")); // This node has metrics, too.
 
     private static async Task<string> ScrapeAsync(TestCluster cluster) =>
