@@ -40,3 +40,5 @@ jobs:
       - run: dotnet run -c Release --project src/Chronik.Server -- --check
       # The first tier starts the executable, writes, kills it and reads, and it runs clusters of Chronik.Testing.
       - run: dotnet test -c Release
+      # Long variations of those tests. They need only the SDK, too.
+      - run: dotnet test -c Release --no-build --filter Systems=All

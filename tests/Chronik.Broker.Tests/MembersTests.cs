@@ -28,6 +28,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_waiting_move_can_be_replaced_or_cancelled_and_survives_its_leader()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
@@ -71,6 +73,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task An_order_for_the_balancer_waits_for_the_next_controller()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
@@ -122,6 +126,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_cluster_of_one_node_can_grow_and_lose_its_first_node()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(1);
@@ -168,6 +174,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Removed_brokers_stop_when_they_have_no_vote_on_the_metadata()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
@@ -180,6 +188,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_returning_node_finds_the_cluster_after_all_others_were_replaced()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
@@ -218,6 +228,8 @@ public sealed class MembersTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_metadatas_voters_are_read_from_its_log_at_the_next_start()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(1);

@@ -272,6 +272,8 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Unread_answers_and_large_requests_are_limited_over_all_connections()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(

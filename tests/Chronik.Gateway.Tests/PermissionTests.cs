@@ -58,6 +58,8 @@ public sealed class PermissionTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_client_without_permissions_learns_nothing_and_changes_nothing()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(access: node => new RecordingAccess(node));

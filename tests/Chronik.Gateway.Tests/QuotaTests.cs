@@ -20,6 +20,8 @@ public sealed class QuotaTests
     [InlineData(ApiKey.Produce, 1)]
     [InlineData(ApiKey.Produce, 4)]
     [InlineData(ApiKey.Fetch, 4)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Connections_of_one_user_share_its_bytes_per_second(ApiKey api, int connections)
     {
         const int SecondsBefore = 20; // At the start, clients may use what they have saved.

@@ -34,6 +34,8 @@ public sealed class TieredReadTests : IDisposable
     [InlineData(1, 128)]
     [InlineData(6, 16)] // As 48 partitions with the default.
     [InlineData(24, 16)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_consumer_downloads_little_more_than_it_reads_within_the_memory(int partitions, int cacheMiB)
     {
         const int Count = 20;

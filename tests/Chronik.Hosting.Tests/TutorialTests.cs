@@ -15,6 +15,8 @@ public sealed class TutorialTests
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(1);
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_producer_and_the_consumer_print_what_the_page_says_and_survive_a_killed_node()
     {
         await using ChronikCluster cluster = await ChronikCluster.StartAsync(3);

@@ -109,6 +109,8 @@ public sealed class ChronikHostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_node_releases_its_folder_although_an_actor_does_not_end()
     {
         StringWriter said = new() { NewLine = "\n" };

@@ -93,6 +93,8 @@ public sealed class ClusterHostTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_new_leader_and_a_new_controller_record_the_ISR()
     {
         (string, string) hasty = ("chronik.broker.replica.lag.time.max.ms", "5000");

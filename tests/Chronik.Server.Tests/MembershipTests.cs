@@ -9,6 +9,8 @@ public sealed class MembershipTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_broker_removed_while_it_was_cut_off_stops_when_it_meets_a_member(bool isReplaced)
     {
         StringWriter log = new();
@@ -37,6 +39,8 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_removed_broker_without_a_link_to_the_controller_learns_of_it_from_another_node()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);
@@ -48,6 +52,8 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_broker_removed_while_it_was_down_joins_again_as_an_empty_one()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);
@@ -66,6 +72,8 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Non_seed_nodes_find_each_other_while_another_one_is_away()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(4);

@@ -122,6 +122,8 @@ public sealed class ResourceTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_waiting_node_limits_the_time_and_number_of_client_connections()
     {
         const int Limit = 512;

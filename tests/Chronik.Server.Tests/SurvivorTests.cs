@@ -40,6 +40,8 @@ public sealed class SurvivorTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_single_broker_skips_offsets_with_each_take_over_also_beyond_32_bits()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1);

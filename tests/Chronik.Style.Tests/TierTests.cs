@@ -5,15 +5,17 @@ namespace Chronik.Architecture.Tests;
 /// <summary>The traits that sort tests into the tiers of docs/contributing.md.</summary>
 public sealed partial class TierTests
 {
+    private const string AllSystems = """[Trait("Systems", "All")]""";
+
     private static readonly string[] Files = [.. Repository.Files("tests", "Tests.cs"), .. Repository.Files("samples", "Tests.cs")];
 
     [Fact]
-    public void Every_trait_names_a_later_tier()
+    public void Every_trait_names_a_later_tier_or_all_systems()
     {
         IEnumerable<string> wrong =
             from file in Files
             from trait in AnyTrait().Matches(Repository.Read(file))
-            where !LaterTier().IsMatch(trait.Value)
+            where !LaterTier().IsMatch(trait.Value) && trait.Value.TrimEnd() != AllSystems
             select $"{file}: {trait.Value}";
         Repository.Empty(wrong, "No filter knows these traits:");
     }

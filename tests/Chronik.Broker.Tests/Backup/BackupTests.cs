@@ -28,6 +28,8 @@ public sealed class BackupTests : IDisposable
     [InlineData("records")]
     [InlineData("copy")]
     [InlineData("topic")]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Deleted_objects_stay_until_the_stores_own_clock_has_passed_the_time(string deleted)
     {
         await using NodeFixture node = await StartAsync(_store);

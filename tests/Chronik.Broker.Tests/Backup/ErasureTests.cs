@@ -58,6 +58,8 @@ public sealed class ErasureTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_busy_topic_erases_records_from_before_the_setting()
     {
         await using NodeFixture node = await NodeFixture.StartAsync(checkpointBytes: 1 << 20, objectStore: Options);
@@ -103,6 +105,8 @@ public sealed class ErasureTests : IDisposable
     [InlineData("delete", false)]
     [InlineData("compact", false)]
     [InlineData("delete", true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Only_objects_with_erased_records_are_uploaded_again(string policy, bool losesLists)
     {
         List<long> offsets;

@@ -65,6 +65,8 @@ public sealed class RestorePointTests : IDisposable
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_second_restore_revives_nothing_that_was_cut_and_an_undo_gets_it(bool copiesAgain, bool isLatest)
     {
         DateTimeOffset lostAt = await LoseWithOpenTransactionAsync();

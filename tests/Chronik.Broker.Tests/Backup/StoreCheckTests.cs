@@ -130,6 +130,8 @@ public sealed class StoreCheckTests
     [InlineData(1, 1)]
     [InlineData(1, 0)]
     [InlineData(2, 0)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_broker_with_an_old_folder_leaves_the_newer_records_for_a_restore(int restarts, int startsWithoutStore)
     {
         NodeFixture node = await StartWithAsync(Quick(_store));

@@ -151,6 +151,8 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_objects_do_not_expire_while_they_are_being_restored()
     {
         await using NodeFixture node = await StartAsOwnerAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });

@@ -39,6 +39,8 @@ public sealed class BitRotTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_damaged_leader_transfers_its_leadership_before_it_is_restored()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(nodes: 2, options: Scrubbed);
@@ -53,6 +55,8 @@ public sealed class BitRotTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_damaged_replica_keeps_serving_readable_records_while_another_is_away()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Scrubbed);
@@ -72,6 +76,8 @@ public sealed class BitRotTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_damaged_leader_stays_until_the_follower_has_the_records_from_another_replica()
     {
         ClusterOptions unscrubbed = new() { Limits = new PartitionLimits { ReplicaLagMax = TimeSpan.FromMilliseconds(500) } };
@@ -154,6 +160,8 @@ public sealed class BitRotTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Two_damaged_replicas_are_restored_one_after_the_other()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Scrubbed);

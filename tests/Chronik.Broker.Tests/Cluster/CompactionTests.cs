@@ -65,6 +65,8 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_late_replica_is_restored_from_compacted_logs()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Compacted);

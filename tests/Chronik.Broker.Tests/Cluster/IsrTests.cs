@@ -20,6 +20,8 @@ public sealed class IsrTests
     };
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_short_silence_does_not_shrink_the_ISR()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions
@@ -85,6 +87,8 @@ public sealed class IsrTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_leader_reports_since_when_a_follower_lags()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Steady);

@@ -36,6 +36,8 @@ public sealed class LeaseTests
 
     /// <summary>All other links work: the third node reaches both, and the leader hears the follower that cannot hear the leader.</summary>
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_sleeping_leader_stays_when_one_follower_cannot_hear_it()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions

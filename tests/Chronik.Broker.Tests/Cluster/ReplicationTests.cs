@@ -176,6 +176,8 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task An_append_that_too_few_replicas_hold_is_reported()
     {
         // Time stops when all are in sync, so that no replica is late after that. Slow ticks, so that the leader does not step down before
@@ -291,6 +293,8 @@ public sealed class ReplicationTests
 
     /// <summary>Both followers lose power before they have synced a record. This is the risk of relaxed durability.</summary>
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Unsynced_records_that_a_majority_has_lost_disappear_everywhere()
     {
         // On a busy machine, an election may sync the record before the power fails.

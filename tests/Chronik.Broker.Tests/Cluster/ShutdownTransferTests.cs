@@ -118,6 +118,8 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_stop_waits_for_a_replica_to_be_in_sync_but_not_forever()
     {
         // Slow ticks, so that the leader does not step down if the others answer late on a busy machine.
@@ -194,6 +196,8 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_successor_continues_the_snapshots_of_a_stopping_node()
     {
         await using World world = await World.StartAsync(LongTimeouts, options: Slow);
@@ -230,6 +234,8 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_preferred_replica_leads_again_although_its_node_lags_in_another_partition()
     {
         ClusterOptions hasty = Slow with { Limits = new PartitionLimits { ReplicaLagMax = TimeSpan.FromSeconds(1) } };
@@ -253,6 +259,8 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_damaged_preferred_replica_does_not_lead_again()
     {
         // Several of these ticks fit into the time that a replica may lag.

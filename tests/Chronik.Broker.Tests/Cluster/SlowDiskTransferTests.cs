@@ -17,6 +17,8 @@ public sealed class SlowDiskTransferTests
     private static readonly TimeSpan SyncTime = TimeSpan.FromMilliseconds(150);
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_slow_disk_leads_again_only_when_it_is_well()
     {
         await using ReplicaCluster cluster = await StartAsync(nodes: 3);

@@ -28,6 +28,8 @@ public sealed class SnapshotTransferTests
     private static readonly ClusterOptions Steady = new() { TickInterval = TimeSpan.FromMilliseconds(250) };
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Received_chunks_survive_restarts_of_receiver_and_sender()
     {
         FakeTimeProvider time = new();
@@ -56,6 +58,8 @@ public sealed class SnapshotTransferTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_leader_that_restarted_during_a_snapshot_knows_every_producer(bool isCaughtUpByEntries)
     {
         const int Producers = 3;
@@ -202,6 +206,8 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Several_chunks_are_sent_without_waiting_for_confirmation()
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Steady);

@@ -76,6 +76,8 @@ public sealed class PeerTransportTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_frame_of_100_MiB_arrives_and_so_does_an_envelope()
     {
         (TransportEnd.End from, TransportEnd.End to) = await _one.ConnectAsync(_two);

@@ -54,6 +54,8 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task All_buffers_return_when_the_connection_is_lost_while_batches_are_on_their_way()
     {
         await ReplicateAsync(1);

@@ -29,6 +29,8 @@ public sealed class AzureBackupTests
     }
 
     [LinuxFact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_broker_with_another_store_loads_no_assembly_of_Azure()
     {
         await using BrokerProcess broker = new();
@@ -51,6 +53,8 @@ public sealed class AzureBackupTests
     }
 
     [LinuxFact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_refused_trial_does_not_log_a_pasted_secret()
     {
         await using BrokerProcess broker = new();

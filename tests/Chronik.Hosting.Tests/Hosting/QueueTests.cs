@@ -57,6 +57,8 @@ public sealed class QueueTests(RemoteFixture remote)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_member_of_a_hosted_broker_that_stops_gives_back_only_its_unanswered_record()
     {
         string data = Directory.CreateTempSubdirectory("queue-").FullName;

@@ -95,6 +95,8 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Subscriptions_and_Kafka_clients_share_the_partitions_of_a_group()
     {
         await using Shop shop = await Shop.OpenAsync(_data);
@@ -123,6 +125,8 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Brokers_beside_applications_form_a_cluster()
     {
         using Socket held = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -7,6 +7,8 @@ namespace Chronik.Hosting.Tests;
 public sealed class StreamTests(RemoteFixture remote)
 {
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_source_stops_at_its_limit_and_commits_only_up_to_a_missing_ack()
     {
         Task<long> last;

@@ -9,6 +9,8 @@ public sealed class IndexedQueryTests(JournalFixture shop) : OwnJournal(shop)
     [InlineData("akka.tag")]
     [InlineData("akka.writer")]
     [InlineData("")]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_tag_gives_all_its_pages_whichever_header_is_indexed(string header)
     {
         await StartAsync();

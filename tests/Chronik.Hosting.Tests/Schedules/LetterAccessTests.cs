@@ -85,6 +85,8 @@ public sealed class LetterAccessTests(SecuredFixture broker)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Letters_whose_records_do_not_fit_into_memory_together_are_sent_back_in_order()
     {
         await broker.OutputAsync($"topic create dlq.large large -p 1 {Consent}");

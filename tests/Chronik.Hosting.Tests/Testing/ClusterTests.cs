@@ -6,6 +6,8 @@ namespace Chronik.Testing.Tests;
 public sealed class ClusterTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Acknowledged_records_survive_the_loss_and_return_of_a_node()
     {
         await using ChronikCluster cluster = await ChronikCluster.StartAsync(3, o => o.Log = output.WriteLine);

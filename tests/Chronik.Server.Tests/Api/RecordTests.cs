@@ -15,6 +15,8 @@ public sealed class RecordTests(ConsoleBroker broker)
     private ApiClient Api => broker.Api;
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Searches_that_continue_find_each_record_once_whatever_ends_them()
     {
         await broker.CreateAsync("mixed", partitions: 3);

@@ -37,6 +37,8 @@ public sealed class ResultTests(ConsoleBroker broker)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task An_export_has_all_results_in_full_or_says_that_it_is_incomplete()
     {
         await broker.CreateAsync("exported", partitions: 2);

@@ -140,6 +140,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_command_follows_an_operation_for_as_long_as_it_may()
     {
         (int code, string output, _) = await FollowAsync("cluster", "drain 2 --timeout 0.1");
@@ -200,6 +202,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [InlineData("remove 2", false)]
     [InlineData("restore", false)]
     [InlineData("remove 2", true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task The_status_of_a_starting_node_does_not_mean_done(string command, bool isOlderVersion)
     {
         JsonNode status = JsonNode.Parse(Status)!;

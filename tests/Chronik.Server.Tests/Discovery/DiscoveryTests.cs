@@ -47,6 +47,8 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Unusable_DNS_answers_are_explained()
     {
         using DnsAnswerer dns = new();

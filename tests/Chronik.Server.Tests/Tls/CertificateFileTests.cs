@@ -61,6 +61,8 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData(" CERTIFICATE", " TRUSTED CERTIFICATE", "openssl x509", true)]
     [InlineData(" CERTIFICATE", " PKCS7", "openssl pkcs7", true)]
     [InlineData(" CERTIFICATE", " X509 CRL", "revocation is not checked", true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task A_block_that_cannot_be_used_is_named_and_only_a_damaged_one_stops_a_renewal_or_a_command(
         string part, string damaged, string reason, bool isIntact = false)
     {

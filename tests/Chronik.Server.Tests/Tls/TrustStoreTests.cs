@@ -39,6 +39,8 @@ public sealed class TrustStoreTests : IDisposable
     [InlineData("of an authority that may not sign", false)]
     [InlineData("below a client", false)]
     [InlineData("below too many authorities", false)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public async Task Ports_nodes_and_commands_decide_alike(string certificate, bool isTrusted)
     {
         (TestCertificate[] trusted, TestCertificate[] chain) = Case(certificate);

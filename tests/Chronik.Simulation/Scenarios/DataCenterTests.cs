@@ -46,6 +46,8 @@ public sealed class DataCenterTests
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_leader_stays_when_the_link_between_data_centers_returns(int batchesASecond) => Scenario.Each(5, seed =>
     {
         using Scenario scenario = new(Parameters.Calm(seed) with { FirstFar = 2, FarDelay = 50_000 });

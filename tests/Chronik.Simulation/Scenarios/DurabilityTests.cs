@@ -28,6 +28,8 @@ public sealed class DurabilityTests
         Scenario.Seeds(25, drawn => drawn with { Nodes = 5 });
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void After_a_power_failure_of_all_nodes_any_majority_has_every_acknowledged_record() => Scenario.Each(30, seed =>
     {
         using Scenario scenario = new(Parameters.Calm(seed) with { ProduceEvery = 5_000 });

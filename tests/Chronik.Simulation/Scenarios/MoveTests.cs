@@ -16,6 +16,8 @@ public sealed class MoveTests
     private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void All_replicas_of_a_partition_are_replaced_while_the_network_is_cut_and_nodes_crash() => Scenario.Each(20, seed =>
     {
         using Scenario scenario = new(Faulty(seed, nodes: 6, partitions: 2));
@@ -36,6 +38,8 @@ public sealed class MoveTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_move_can_be_cancelled_at_any_time() => Scenario.Each(20, seed =>
     {
         using Scenario scenario = new(Faulty(seed, nodes: 6, partitions: 1));
@@ -57,6 +61,8 @@ public sealed class MoveTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void The_balancer_empties_a_draining_node_despite_faults() => Scenario.Each(10, seed =>
     {
         using Scenario scenario = new(Faulty(seed, nodes: 5, partitions: 6) with { CommandEvery = 0 });

@@ -12,6 +12,8 @@ public sealed class PlannedStopTests
     private static readonly int[] Groups = [.. Enumerable.Range(0, Partitions + 1)];
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_stopping_node_transfers_all_leaderships_despite_lost_messages() => Scenario.Each(25, seed =>
     {
         const int Victim = 1;
@@ -63,6 +65,8 @@ public sealed class PlannedStopTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_rolling_restart_causes_no_elections() => Scenario.Each(10, seed =>
     {
         using Scenario scenario = new(Load(seed) with { Loss = 0.02 });

@@ -68,6 +68,8 @@ public sealed class QuietTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void Restarting_a_node_with_1000_groups_causes_no_election_storm()
     {
         const int Groups = 1_000;

@@ -26,6 +26,8 @@ public sealed class StormTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void Writes_to_all_partitions_at_once_cause_no_elections()
     {
         using Storm storm = new();
@@ -55,6 +57,8 @@ public sealed class StormTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void When_a_node_returns_its_replicas_catch_up_without_an_election()
     {
         using Storm storm = new();
@@ -71,6 +75,8 @@ public sealed class StormTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void When_a_node_is_suspended_for_3_s_its_partitions_have_one_election_each()
     {
         using Storm storm = new();
@@ -102,6 +108,8 @@ public sealed class StormTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void Nodes_that_pause_again_and_again_wake_their_groups_only_at_first()
     {
         using Storm storm = new();
@@ -126,6 +134,8 @@ public sealed class StormTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void When_a_node_stops_its_partitions_have_one_election_each()
     {
         using Storm storm = new();

@@ -16,6 +16,8 @@ public sealed class NetworkPropertyTests(ITestOutputHelper output)
     [InlineData(5, false)]
     [InlineData(3, true)]
     [InlineData(5, true)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void Random_histories_keep_the_safety_properties(int members, bool withWipes)
     {
         for (int seed = 0; seed < Seeds; seed++)

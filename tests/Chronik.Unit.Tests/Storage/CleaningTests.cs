@@ -10,6 +10,8 @@ public class CleaningTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void Every_key_keeps_its_last_value_in_random_histories(int seed)
     {
         using CompactedLog log = new(seed);
@@ -22,6 +24,8 @@ public class CleaningTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_power_failure_at_any_write_neither_loses_nor_duplicates_records(int seed)
     {
         long operations = Run(seed, long.MaxValue);

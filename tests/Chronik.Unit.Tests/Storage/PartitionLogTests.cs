@@ -335,6 +335,8 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
     public void A_flipped_bit_in_the_index_hides_no_record()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
