@@ -13,6 +13,7 @@ namespace Chronik.Broker.Backup;
 /// scheduler itself never waits for the store or for a replica. It starts jobs, and takes their results.
 /// </summary>
 /// <remarks>
+/// A lane runs its jobs one after the other. A scan visits all partitions, and asks each lane for the job that is due.
 /// <code>
 ///   each partition has a lane:  reconcile, upload, repair, rewrite, note a deletion, write positions, clean; or restore
 ///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, points, old objects
@@ -20,7 +21,7 @@ namespace Chronik.Broker.Backup;
 /// </remarks>
 internal sealed class BackupScheduler
 {
-    private static readonly TimeSpan SilenceReported = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan SilenceBeforeWarning = TimeSpan.FromSeconds(20);
 
     private readonly BackupContext _context;
     private readonly NodeContext _node;
@@ -42,7 +43,7 @@ internal sealed class BackupScheduler
     {
         _context = context;
         _node = context.Node;
-        _jobs = new JobQueue(threads, context.Options.Limits, _node.Time, random, Report);
+        _jobs = new JobQueue(threads, context.Options.Limits, _node.Time, random, HandleFailure);
         _ownership = new OwnershipWatch(context);
         _warnings = new StoreWarnings(context);
         _gate = new DeletionGate(context);
@@ -76,16 +77,18 @@ internal sealed class BackupScheduler
     {
         TimeSpan interval = _context.Options.CheckInterval;
         if (_node.Level < FeatureLevel.RemoteStorage || !_node.Storage.Identity.IsFormed) return interval;
-        bool hasNews = _jobs.Collect();
+        bool hasNodeJobAdvanced = _jobs.Collect();
         bool isScanDue = _scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= interval;
-        if (hasNews || isScanDue || _isScanWanted) Scan();
+        if (hasNodeJobAdvanced || isScanDue || _isScanWanted) Scan();
         if (_ownership.IsConfirmed) _jobs.Dispatch();
         ShowProblem();
         TimeSpan pause = interval - _node.Time.GetElapsedTime(_scannedAt!.Value);
         return pause > TimeSpan.Zero ? pause : TimeSpan.Zero;
     }
 
-    /// <summary>Looks at all partitions. Between two scans, a job that ends makes the scheduler look only at its own.</summary>
+    /// <summary>
+    /// Visits all partitions. Between two scans, a partition is asked for its next job only when its last job has advanced.
+    /// </summary>
     private void Scan()
     {
         _isScanWanted = false;
@@ -123,7 +126,7 @@ internal sealed class BackupScheduler
 
     private void StartNodeJobs(bool isRestoring)
     {
-        // Without other work, only a request shows that the store is back.
+        // A reported problem counts as a need: without other work, only the ownership's request shows that the store is back.
         bool isStoreNeeded = _jobs.HasTransfers || _context.Status.Problem is not null
             || Array.Exists(_storeLanes, lane => lane.State == LaneState.Running || lane.Next() is not null);
         _ownership.Observe(isStoreNeeded, isRestoring);
@@ -132,11 +135,12 @@ internal sealed class BackupScheduler
         foreach (JobLane lane in lanes) _jobs.StartAtOnce(lane);
     }
 
-    private void Report(JobLane lane, Exception failure)
+    private void HandleFailure(JobLane lane, Exception failure)
     {
         if (failure is ObjectStoreException)
         {
-            // One request then tests the store, not one for each partition. A lane that fails again says nothing new about the store.
+            // Jobs now wait for a new confirmation of the ownership. So one request tests the store, not one for each partition. A lane
+            // that fails again says nothing new about the store.
             if (lane.Failures == 1 || lane == _ownership.Lane) _ownership.Invalidate();
         }
         else if (lane.Partition is not { } partition) _context.Logger.Error(failure, "object store: {0}", failure.Message);
@@ -160,11 +164,14 @@ internal sealed class BackupScheduler
         _context.Status.Problem = problem;
     }
 
-    /// <summary>The ownership's requests are small, and begin every second while there is work. So their delay is the store's.</summary>
+    /// <summary>
+    /// Returns a warning if the store hangs. The requests that confirm the ownership are small, and begin in each check interval while
+    /// there is work. So if one takes long, the store is the cause.
+    /// </summary>
     private string? FindSilence()
     {
         JobLane lane = _ownership.Lane;
-        bool isSilent = lane.State == LaneState.Running && _node.Time.GetElapsedTime(lane.Since) >= SilenceReported;
-        return isSilent ? $"{_context.Store.Name} has not answered for more than {SilenceReported.TotalSeconds} s" : null;
+        bool isSilent = lane.State == LaneState.Running && _node.Time.GetElapsedTime(lane.Since) >= SilenceBeforeWarning;
+        return isSilent ? $"{_context.Store.Name} has not answered for more than {SilenceBeforeWarning.TotalSeconds} s" : null;
     }
 }

@@ -26,20 +26,21 @@ internal sealed class BackupVerification(
     /// <summary>Thread-safe.</summary>
     public VerifyAnswer Progress => _progress;
 
-    private TimeSpan LongestLag => (3 * options.UploadInterval) + TimeSpan.FromMinutes(1);
+    private TimeSpan ToleratedLag => (3 * options.UploadInterval) + TimeSpan.FromMinutes(1);
 
     /// <param name="readsRecords">False to compare only the objects' names.</param>
     public VerifyAnswer Run(bool readsRecords)
     {
         try
         {
-            Check(readsRecords);
+            CheckStore(readsRecords);
         }
         catch (ObjectStoreException failure)
         {
             _faults.Add(failure.Message);
         }
 
+        // This request asks about no topic. It tells the leaders of damaged objects, and after a fault makes them check their copies.
         replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);
         IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
         return _progress with
@@ -51,10 +52,14 @@ internal sealed class BackupVerification(
         };
     }
 
+    /// <summary>
+    /// Returns the fault of a partition's copy; null if there is none. <paramref name="before"/> and <paramref name="after"/> are the
+    /// leader's answers from before and after the listing of the store from which the plan was made.
+    /// </summary>
     private string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
     {
         if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
-        if (after.SecondsBehind > LongestLag.TotalSeconds)
+        if (after.SecondsBehind > ToleratedLag.TotalSeconds)
             return $"its copy is {after.SecondsBehind:0} s behind, far more than chronik.remote.upload-interval";
         // The end is from before the listing, and the start from after it, because both advance meanwhile.
         long start = after.LogStart;
@@ -72,7 +77,7 @@ internal sealed class BackupVerification(
             + (from >= after.LocalStart ? "The leader copies them again, unless copying is off." : "No broker has them: put them back.");
     }
 
-    private void Check(bool readsRecords)
+    private void CheckStore(bool readsRecords)
     {
         MetadataImage image = _node.Metadata.Image;
         int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
@@ -91,25 +96,27 @@ internal sealed class BackupVerification(
                 StoredCluster.ReadLatest(_store, owner, cancellation)?.Topics.ToDictionary(topic => topic.Id) ?? [];
             unverified = unverified.FindAll(topic =>
             {
-                List<string> found = Check(topic, described.GetValueOrDefault(topic.Id.Value), planner, readsRecords, tried == Tries - 1);
+                List<string> found =
+                    CheckTopic(topic, described.GetValueOrDefault(topic.Id.Value), planner, readsRecords, isLastTry: tried == Tries - 1);
                 faults.AddRange(found);
                 return found.Count > 0;
             });
         }
 
         _faults.AddRange(faults);
-        HashSet<string> named = [.. faults.Select(fault => fault.Split(':')[0])];
-        _faults.AddRange(uncopied.Where(mark => !named.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
+        // A partition's fault begins with "TOPIC-PARTITION:". An unfinished upload is reported only if the partition has no such fault.
+        HashSet<string> reported = [.. faults.Select(fault => fault.Split(':')[0])];
+        _faults.AddRange(uncopied.Where(mark => !reported.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
         _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
-        DescribePoint(owner, hasNewPoint);
+        CheckRestorePoint(owner, hasNewPoint);
     }
 
-    /// <summary>The time comes from the store, as for a restore.</summary>
-    private void DescribePoint(int owner, bool isNew)
+    /// <summary>Adds a fault if the next restore point is far too late, and reports the time of the store's newest point.</summary>
+    private void CheckRestorePoint(int owner, bool isNew)
     {
         PointNews news = backups.Points.News;
         string? obstacle = isNew ? null : news.Obstacle?.ToString();
-        if (!isNew && news.Overdue > LongestLag)
+        if (!isNew && news.Overdue > ToleratedLag)
             _faults.Add($"the next restore point is {news.Overdue.TotalSeconds:0} s late, far more than chronik.remote.upload-interval");
         _progress = _progress with { HeldBackBy = obstacle, RestorableTo = RestorePoint.ReadLatest(_store, owner, cancellation)?.Time };
     }
@@ -117,7 +124,7 @@ internal sealed class BackupVerification(
     /// <summary>
     /// Returns the faults that may be temporary. Each topic's objects are read once: when it has no such fault, or in the last try.
     /// </summary>
-    private List<string> Check(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
+    private List<string> CheckTopic(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
     {
         if (!_node.Metadata.Image.TopicsById.ContainsKey(topic.Id)) return [];
         if (stored is null || stored.Partitions < topic.Partitions.Length)
@@ -165,11 +172,11 @@ internal sealed class BackupVerification(
         barrier.Await(options.CheckInterval, KeepsWaiting, cancellation);
         _progress = _progress with { Copying = 0 };
         if (barrier.AwaitsMetadata) _faults.Add("no controller answers, so it is unknown which topics the backup must have");
-        return barrier.Open;
+        return barrier.Pending;
 
         bool KeepsWaiting()
         {
-            _progress = _progress with { Copying = barrier.Open.Count };
+            _progress = _progress with { Copying = barrier.Pending.Count };
             return _node.Time.GetElapsedTime(barrier.AdvancedAt) < options.UploadPatience;
         }
     }

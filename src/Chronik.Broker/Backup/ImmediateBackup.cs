@@ -22,11 +22,11 @@ internal sealed class ImmediateBackup(
         string? fault;
         try
         {
-            bool isNew = StoreKeys.LatestOwner(options.Store, cancellation) == 0;
-            if (!isNew) RequireOwner();
+            bool hasNoOwnerYet = StoreKeys.LatestOwner(options.Store, cancellation) == 0;
+            if (!hasNoOwnerYet) RequireOwner();
             _barrier.Await(options.CheckInterval, ShowProgress, cancellation);
             _point.Await(ShowProgress, cancellation);
-            RequireOwner(); // A restore elsewhere ignores the objects that come after it.
+            RequireOwner(); // If another cluster has restored from the store meanwhile, it ignores the objects written since.
             fault = FindFault();
         }
         catch (ObjectStoreException failure)
@@ -50,8 +50,9 @@ internal sealed class ImmediateBackup(
     private BackupAnswer Describe() => new()
     {
         Partitions = _barrier.Count,
-        PartitionsDone = _barrier.Count - _barrier.Open.Count,
-        RecordsLeft = _barrier.Open.Sum(mark => mark.OffsetsLeft % RecoveryGaps.Offsets),
+        PartitionsDone = _barrier.Count - _barrier.Pending.Count,
+        // The remainder leaves out the jumps of earlier restores, whose offsets have no records.
+        RecordsLeft = _barrier.Pending.Sum(mark => mark.OffsetsLeft % RecoveryGaps.Offsets),
         Waiting = _node.ObjectStore?.Status.Problem ?? FindObstacle(),
     };
 

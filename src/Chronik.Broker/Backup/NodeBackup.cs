@@ -9,7 +9,7 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.Backup;
 
 /// <summary>The operators' commands for the backup of a running cluster, on any node. Thread-safe.</summary>
-/// <remarks>Each throws an <see cref="ObjectStoreException"/> if it is refused, or if the store does not answer.</remarks>
+/// <remarks>Each command throws an <see cref="ObjectStoreException"/> if it is refused, or if the store does not answer.</remarks>
 internal sealed class NodeBackup
 {
     private readonly NodeContext _node;
@@ -21,10 +21,11 @@ internal sealed class NodeBackup
         _restore = restore;
         Backups = new PartitionBackups(node, partitions);
         Replicas = new ReplicaCalls(node, Backups, peers);
+        // The store's status gets its values from these functions: the backup's lag, and the controller's report on restore points.
         node.ObjectStore?.Status.Measure = Backups.Measure;
         node.ObjectStore?.Status.Points = () => Backups.Points.News;
-        // A topic that says "false" itself is left out on purpose.
-        node.ObjectStore?.Status.CountUncopied = () => Uncopied.Count(
+        // A topic that sets remote.storage.enable=false itself is uncopied on purpose, so it is not counted.
+        node.ObjectStore?.Status.CountUncopied = () => UncopiedTopics.Count(
             topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
     }
 
@@ -32,10 +33,10 @@ internal sealed class NodeBackup
 
     public IReplicaCalls Replicas { get; }
 
-    /// <summary>For the partitions that this node leads; null without a store.</summary>
+    /// <summary>The backup's status for the partitions that this node leads; null without a store.</summary>
     public BackupStatus? Status => _node.ObjectStore?.Describe();
 
-    private IEnumerable<TopicImage> Uncopied => RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
+    private IEnumerable<TopicImage> UncopiedTopics => RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
 
     public static RestoredTopicAnswer Describe(RestoredTopic topic)
     {
@@ -52,7 +53,10 @@ internal sealed class NodeBackup
         if (image.Level < level) throw new ObjectStoreException($"{purpose} needs {FeatureLevel.HowToReach(level, image.Level)}");
     }
 
-    /// <summary>Returns the cluster's number among the store's owners. It only reads.</summary>
+    /// <summary>
+    /// Throws unless the cluster is the store's current owner. The clusters that have owned a store are numbered; returns this cluster's
+    /// number. Writes nothing to the store.
+    /// </summary>
     public static int RequireOwner(IObjectStore store, string clusterId, CancellationToken cancellation)
     {
         int latest = StoreKeys.LatestOwner(store, cancellation);
@@ -61,12 +65,12 @@ internal sealed class NodeBackup
     }
 
     /// <summary>The status of the cluster, from those of its nodes.</summary>
-    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, _node.Metadata.Image, Uncopied);
+    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, _node.Metadata.Image, UncopiedTopics);
 
-    /// <summary>Returns the result, and a function for the progress until then.</summary>
+    /// <summary>Starts to verify the backup. Returns the result, and a function for the progress until then.</summary>
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
     {
-        BackupVerification verification = new(Backups, Replicas, OptionsFor("To verify the backup"), cancellation);
+        BackupVerification verification = new(Backups, Replicas, RequireStore("To verify the backup"), cancellation);
         Task<VerifyAnswer> result = OnOwnThread(() => verification.Run(readsRecords));
         return (result, () => verification.Progress with { Problem = _node.ObjectStore!.Status.Problem });
     }
@@ -74,7 +78,7 @@ internal sealed class NodeBackup
     /// <summary>Copies all that is acknowledged now. Returns the result, and a function for the progress until then.</summary>
     public (Task<BackupAnswer> Result, Func<BackupAnswer> Progress) BackUp(CancellationToken cancellation)
     {
-        ImmediateBackup backup = new(Backups, Replicas, OptionsFor("A backup on demand", FeatureLevel.Verifiable), cancellation);
+        ImmediateBackup backup = new(Backups, Replicas, RequireStore("A backup on demand", FeatureLevel.Verifiable), cancellation);
         return (OnOwnThread(backup.Run), () => backup.Progress);
     }
 
@@ -84,12 +88,12 @@ internal sealed class NodeBackup
     public Task<string?> FlushNodeAsync(TimeSpan timeout, bool needsPoint) =>
         FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout, needsPoint);
 
-    /// <summary>Before their deletion: copies the last records of topics, so that an undo has them.</summary>
+    /// <summary>Copies the last records of topics that are about to be deleted, so that 'topic restore' can bring them back.</summary>
     /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
     public Task<string?> FlushTopicsAsync(IEnumerable<TopicReference> topics, TimeSpan timeout)
     {
         MetadataImage image = _node.Metadata.Image;
-        if (image.Level < FeatureLevel.Recoverable) return Task.FromResult<string?>(null); // It has no undo.
+        if (image.Level < FeatureLevel.Recoverable) return Task.FromResult<string?>(null); // This level has no 'topic restore'.
         HashSet<TopicId> ids = [.. topics.Select(IdOf)];
         return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout, needsPoint: false);
 
@@ -100,9 +104,10 @@ internal sealed class NodeBackup
         }
     }
 
+    /// <summary>Lists the topics that 'topic restore' can bring back from the store.</summary>
     /// <param name="name">Null for all topics.</param>
     public Task<List<KeptTopicAnswer>> ListAsync(string? name, CancellationToken cancellation) =>
-        OnOwnThread(() => Topics(cancellation).List(name));
+        OnOwnThread(() => CreateTopicRestore(cancellation).List(name));
 
     /// <summary>Completes when the new topic exists; its records follow.</summary>
     public async Task<RestoreAnswer> RestoreAsync(TopicRestoreRequest request, CancellationToken cancellation)
@@ -116,7 +121,7 @@ internal sealed class NodeBackup
         {
             try
             {
-                return Topics(cancellation).Plan(request, notes);
+                return CreateTopicRestore(cancellation).Plan(request, notes);
             }
             catch (InvalidDataException damage)
             {
@@ -128,27 +133,34 @@ internal sealed class NodeBackup
     private static Task<T> OnOwnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>
+    /// Waits until the store has all that the barrier asks for, and then for a restore point if one is needed. Returns a text for the log
+    /// that says what is missing; null if there is nothing to report.
+    /// </summary>
     private async Task<string?> FlushAsync(BackupBarrier barrier, TimeSpan timeout, bool needsPoint)
     {
         if (_node.ObjectStore is not { } store || timeout <= TimeSpan.Zero || !store.Status.IsOwner) return null;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_node.Workers.Stopping);
         limit.CancelAfter(timeout);
-        PointWait point = new(Backups, Replicas, store.Options);
+        PointWait pointWait = new(Backups, Replicas, store.Options);
         try
         {
             await OnOwnThread(() => barrier.Await(store.Options.CheckInterval, () => store.Status.IsOwner, limit.Token))
                 .ConfigureAwait(false);
-            List<TopicPartition> left = [.. barrier.Leaderless.Where(HasBacklog).Select(mark => mark.Name)];
-            if (left.Count > 0) return $"partitions with uncopied records have no leader. They are {left.Count}, such as {left[0]}";
+            List<TopicPartition> leaderless = [.. barrier.Leaderless.Where(HasBacklog).Select(mark => mark.Name)];
+            if (leaderless.Count > 0)
+                return $"partitions with uncopied records have no leader. They are {leaderless.Count}, such as {leaderless[0]}";
+            // Only the controller, which leads the metadata's log, can publish a restore point.
             bool hasController = !barrier.Leaderless.Exists(mark => mark.Id == PartitionId.Metadata);
             if (!needsPoint || !hasController || !store.Status.IsOwner) return null;
-            return await OnOwnThread(() => point.AwaitWhileAdvancing(limit.Token)).ConfigureAwait(false) ? null : point.Obstacle;
+            return await OnOwnThread(() => pointWait.AwaitWhileAdvancing(limit.Token)).ConfigureAwait(false) ? null : pointWait.Obstacle;
         }
         catch (OperationCanceledException)
         {
-            if (barrier.Open.FirstOrDefault() is not { } first) return needsPoint ? point.Obstacle : null;
+            if (barrier.Pending.FirstOrDefault() is not { } first) return needsPoint ? pointWait.Obstacle : null;
+            int pendingCount = barrier.Pending.Count;
             string seconds = store.Options.FlushTimeout.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
-            return $"the time for copying has run out (chronik.remote.flush-timeout: {seconds} s). Partitions left: {barrier.Open.Count}, "
+            return $"the time for copying has run out (chronik.remote.flush-timeout: {seconds} s). Partitions left: {pendingCount}, "
                 + $"such as {first.Name}: {store.Status.Problem ?? first.Obstacle}";
         }
     }
@@ -156,13 +168,16 @@ internal sealed class NodeBackup
     private bool HasBacklog(BarrierMark mark) => Backups.Partitions.Find(mark.Id)?.Published is { Config.IsCopied: true } view
         && PartitionBackup.UncopiedFrom(view) < view.HighWatermark;
 
-    private TopicRestore Topics(CancellationToken cancellation)
+    private TopicRestore CreateTopicRestore(CancellationToken cancellation)
     {
-        ObjectStoreOptions options = OptionsFor("To restore a topic");
+        ObjectStoreOptions options = RequireStore("To restore a topic");
         return new(Backups, Replicas, options, RequireOwner(options.Store, _node.Metadata.Image.ClusterId, cancellation), cancellation);
     }
 
-    private ObjectStoreOptions OptionsFor(string purpose, int level = FeatureLevel.Recoverable)
+    /// <summary>
+    /// Returns the store's options. Throws if the node has no store, or if the cluster's level is too low for the purpose.
+    /// </summary>
+    private ObjectStoreOptions RequireStore(string purpose, int level = FeatureLevel.Recoverable)
     {
         if (_node.ObjectStore is not { } store) throw new ObjectStoreException(ClusterRestore.NoStore);
         RequireLevel(_node.Metadata.Image, purpose, level);

@@ -1,14 +1,19 @@
 namespace Chronik.Broker.Backup;
 
 /// <summary>Confirms that this cluster still owns the store: before work begins, and once in each check interval while it lasts.</summary>
+/// <remarks>
+/// It also starts the periodic "check": it tests that the owner's object is still in the store, and advances
+/// <see cref="BackupContext.CheckedSince"/>, so that all leaders compare their copies with the store again. After a take-over,
+/// <see cref="StoreSuccession"/> tries to make this cluster the owner.
+/// </remarks>
 internal sealed class OwnershipWatch
 {
-    private static readonly TimeSpan ForeignPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ForeignStorePause = TimeSpan.FromMinutes(1);
 
     private readonly BackupContext _context;
     private readonly TimeProvider _time;
     private readonly StoreSuccession _succession;
-    private long? _askedAt; // When the store last answered; null if the answer no longer counts.
+    private long? _answeredAt; // When the store last answered; null if the answer no longer counts.
     private bool _isOwner;
     private bool _isStoreNeeded;
     private bool _isRestoring;
@@ -29,12 +34,12 @@ internal sealed class OwnershipWatch
     /// <summary>Why this cluster copies nothing; null unless the store belongs to another one.</summary>
     public string? Problem { get; private set; }
 
-    private TimeSpan Age => _askedAt is { } at ? _time.GetElapsedTime(at) : TimeSpan.MaxValue;
+    private TimeSpan AnswerAge => _answeredAt is { } at ? _time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
     /// <summary>A confirmation lasts while the next one is under way, so a slow store does not pause the work.</summary>
     public void ExpireIfOld()
     {
-        if (Lane.State != LaneState.Running && Age > 3 * _context.Options.CheckInterval) _isOwner = false;
+        if (Lane.State != LaneState.Running && AnswerAge > 3 * _context.Options.CheckInterval) _isOwner = false;
     }
 
     /// <summary>Call it in each scan, before the lane is asked.</summary>
@@ -50,7 +55,7 @@ internal sealed class OwnershipWatch
     public void Invalidate()
     {
         _isOwner = false;
-        if (Problem is null) _askedAt = null;
+        if (Problem is null) _answeredAt = null;
     }
 
     private Job? Next()
@@ -58,12 +63,12 @@ internal sealed class OwnershipWatch
         long checkedSince = _context.CheckedSince;
         bool isCheckDue = checkedSince < _context.Backups.CheckWantedAt
             || _time.GetElapsedTime(checkedSince) >= _context.Options.ComparisonInterval;
-        // A restore or a take-over makes this cluster the owner, so these do not wait.
+        // Another cluster's store is asked seldom, unless a restore or a take-over is about to make this cluster the owner.
         bool isForeign = Problem is not null && !_isRestoring && !_succession.IsPossible;
-        bool isDue = _isStoreNeeded && Age >= (isForeign ? ForeignPause : _context.Options.CheckInterval);
+        bool isDue = _isStoreNeeded && AnswerAge >= (isForeign ? ForeignStorePause : _context.Options.CheckInterval);
         if (!isCheckDue && !isDue) return null;
         long began = _time.GetTimestamp();
-        return new Job(cancellation => Confirm(isCheckDue, cancellation)) { Succeeded = () => Note(isCheckDue ? began : null) };
+        return new Job(cancellation => Confirm(isCheckDue, cancellation)) { Succeeded = () => TakeResult(isCheckDue ? began : null) };
     }
 
     private bool Confirm(bool isCheck, CancellationToken cancellation)
@@ -74,9 +79,9 @@ internal sealed class OwnershipWatch
         return true;
     }
 
-    private void Note(long? checkedAt)
+    private void TakeResult(long? checkedAt)
     {
-        _askedAt = _time.GetTimestamp();
+        _answeredAt = _time.GetTimestamp();
         _isOwner = _context.Ownership.IsOwner;
         _context.Status.Owned(_isOwner);
         string watching = $"watching whether the old cluster still uses {_context.Store.Name}";

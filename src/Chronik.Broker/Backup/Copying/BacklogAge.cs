@@ -14,12 +14,12 @@ internal sealed class BacklogAge(long firstLook)
     private long _lookedAt = firstLook;
 
     /// <summary>Takes a sample. Returns the arrival time of the oldest uncopied record, or the present time if there is none.</summary>
-    /// <param name="copiedTo">The store has the records before it.</param>
+    /// <param name="copiedTo">The store has the records before this offset.</param>
     /// <param name="end">The log's high watermark.</param>
     public long Look(KafkaOffset copiedTo, KafkaOffset end, long now)
     {
-        _marks.RemoveAll(mark => mark.Before <= copiedTo);
-        bool hasNewRecords = end > copiedTo && (_marks.Count == 0 || end > _marks[^1].Before);
+        _marks.RemoveAll(mark => mark.End <= copiedTo);
+        bool hasNewRecords = end > copiedTo && (_marks.Count == 0 || end > _marks[^1].End);
         if (hasNewRecords) _marks.Add(new Mark(end, _lookedAt));
         if (_marks.Count > MarksMax) JoinClosest();
         _lookedAt = now;
@@ -29,11 +29,12 @@ internal sealed class BacklogAge(long firstLook)
     /// <summary>Joins the two neighbours that span the shortest time, so that the marks stay evenly spread.</summary>
     private void JoinClosest()
     {
+        // Joined, the marks i and i + 1 span the time until mark i + 2 begins. So the newest mark is never joined.
         int first = Enumerable.Range(0, _marks.Count - 2).MinBy(i => _marks[i + 2].Since - _marks[i].Since);
-        _marks[first] = _marks[first] with { Before = _marks[first + 1].Before };
+        _marks[first] = _marks[first] with { End = _marks[first + 1].End };
         _marks.RemoveAt(first + 1);
     }
 
-    /// <summary>The records from the previous mark up to the offset Before arrived after the timestamp Since.</summary>
-    private readonly record struct Mark(KafkaOffset Before, long Since);
+    /// <summary>The records from the previous mark up to the offset End arrived after the timestamp Since.</summary>
+    private readonly record struct Mark(KafkaOffset End, long Since);
 }

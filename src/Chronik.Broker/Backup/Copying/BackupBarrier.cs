@@ -26,13 +26,15 @@ internal enum BarrierScope
 /// Waits until the store has all that was written before the barrier was created. It notes where each partition ends when its leader first
 /// answers, and then polls the partitions that are not copied that far. One thread at a time may poll it.
 /// </summary>
+/// <remarks>Each partition has a mark, which holds the offset to wait for. The first successful poll creates the marks.</remarks>
 internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replicas, BarrierScope scope)
 {
-    private const int PollsToDouble = 8; // A pause is this part of the time waited so far.
+    private const int PauseDivisor = 8; // The pause between two polls is 1/8 of the time waited so far.
+    private const int ShortestPausesInInterval = 50;
 
     private readonly NodeContext _node = local.Node;
     private readonly long _began = local.Node.Time.GetTimestamp();
-    private readonly Dictionary<PartitionId, BarrierMark> _open = [];
+    private readonly Dictionary<PartitionId, BarrierMark> _pending = [];
     private readonly Dictionary<PartitionId, BarrierMark> _all = [];
     private long? _metadataEnd;
     private long? _polledAt;
@@ -44,7 +46,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// <summary>If not null, the barrier waits only for these partitions, up to these offsets.</summary>
     public IReadOnlyDictionary<PartitionId, long>? Ends { get; init; }
 
-    /// <summary>False to wait for the uploads that come by themselves.</summary>
+    /// <summary>True to make the leaders upload at once; false to wait for their regular uploads.</summary>
     public bool Hurries { get; init; } = true;
 
     /// <summary>True if records were deleted before the store got them.</summary>
@@ -54,11 +56,11 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     public int Count => _all.Count;
 
     /// <summary>The partitions that the barrier still waits for.</summary>
-    public IReadOnlyCollection<BarrierMark> Open => _open.Values;
+    public IReadOnlyCollection<BarrierMark> Pending => _pending.Values;
 
-    /// <summary>The one of them that is most likely to hold up the others.</summary>
+    /// <summary>The pending partition that is most likely to hold up the others.</summary>
     public BarrierMark? Slowest =>
-        Open.FirstOrDefault(mark => !mark.HasLeader) ?? Open.FirstOrDefault(mark => mark.OffsetsLeft > 0) ?? Open.FirstOrDefault();
+        Pending.FirstOrDefault(mark => !mark.HasLeader) ?? Pending.FirstOrDefault(mark => mark.OffsetsLeft > 0) ?? Pending.FirstOrDefault();
 
     /// <summary>The partitions that a stop does not wait for, because no leader has answered.</summary>
     public List<BarrierMark> Leaderless { get; } = [];
@@ -72,7 +74,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// <summary>The last timestamp at which a partition came closer to its end.</summary>
     public long AdvancedAt { get; private set; } = local.Node.Time.GetTimestamp();
 
-    private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
+    private bool IncludesPositionsAndMetadata => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
 
     public CopyDescribed? LastAnswerOf(PartitionId id) => _all.GetValueOrDefault(id)?.Last;
 
@@ -80,29 +82,32 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
         _polledAt is not { } at || _node.Time.GetElapsedTime(at) >= PauseWithin(shortest, longest);
 
-    /// <summary>Asks the leaders. A topic no longer counts once it is deleted or no longer copied.</summary>
+    /// <summary>
+    /// Polls the leaders and updates the marks. True if no partition is pending any more. The barrier stops waiting for a topic's records
+    /// once the topic is deleted or no longer copied.
+    /// </summary>
     public bool IsReached(CancellationToken cancellation)
     {
         _polledAt = _node.Time.GetTimestamp();
-        if (!_hasMarks && !TryMark(cancellation)) return false;
-        DropEnded(_node.Metadata.Image);
-        if (_open.Count == 0) return true;
+        if (!_hasMarks && !TryCreateMarks(cancellation)) return false;
+        DropDeletedAndUncopied(_node.Metadata.Image);
+        if (_pending.Count == 0) return true;
         TimeSpan waited = _node.Time.GetElapsedTime(_began);
-        foreach (BarrierMark mark in _open.Values) mark.HasLeader = false;
-        foreach (CopyDescribed copy in Ask(RequestForOpen(), cancellation)) Note(copy, waited);
+        foreach (BarrierMark mark in _pending.Values) mark.HasLeader = false;
+        foreach (CopyDescribed copy in Ask(RequestForPending(), cancellation)) TakeAnswer(copy, waited);
         if (scope == BarrierScope.BeforeStop) DropLeaderless();
-        return _open.Count == 0;
+        return _pending.Count == 0;
     }
 
     /// <summary>Polls until the barrier is reached. False if the caller gives up.</summary>
     /// <param name="interval">The longest pause between two polls.</param>
-    /// <param name="keepsWaiting">Called after each poll that has failed.</param>
+    /// <param name="keepsWaiting">Called after each poll that has not reached the barrier. Returns false to give up.</param>
     public bool Await(TimeSpan interval, Func<bool> keepsWaiting, CancellationToken cancellation)
     {
         while (!IsReached(cancellation))
         {
             if (!keepsWaiting()) return false;
-            replicas.Pause(PauseWithin(interval / 50, interval), cancellation);
+            replicas.Pause(PauseWithin(interval / ShortestPausesInInterval, interval), cancellation);
         }
 
         return true;
@@ -110,16 +115,16 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
 
     private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest)
     {
-        long ticks = _node.Time.GetElapsedTime(_began).Ticks / PollsToDouble;
+        long ticks = _node.Time.GetElapsedTime(_began).Ticks / PauseDivisor;
         return TimeSpan.FromTicks(Math.Clamp(ticks, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
     }
 
-    /// <summary>Below level 6, peers may not know the request.</summary>
+    /// <summary>Below level 6, peers may not know the request, so only this node answers.</summary>
     private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
         _node.Level < FeatureLevel.Recoverable ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
 
-    /// <summary>Lists the partitions. False while this node may not know of all topics.</summary>
-    private bool TryMark(CancellationToken cancellation)
+    /// <summary>Creates a mark for each partition. False while this node may not know of all topics.</summary>
+    private bool TryCreateMarks(CancellationToken cancellation)
     {
         bool asksController = Topics is null && scope != BarrierScope.BeforeStop && _node.Level >= FeatureLevel.Verifiable;
         if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
@@ -129,28 +134,28 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             if (Topics is not null && !Topics.Contains(topic.Id)) continue;
-            if (!IncludesState && !IsCopied(image, topic)) continue;
-            for (int i = 0; i < topic.Partitions.Length; i++) Mark(new PartitionId(topic.Id, i), topic.Name);
+            if (!IncludesPositionsAndMetadata && !IsCopied(image, topic)) continue;
+            for (int i = 0; i < topic.Partitions.Length; i++) AddMark(new PartitionId(topic.Id, i), topic.Name);
         }
 
-        if (IncludesState) Mark(PartitionId.Metadata, TopicNames.ClusterMetadata);
+        if (IncludesPositionsAndMetadata) AddMark(PartitionId.Metadata, TopicNames.ClusterMetadata);
         _hasMarks = true;
         return true;
 
-        void Mark(PartitionId id, string topic)
+        void AddMark(PartitionId id, string topic)
         {
             if (scope == BarrierScope.BeforeStop && local.Partitions.Find(id) is null) return;
             if (Ends is not null && !Ends.ContainsKey(id)) return;
             _all[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope, Ends?[id]);
-            _open[id] = _all[id];
+            _pending[id] = _all[id];
         }
     }
 
     private bool IsCopied(MetadataImage image, TopicImage topic) => RemoteConfigs.IsCopied(image, topic, _node.Self, _node.Settings);
 
-    private void DropEnded(MetadataImage image)
+    private void DropDeletedAndUncopied(MetadataImage image)
     {
-        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic).ToList())
+        foreach (IGrouping<TopicId, BarrierMark> marks in _pending.Values.GroupBy(mark => mark.Id.Topic).ToList())
         {
             if (marks.Key == TopicId.ClusterMetadata) continue;
             TopicImage? topic = image.TopicsById.GetValueOrDefault(marks.Key);
@@ -159,22 +164,22 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
             foreach (BarrierMark mark in marks)
             {
                 mark.NeedsRecords = needsRecords;
-                if (topic is null || !(needsRecords || IncludesState)) _open.Remove(mark.Id);
+                if (topic is null || !(needsRecords || IncludesPositionsAndMetadata)) _pending.Remove(mark.Id);
             }
         }
     }
 
     private void DropLeaderless()
     {
-        List<BarrierMark> dropped = [.. _open.Values.Where(mark => !mark.HasLeader)];
-        foreach (BarrierMark mark in dropped) _open.Remove(mark.Id);
+        List<BarrierMark> dropped = [.. _pending.Values.Where(mark => !mark.HasLeader)];
+        foreach (BarrierMark mark in dropped) _pending.Remove(mark.Id);
         Leaderless.AddRange(dropped);
     }
 
-    private DescribeCopies RequestForOpen()
+    private DescribeCopies RequestForPending()
     {
         Dictionary<Guid, long[]> ends = [];
-        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic))
+        foreach (IGrouping<TopicId, BarrierMark> marks in _pending.Values.GroupBy(mark => mark.Id.Topic))
         {
             int partitions = _node.Metadata.Image.TopicsById.GetValueOrDefault(marks.Key)?.Partitions.Length ?? 0;
             long[] wanted = new long[Math.Max(partitions, marks.Max(mark => mark.Id.Partition) + 1)];
@@ -183,22 +188,29 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
             ends[marks.Key.Value] = wanted;
         }
 
-        return new DescribeCopies([.. ends.Keys]) { Hurries = Hurries, Flushes = IncludesState, Ends = ends, IncludesRestoring = true };
+        return new DescribeCopies([.. ends.Keys])
+        {
+            Hurries = Hurries,
+            Flushes = IncludesPositionsAndMetadata,
+            Ends = ends,
+            IncludesRestoring = true,
+        };
     }
 
-    private void Note(CopyDescribed copy, TimeSpan waited)
+    private void TakeAnswer(CopyDescribed copy, TimeSpan waited)
     {
-        if (!_open.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
+        if (!_pending.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
         if (copy.IsRestoring && mark.WantedEnd is not null) return; // Another leader has served the partition, so this answer is old.
         if (mark.Last is { IsRestoring: false } last)
         {
+            // The log's start has passed records that were wanted, and not yet copied at the previous answer.
             HasMissedRecords |= copy.LogStart > last.CopiedTo && last.CopiedTo < mark.WantedEnd;
             if (copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
         }
 
-        mark.Note(copy, waited);
+        mark.TakeAnswer(copy, waited);
         if (mark.Obstacle is not null) return;
-        _open.Remove(mark.Id);
+        _pending.Remove(mark.Id);
         LostObjects += copy.LostObjects ?? 0;
         AdvancedAt = _node.Time.GetTimestamp();
     }

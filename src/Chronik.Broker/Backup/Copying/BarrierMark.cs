@@ -2,12 +2,15 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>One partition of a <see cref="BackupBarrier"/>. It is done when the store has the state of its leader's first answer.</summary>
-/// <param name="wantedEnd">If not null, it counts in place of the end in that answer.</param>
+/// <summary>
+/// Tracks one partition for a <see cref="BackupBarrier"/>, which polls the partition's leader. The leader's first answer sets the goal: the
+/// log's end and start at that time. Later answers show how much of that state the object store has.
+/// </summary>
+/// <param name="wantedEnd">The offset to wait for; null to take the log's end from the first answer.</param>
 internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierScope scope, long? wantedEnd)
 {
-    private CopyDescribed? _first;
-    private bool _hasPositions;
+    private CopyDescribed? _firstAnswer;
+    private bool _arePositionsStored;
 
     public PartitionId Id => id;
 
@@ -22,10 +25,10 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     /// <summary>The latest answer; null before the first.</summary>
     public CopyDescribed? Last { get; private set; }
 
-    /// <summary>The store must have the records before it; null until a leader has answered.</summary>
+    /// <summary>The store must have the records before this offset; null until a leader has answered.</summary>
     public long? WantedEnd { get; private set; } = wantedEnd;
 
-    /// <summary>The offsets that the store still lacks.</summary>
+    /// <summary>The number of offsets that the store still lacks.</summary>
     public long OffsetsLeft
     {
         get
@@ -48,27 +51,28 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
             if (lacksRecords && last.CopiedTo >= last.StableEnd) return $"a transaction is open since offset {last.StableEnd}";
             if (lacksRecords) return $"the store lacks its offsets {last.CopiedTo} to {WantedEnd - 1}";
             if (scope is BarrierScope.Records or BarrierScope.StableRecords) return null;
-            if (!_hasPositions) return "the store lacks the positions of its share groups or its schedule";
+            if (!_arePositionsStored) return "the store lacks the positions of its share groups or its schedule";
             if (scope != BarrierScope.Everything) return null;
-            bool isDeletionStored = last.StoredStart >= _first!.LogStart;
+            bool isDeletionStored = last.StoredStart >= _firstAnswer!.LogStart;
             return isDeletionStored ? null : "its last deletion waits until the store has all earlier records";
         }
     }
 
-    /// <param name="waited">The barrier's age when the question was sent. Positions that are younger have all changes before it.</param>
-    public void Note(CopyDescribed copy, TimeSpan waited)
+    /// <param name="barrierAge">The barrier's age when the poll was sent.</param>
+    public void TakeAnswer(CopyDescribed copy, TimeSpan barrierAge)
     {
         if (!copy.IsRestoring)
         {
-            _first ??= copy;
+            _firstAnswer ??= copy;
             bool wantsOnlyStable = scope is BarrierScope.StableRecords or BarrierScope.BeforeStop;
-            long end = wantsOnlyStable && _first.StableEnd is { } stableEnd ? stableEnd : _first.End;
+            long end = wantsOnlyStable && _firstAnswer.StableEnd is { } stableEnd ? stableEnd : _firstAnswer.End;
             WantedEnd = Math.Min(WantedEnd ?? end, copy.End); // With relaxed durability, a log may come back shorter.
         }
 
         Last = copy;
         HasLeader = true;
-        bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // It says nothing of positions.
-        _hasPositions |= copy.PositionsAge <= waited.TotalSeconds || (isOlderNode && scope == BarrierScope.BeforeStop);
+        bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // A node before level 7 does not report positions.
+        // Stored positions that are younger than the barrier include every change from before the barrier was created.
+        _arePositionsStored |= copy.PositionsAge <= barrierAge.TotalSeconds || (isOlderNode && scope == BarrierScope.BeforeStop);
     }
 }

@@ -12,14 +12,14 @@ internal sealed record WrittenDescription(string Key, byte[] Bytes, IReadOnlyLis
 /// Describes the cluster's topics and settings in the object store. The controller writes a new description after each change. The
 /// object's name begins with the metadata's offset. The calls block.
 /// </summary>
-/// <param name="epoch">The controller's.</param>
+/// <param name="epoch">The controller's epoch.</param>
 internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoch)
 {
-    private const long ProducerIdsApart = 1_000_000; // Rounds the next producer id up, so that new ids rarely need a new description.
+    private const long ProducerIdStep = 1_000_000; // Rounds the next producer id up, so that new ids rarely need a new description.
 
     private readonly IObjectStore _store = context.Store;
     private WrittenDescription? _last;
-    private long _count;
+    private long _writeCount;
 
     /// <summary>False while the restored topics are not in the metadata yet.</summary>
     public bool IsPossible(MetadataImage image)
@@ -35,7 +35,7 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     /// <param name="end">The end of the log from which the image was built.</param>
     /// <param name="released">The deleted topics that the <see cref="DeletionGate"/> has let through.</param>
     /// <param name="isCheck">True to test that the last object is still there, and intact.</param>
-    /// <returns>Null if another description has taken the name. The next offset then gets this one.</returns>
+    /// <returns>Null if the store has another description under the same name. A later call then writes under a new name.</returns>
     public WrittenDescription? Write(
         MetadataImage image, KafkaOffset end, IReadOnlySet<Guid> released, bool isCheck, CancellationToken cancellation)
     {
@@ -48,18 +48,22 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
         string key = StoreKeys.Cluster(context.Ownership.Number, end);
         if (keepsDeleted)
         {
-            _count++;
-            key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(_count)}";
+            _writeCount++;
+            key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(_writeCount)}";
         }
 
-        // The store may get the object although the call fails. So the next call must write, and must keep this one's topics.
+        // The store may get the object although the call fails. So its topics are remembered first, but with empty bytes:
+        // the next call then sees a change, and writes again.
         _last = new WrittenDescription(key, [], cluster.Topics);
         if (!_store.TryCreate(key, bytes, cancellation)) return null;
         _last = _last with { Bytes = bytes };
         return _last;
     }
 
-    /// <summary>A restore cannot make two topics of one name, so a new topic ends the wait for the old one.</summary>
+    /// <summary>
+    /// Adds the deleted topics of the previous description that are not released yet. A deleted topic is left out if a new topic has its
+    /// name, because a restore cannot make two topics of one name.
+    /// </summary>
     private static StoredCluster WithDeleted(StoredCluster cluster, IReadOnlyList<StoredTopic> before, IReadOnlySet<Guid> released)
     {
         HashSet<string> names = [.. cluster.Topics.Select(topic => topic.Name)];
@@ -97,7 +101,8 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
         {
             Format = StoredJson.FormatAt(image.Level),
             ClusterId = image.ClusterId,
-            NextProducerId = ((image.NextProducerId / ProducerIdsApart) + 2) * ProducerIdsApart,
+            // Rounding down and adding two steps leaves a margin of more than one step above the ids in use.
+            NextProducerId = ((image.NextProducerId / ProducerIdStep) + 2) * ProducerIdStep,
             Topics =
             [
                 .. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => new StoredTopic

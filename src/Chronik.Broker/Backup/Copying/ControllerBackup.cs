@@ -9,34 +9,44 @@ namespace Chronik.Broker.Backup;
 /// Decides when the controller writes its heartbeat and the cluster's description, and when it deletes old ones. Only the scheduler's
 /// thread calls it.
 /// </summary>
+/// <remarks>
+/// A deleted topic stays in the description until the <see cref="DeletionGate"/> releases it, that is, until the store has all records that
+/// were written before the deletion. The Next methods return the job that is due, or null. A job runs on a thread of its own, and its
+/// Succeeded action on the scheduler's thread.
+/// </remarks>
 internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat heartbeat, StoreDeletions deletions, DeletionDelay delay)
 {
     private readonly NodeContext _node = context.Node;
     private readonly DescriptionCleaner _cleaner = new(context, delay);
     private Term? _term; // Null unless this node is the controller.
-    private (long Since, TimeSpan Wait)? _cleaning; // Null if the store has no deleted topics.
+    private (long Since, TimeSpan Wait)? _nextCleaning; // Null if no old description waits for its deletion.
 
     /// <summary>Null unless this node is the controller at level 7, and has described the cluster in the store.</summary>
     public PointPublisher? Points =>
-        _node.Level >= FeatureLevel.Verifiable && _term is { Key: not null, Log.View.IsLeader: true } term ? term.Points : null;
+        _node.Level >= FeatureLevel.Verifiable && _term is { DescriptionKey: not null, Log.View.IsLeader: true } term
+            ? term.Points
+            : null;
 
     private bool IsHeartbeatDue => _node.Level >= FeatureLevel.Recoverable && heartbeat.IsDue;
 
-    /// <summary>Call it in each scan.</summary>
+    /// <summary>Follows changes of the controller, and queues deleted topics at the gate. Call it in each scan of the scheduler.</summary>
     public void Observe(DeletionGate gate)
     {
         if (context.Partitions.Find(PartitionId.Metadata) is not { View: { IsLeader: true } view } log)
         {
-            if (_term?.Log.Published is { IsLeader: false }) _term = null; // An expired lease only pauses the work.
+            // View also denies the leadership while the lease has expired, which only pauses the work. Published ignores the lease.
+            if (_term?.Log.Published is { IsLeader: false }) _term = null;
             return;
         }
 
         if (_term?.View.Epoch != view.Epoch)
             _term = new Term(log, view, new(context, view.Epoch), new PointPublisher(context, deletions, log, view.Epoch));
         Term term = _term!;
-        if (context.Options.PlantedFault == BackupFault.DropTopicBeforeCopy) term.Released.UnionWith(term.Deleted.Keys);
-        foreach (Guid topic in term.Deleted.Keys.Where(topic => !term.Released.Contains(topic)))
-            gate.Wait(() => term.Released.Add(topic), isUrgent: true);
+        // A deliberate bug that the simulator must find: the topics are released without waiting at the gate.
+        if (context.Options.PlantedFault == BackupFault.DropTopicBeforeCopy) term.ReleasedTopics.UnionWith(term.DeletedTopics.Keys);
+        foreach (Guid topic in term.DeletedTopics.Keys.Where(topic => !term.ReleasedTopics.Contains(topic)))
+            gate.Wait(() => term.ReleasedTopics.Add(topic), isUrgent: true);
+        // If the metadata has not changed since the last description, that description is still current now.
         if (context.Backups.Described is { } described && described.Epoch == view.Epoch && described.End >= view.HighWatermark)
             context.Backups.Described = described with { CurrentAt = _node.Time.GetTimestamp() };
     }
@@ -47,26 +57,27 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
         long checkedSince = context.CheckedSince;
         long now = _node.Time.GetTimestamp();
-        bool isCheck = term.CheckedFor != checkedSince;
-        bool hasChanged = term.DescribedTo != end || term.Deleted.Keys.Any(term.Released.Contains);
-        bool describes = (isCheck || hasChanged) && term.Description.IsPossible(image);
-        if (!describes && !IsHeartbeatDue) return null;
-        HashSet<Guid> released = [.. term.Released];
+        // When CheckedSince advances, the stored description must be read again: an operator may have deleted it.
+        bool isRecheckDue = term.CheckedFor != checkedSince;
+        bool hasChanged = term.DescribedTo != end || term.DeletedTopics.Keys.Any(term.ReleasedTopics.Contains);
+        bool isDescriptionDue = (isRecheckDue || hasChanged) && term.Description.IsPossible(image);
+        if (!isDescriptionDue && !IsHeartbeatDue) return null;
+        HashSet<Guid> released = [.. term.ReleasedTopics];
         WrittenDescription? written = null;
-        return new Job(Write) { Succeeded = Note };
+        return new Job(Write) { Succeeded = TakeResult };
 
         bool Write(CancellationToken cancellation)
         {
-            if (!TryBegin(term, cancellation)) return false;
+            if (!PassCheckOrCloseStore(term, cancellation)) return false;
             if (IsHeartbeatDue) heartbeat.Write(term.View.Epoch, cancellation);
-            if (describes) written = term.Description.Write(image, end, released, isCheck, cancellation);
+            if (isDescriptionDue) written = term.Description.Write(image, end, released, isRecheckDue, cancellation);
             return true;
         }
 
-        void Note()
+        void TakeResult()
         {
-            if (!describes) return;
-            if (written is not null) NoteDescription(term, written, image, end, now);
+            if (!isDescriptionDue) return;
+            if (written is not null) RememberDescription(term, written, image, end, now);
             term.DescribedTo = end;
             term.CheckedFor = checkedSince;
         }
@@ -74,57 +85,61 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
 
     public Job? NextCleaning()
     {
-        if (_term is not { HasBegun: true, Log.View.IsLeader: true } || !deletions.MayTry) return null;
+        if (_term is not { HasPassedCheck: true, Log.View.IsLeader: true } || !deletions.MayTry) return null;
         if (heartbeat.IsCleaningDue) return new Job(cancellation => deletions.Try(() => heartbeat.Clean(cancellation)));
-        if (_cleaning is not { } due || _node.Time.GetElapsedTime(due.Since) < due.Wait) return null;
+        if (_nextCleaning is not { } due || _node.Time.GetElapsedTime(due.Since) < due.Wait) return null;
         TimeSpan? wait = null;
-        return new Job(Clean) { Succeeded = Note };
+        return new Job(Clean) { Succeeded = TakeResult };
 
         bool Clean(CancellationToken cancellation) =>
             context.Ownership.Confirm(cancellation) && deletions.Try(() => wait = _cleaner.Clean(cancellation));
 
-        void Note()
+        void TakeResult()
         {
-            if (_cleaning != due) return; // A new description has planned its own cleaning meanwhile.
+            if (_nextCleaning != due) return; // A new description has planned its own cleaning meanwhile.
             TimeSpan shortest = context.Options.CheckInterval;
-            if (wait is { } left) _cleaning = (_node.Time.GetTimestamp(), left > shortest ? left : shortest);
-            else _cleaning = null;
+            if (wait is { } left) _nextCleaning = (_node.Time.GetTimestamp(), left > shortest ? left : shortest);
+            else _nextCleaning = null;
         }
     }
 
-    /// <summary>On the job's thread. False if this cluster was started from outdated data directories.</summary>
-    private bool TryBegin(Term term, CancellationToken cancellation)
+    /// <summary>
+    /// Runs the <see cref="ControllerCheck"/> on the job's thread, unless it has passed in this term. If the cluster was started from
+    /// outdated data directories, closes the store for all nodes and returns false.
+    /// </summary>
+    private bool PassCheckOrCloseStore(Term term, CancellationToken cancellation)
     {
-        if (term.HasBegun) return true;
+        if (term.HasPassedCheck) return true;
         bool isOutdated = _node.Level >= FeatureLevel.Recoverable
             && ControllerCheck.IsOutdated(context.Store, context.Ownership.Number, term.Log, term.View, cancellation);
         if (isOutdated) context.Ownership.Close("it has a newer state of the cluster than the brokers", cancellation);
-        term.HasBegun = !isOutdated;
+        term.HasPassedCheck = !isOutdated;
         return !isOutdated;
     }
 
     /// <param name="takenAt">The timestamp at which the image was the latest.</param>
-    private void NoteDescription(Term term, WrittenDescription written, MetadataImage image, KafkaOffset end, long takenAt)
+    private void RememberDescription(Term term, WrittenDescription written, MetadataImage image, KafkaOffset end, long takenAt)
     {
-        if (written.Key != term.Key) _cleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
-        term.Key = written.Key;
+        if (written.Key != term.DescriptionKey) _nextCleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
+        term.DescriptionKey = written.Key;
         term.Points.Described = written.Topics;
         IEnumerable<Guid> deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)));
-        term.Deleted = deleted.ToDictionary(id => id, id => term.Deleted.GetValueOrDefault(id, term.DescribedTo));
-        term.Released.IntersectWith(term.Deleted.Keys);
+        // A newly deleted topic gets the end of the previous description, which DescribedTo still holds.
+        term.DeletedTopics = deleted.ToDictionary(id => id, id => term.DeletedTopics.GetValueOrDefault(id, term.DescribedTo));
+        term.ReleasedTopics.IntersectWith(term.DeletedTopics.Keys);
 
         // While the description keeps a deleted topic, it shows the metadata only up to that deletion.
         DescribedMetadata? before = context.Backups.Described;
-        bool isComplete = term.Deleted.Count == 0;
+        bool isComplete = term.DeletedTopics.Count == 0;
         long currentAt = isComplete || before?.Epoch != term.View.Epoch ? takenAt : before!.CurrentAt;
-        context.Backups.Described = new DescribedMetadata(term.View.Epoch, isComplete ? end : term.Deleted.Values.Min(), currentAt);
+        context.Backups.Described = new DescribedMetadata(term.View.Epoch, isComplete ? end : term.DeletedTopics.Values.Min(), currentAt);
     }
 
     /// <summary>One leadership of the metadata's log.</summary>
     private sealed record Term(Partition Log, PartitionView View, ClusterDescription Description, PointPublisher Points)
     {
         /// <summary>True once the <see cref="ControllerCheck"/> has passed.</summary>
-        public bool HasBegun { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+        public bool HasPassedCheck { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
         /// <summary>The end of the metadata's log at the last description.</summary>
         public KafkaOffset DescribedTo { get; set; }
@@ -132,12 +147,12 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         /// <summary>The <see cref="BackupContext.CheckedSince"/> at the last description.</summary>
         public long? CheckedFor { get; set; }
 
-        public string? Key { get; set; }
+        public string? DescriptionKey { get; set; }
 
         /// <summary>The deleted topics that the description still has, each with an offset before its deletion.</summary>
-        public Dictionary<Guid, KafkaOffset> Deleted { get; set; } = [];
+        public Dictionary<Guid, KafkaOffset> DeletedTopics { get; set; } = [];
 
-        /// <summary>Those of them that may go.</summary>
-        public HashSet<Guid> Released { get; } = [];
+        /// <summary>The deleted topics that the gate has released. The next description leaves them out.</summary>
+        public HashSet<Guid> ReleasedTopics { get; } = [];
     }
 }

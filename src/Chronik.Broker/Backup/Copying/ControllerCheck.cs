@@ -11,7 +11,7 @@ namespace Chronik.Broker.Backup;
 internal static class ControllerCheck
 {
     /// <summary>True if the store is ahead of this controller. Call it before the controller writes in its epoch.</summary>
-    /// <param name="view">Of the metadata's log, in that epoch.</param>
+    /// <param name="view">The view of the metadata's log in that epoch.</param>
     public static bool IsOutdated(IObjectStore store, int owner, Partition metadata, PartitionView view, CancellationToken cancellation)
     {
         long epoch = HighestNumber(StoreKeys.HeartbeatsOf(owner));
@@ -22,6 +22,7 @@ internal static class ControllerCheck
         bool isOnlyVoter = metadata.View is { IsLeader: true, Replicas.Count: 1 } now && now.Epoch == view.Epoch;
         return isOnlyVoter && (epoch > view.Epoch.Value || offset > metadata.View.HighWatermark.Value);
 
+        // After the prefix, a heartbeat's name begins with an epoch, and a description's with an offset. Returns -1 without objects.
         long HighestNumber(string prefix) =>
             store.List(prefix, cancellation).Select(found => StoreKeys.Number(found.Key[prefix.Length..].Split('-')[0])).Append(-1).Max();
     }

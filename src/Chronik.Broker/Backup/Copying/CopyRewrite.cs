@@ -7,16 +7,16 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Copies a compacted log again, one object at a time. One entry then puts the new ranges in place of the old ones. After that,
-/// <see cref="Reconciler"/> writes their list, and the old objects are deleted late. An erasure first finds the objects that it has not
-/// changed, and keeps them.
+/// <see cref="Reconciler"/> writes their list, and the old objects are deleted after a delay. A rewrite for an erasure (key.erase.ms)
+/// first finds the objects that the erasure has not changed, and keeps them.
 /// </summary>
 internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
 {
-    private const int Growth = 2; // The copy may become this many times as large as the log.
+    private const int GrowthMax = 2; // The copy may become this many times as large as the log.
     private const int ManyRanges = 4_096; // Each kept object costs a request in each round, so with more of them small ones are joined.
-    private const int SmallPart = 16;
+    private const int SmallObjectDivisor = 16; // An object is small if it has at most 1/16 of the full size.
 
-    private long _objects;
+    private long _objectCount;
 
     /// <summary>True if the log has dropped tombstones that the copy never got, as while copying was paused.</summary>
     public static bool LacksTombstones(NodeContext node, PartitionView view)
@@ -38,9 +38,9 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         if (backup.Rewrite is null) backup.BeginRewrite(Begin(backup, view));
         RunningRewrite rewrite = backup.Rewrite!;
         KafkaOffset from = rewrite.Next > view.LogStartOffset ? rewrite.Next : view.LogStartOffset;
-        bool isCurrent = view.Remote.End == rewrite.ExpectedEnd;
-        if (isCurrent && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(backup, view, cancellation);
-        if (isCurrent && from < rewrite.Until && TryAdvance(backup, view, from, cancellation)) return true;
+        bool hasSameCopyEnd = view.Remote.End == rewrite.ExpectedEnd;
+        if (hasSameCopyEnd && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(backup, view, cancellation);
+        if (hasSameCopyEnd && from < rewrite.Until && TryAdvance(backup, view, from, cancellation)) return true;
 
         // The rewrite is complete, or cannot continue. In both cases the store must be compared with the log again.
         bool hasReplaced = backup.Phase == BackupPhase.Replacing;
@@ -48,13 +48,15 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         return hasReplaced;
     }
 
-    /// <summary>Only a compaction makes the log smaller than its copy, so the sum is not repeated between two of them.</summary>
+    /// <summary>
+    /// True if the copy has outgrown the log. Only a compaction causes that, so a "no" is remembered in the backup until the next one.
+    /// </summary>
     private static bool IsTooLarge(PartitionBackup backup, PartitionView view)
     {
         CleaningState cleaning = view.Log.Cleaning;
         if (cleaning.ChangedTo <= view.LocalStartOffset || ReferenceEquals(backup.SizeCheckedFor, cleaning)) return false;
         long bytes = view.Remote.Ranges.Where(range => PartitionBackup.IsLocal(range, view)).Sum(range => range.Bytes);
-        if (bytes > Growth * view.Log.SizeBytes) return true;
+        if (bytes > GrowthMax * view.Log.SizeBytes) return true;
         backup.SizeCheckedFor = cleaning;
         return false;
     }
@@ -67,8 +69,8 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     {
         long cleanedTo = Math.Max(backup.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
-        KafkaOffset keptTo = view.Remote.Ranges.TakeWhile(range => !PartitionBackup.IsLocal(range, view)).LastOrDefault().Next;
-        KafkaOffset from = keptTo > view.LocalStartOffset ? keptTo : view.LocalStartOffset;
+        KafkaOffset remoteOnlyTo = view.Remote.Ranges.TakeWhile(range => !PartitionBackup.IsLocal(range, view)).LastOrDefault().Next;
+        KafkaOffset from = remoteOnlyTo > view.LocalStartOffset ? remoteOnlyTo : view.LocalStartOffset;
         // The copy must reach the records that have replaced older ones.
         KafkaOffset until = changedTo > view.Remote.End ? view.LastStableOffset : view.Remote.End;
         return new RunningRewrite(view.Remote.End, from, until, changedTo)
@@ -87,11 +89,11 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         bool isOnlyErasure = HasErased(backup, view) && backup.Missing.IsEmpty && !LacksTombstones(context.Node, view)
             && !IsTooLarge(backup, view);
         if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
-        long smallest = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallPart : 0;
+        long joinedUpToBytes = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
 
         // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.
-        int renewed = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
-        return view.Remote.Ranges.SkipLast(renewed).Where(range => range.Bytes > smallest).Except(backup.Lost);
+        int rewrittenAtEnd = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
+        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(backup.Lost);
     }
 
     /// <summary>Compares or writes one object. False if the rewrite must begin again.</summary>
@@ -114,7 +116,8 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         // While copying is paused, compaction removes records in favour of later ones that this rewrite does not reach.
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
         if (changedTo > rewrite.Until && changedTo > rewrite.ChangedTo) return false;
-        RemoteRange range = read with { Rewrite = Interlocked.Increment(ref _objects) };
+        RemoteRange range = read with { Rewrite = Interlocked.Increment(ref _objectCount) };
+        // A rewritten object reports transactions only for records that the store did not have before.
         if (range.TransactionsTo <= rewrite.ExpectedEnd) range = range with { TransactionsTo = KafkaOffset.Zero };
         writer.Write(range, cancellation);
         rewrite.AddWritten(range);

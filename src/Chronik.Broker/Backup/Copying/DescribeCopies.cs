@@ -3,7 +3,7 @@ using Chronik.Broker.Controller;
 namespace Chronik.Broker.Backup;
 
 /// <summary>To /user/chronik/rpc: asks how far the partitions are copied that a node leads. Since level 6.</summary>
-/// <param name="Topics">The id of the metadata's log asks the controller how far the cluster's description is.</param>
+/// <param name="Topics">Topic ids. For the id of the metadata's log, the controller answers how far the description reaches.</param>
 internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
 {
     /// <summary>In <see cref="Ends"/>: the partition is of no interest.</summary>

@@ -15,7 +15,9 @@ internal sealed class DescribedPartitions(BackupContext context)
 
     public void BeginScan() => _wanted.Clear();
 
-    /// <summary>If the answer is no, the description is read again.</summary>
+    /// <summary>
+    /// True if a recently read description names the partition. Otherwise also makes <see cref="NextRead"/> read it again.
+    /// </summary>
     public bool Contains(PartitionId id)
     {
         if (context.Options.PlantedFault == BackupFault.CopyUndescribed) return true;

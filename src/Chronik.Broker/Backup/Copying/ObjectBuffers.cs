@@ -17,6 +17,7 @@ internal sealed class ObjectBuffers(long keptBytes)
     {
         lock (_lock)
         {
+            // Takes the newest array that is large enough, and at most twice as large as needed.
             int found = _unused.FindLastIndex(array => array.Length >= bytes && array.Length / 2 <= bytes);
             if (found >= 0) return Take(found);
         }

@@ -32,7 +32,11 @@ internal enum BackupPhase
 /// What a leader knows about its partition's backup, beyond the ranges in the log. It lasts for one epoch. While a job of its lane runs,
 /// that job changes the phase and the objects; otherwise the scheduler does. Any thread may read the status.
 /// </summary>
-/// <remarks>StoredStart &lt;= Settled.Start &lt;= the log's start. <see cref="DeletionGate"/> says why they differ.</remarks>
+/// <remarks>
+/// A deletion takes three steps: the log's start advances; the <see cref="DeletionGate"/> releases the new start, which is then "settled";
+/// and the leader writes it to the store. So StoredStart &lt;= Settled.Start &lt;= the log's start.
+/// A "check" is a comparison of the store with the log by the <see cref="Reconciler"/>.
+/// </remarks>
 internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, long createdAt)
 {
     private readonly BacklogAge _age = new(createdAt);
@@ -42,8 +46,8 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     private volatile ImmutableList<RemoteRange> _lost = [];
     private volatile SettledLog _settled = new(KafkaOffset.Zero, null);
     private volatile Backlog _backlog = new(0, createdAt, KafkaOffset.Unknown);
-    private (KafkaOffset From, KafkaOffset To) _measured;
-    private long _bytes;
+    private (KafkaOffset From, KafkaOffset To) _measuredOffsets;
+    private long _backlogBytes;
     private long _storedStart;
     private long _wantedTo;
 
@@ -58,7 +62,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// <summary>True if a restore would find the ranges of the log. Read the log's view first.</summary>
     public bool IsWhole => _phase is BackupPhase.Checked or BackupPhase.Rewriting && _missing.IsEmpty;
 
-    /// <summary>The last timestamp at which the scheduler saw the backup whole, or else that of its first look.</summary>
+    /// <summary>The last timestamp at which the scheduler saw the backup whole, or else the time of this object's creation.</summary>
     public long WholeAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = createdAt;
 
     /// <summary>The timestamp at which the last check began.</summary>
@@ -85,10 +89,10 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// <summary>The uncopied records, as of the scheduler's last look.</summary>
     public Backlog Backlog => _backlog;
 
-    /// <summary>The records before it do not wait for the upload interval.</summary>
+    /// <summary>The records before this offset do not wait for the upload interval.</summary>
     public KafkaOffset WantedTo => new(Volatile.Read(ref _wantedTo));
 
-    /// <summary>Positions and deletions from before this request do not wait either.</summary>
+    /// <summary>Positions and deletions from before this request do not wait for the upload interval.</summary>
     public FlushRequest Flush { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = FlushRequest.None;
 
     public PendingPositions Positions { get; } = new();
@@ -148,9 +152,9 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         bool isInherited = _backlog.InheritedTo == KafkaOffset.Unknown || !view.Config.IsCopied;
         KafkaOffset inheritedTo = isInherited ? view.HighWatermark : _backlog.InheritedTo;
         long since = _age.Look(from, view.HighWatermark, now);
-        if (_measured != (from, view.HighWatermark)) _bytes = from < view.HighWatermark ? BytesFrom(from, view) : 0;
-        _measured = (from, view.HighWatermark);
-        _backlog = new Backlog(_bytes, since, inheritedTo);
+        if (_measuredOffsets != (from, view.HighWatermark)) _backlogBytes = from < view.HighWatermark ? BytesFrom(from, view) : 0;
+        _measuredOffsets = (from, view.HighWatermark);
+        _backlog = new Backlog(_backlogBytes, since, inheritedTo);
     }
 
     /// <summary>Makes the records before an offset due for upload at once. False if they were due already.</summary>
@@ -171,7 +175,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         Rewrite = null;
     }
 
-    public void Checked(long began, ImmutableList<RemoteRange> missing, ImmutableList<RemoteRange> lost)
+    public void CompleteCheck(long began, ImmutableList<RemoteRange> missing, ImmutableList<RemoteRange> lost)
     {
         _missing = missing;
         _lost = lost;
@@ -212,7 +216,9 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         }
     }
 
-    /// <summary>The objects of a later copy are not among the settled ranges, and would look given up.</summary>
+    /// <summary>
+    /// Call it when the partition has no copy. The objects of a later copy would not be among the settled ranges, and so look unneeded.
+    /// </summary>
     public void ForgetSettledRanges()
     {
         lock (_lock)
@@ -221,8 +227,8 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         }
     }
 
-    /// <summary>The store has this start, or a restore needs none.</summary>
-    public void Stored(KafkaOffset start)
+    /// <summary>Records that the store has this log start, or that a restore does not need it. The start is also settled.</summary>
+    public void AdvanceStoredStart(KafkaOffset start)
     {
         Settle(new SettledLog(start, null));
         if (start > StoredStart) Volatile.Write(ref _storedStart, start.Value);
@@ -236,7 +242,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         }
         catch (StorageException)
         {
-            return 1; // The upload reports the damage. The scheduler has other partitions to serve.
+            return 1; // Stands for an unknown size. The upload reports the damage; the scheduler must go on with other partitions.
         }
     }
 }
@@ -246,7 +252,8 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
 /// <param name="InheritedTo">The age of the records before this offset is not known. Unknown until the first measurement.</param>
 internal sealed record Backlog(long Bytes, long Since, KafkaOffset InheritedTo);
 
-/// <param name="At">Its timestamp.</param>
+/// <summary>A request to store a partition's positions and deletions at once.</summary>
+/// <param name="At">The timestamp of the request.</param>
 /// <param name="LogStart">The start of the log at that time.</param>
 internal sealed record FlushRequest(long At, KafkaOffset LogStart)
 {

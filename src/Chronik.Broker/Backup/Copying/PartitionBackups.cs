@@ -71,10 +71,14 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         return sum;
     }
 
+    /// <summary>
+    /// Describes the requested partitions that this node leads. Also makes the uploads and checks due that the request asks for.
+    /// </summary>
     public CopiesDescribed Answer(DescribeCopies request)
     {
         if (request.Damaged is { Count: > 0 } keys)
             foreach (PartitionBackup backup in _backups.Values) backup.DamagedKeys = keys;
+        // After any verification, lost objects are looked for again: an operator may have put them back.
         bool wantsCheck = request.Checks || (request.Damaged is not null && Measure().LostObjects > 0);
         if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
         bool isHurried = wantsCheck || request.Flushes;
@@ -86,7 +90,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             if (end == DescribeCopies.NotAsked || partitions.Find(id) is not { } partition) continue;
             PartitionView view = partition.View;
             if (request.IncludesRestoring && IsRestoredHere(partition, view))
-                copies.Add(new CopyDescribed(id.Topic.Value, id.Partition, 0, 0, 0, 0, 0, IsWhole: false, 0) { IsRestoring = true });
+                copies.Add(DescribeRestoring(id));
             if (!IsLed(view)) continue;
             PartitionBackup? backup = Find(partition, view);
             if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
@@ -98,7 +102,10 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         return new CopiesDescribed(copies);
     }
 
-    /// <summary>A follower, or a leader without its lease, may not have heard that the restore is over.</summary>
+    /// <summary>
+    /// True if this node is restoring the partition as its leader. False for a follower and for a leader without its lease, because they
+    /// may not have heard that the restore is over.
+    /// </summary>
     public static bool IsRestoredHere(Partition partition, PartitionView view)
     {
         bool isFollower = view.Leader.IsSome;
@@ -115,7 +122,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
 
     private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view, DescribeCopies request)
     {
-        // A barrier needs no gaps. It asks often, and a partition may have thousands of ranges.
+        // A request with Ends comes from a barrier, which needs no gaps. It asks often, and a partition may have thousands of ranges.
         long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
         KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
         bool isStartStored = backup?.HasPendingDeletion(view) == false;
@@ -130,10 +137,18 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         };
     }
 
+    private static CopyDescribed DescribeRestoring(PartitionId id) =>
+        new(id.Topic.Value, id.Partition, LogStart: 0, LocalStart: 0, CopiedTo: 0, End: 0, Gaps: 0, IsWhole: false, SecondsBehind: 0)
+        {
+            IsRestoring = true,
+        };
+
     private CopyDescribed DescribeMetadata(PartitionView view)
     {
         long describedTo = Described is { } described && described.Epoch == view.Epoch ? described.End.Value : 0;
-        return new CopyDescribed(TopicId.ClusterMetadata.Value, 0, 0, 0, describedTo, view.HighWatermark.Value, 0, IsWhole: true, 0)
+        return new CopyDescribed(
+            TopicId.ClusterMetadata.Value, Partition: 0, LogStart: 0, LocalStart: 0, CopiedTo: describedTo, End: view.HighWatermark.Value,
+            Gaps: 0, IsWhole: true, SecondsBehind: 0)
         {
             StoredStart = 0,
             PositionsAge = 0,
@@ -170,8 +185,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     private BackupLag MeasureMetadata(PartitionView view)
     {
         if (Described is not { } described || described.Epoch != view.Epoch) return BackupLag.Unknown;
-        BackupLag none = new() { KnownPartitions = 1, AllPartitions = BackupStatus.CountPartitions(node.Metadata.Image) };
-        return described.End >= view.HighWatermark ? none : none with { Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
+        BackupLag noLag = new() { KnownPartitions = 1, AllPartitions = BackupStatus.CountPartitions(node.Metadata.Image) };
+        return described.End >= view.HighWatermark ? noLag : noLag with { Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
     }
 
     /// <summary>Below level 6, the store has no positions.</summary>
@@ -185,7 +200,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     }
 }
 
-/// <param name="Epoch">The controller's.</param>
+/// <param name="Epoch">The controller's epoch.</param>
 /// <param name="End">The store's description has the metadata before this offset.</param>
 /// <param name="CurrentAt">The last timestamp at which the description had all metadata.</param>
 internal sealed record DescribedMetadata(LeaderEpoch Epoch, KafkaOffset End, long CurrentAt);

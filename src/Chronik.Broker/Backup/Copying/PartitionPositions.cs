@@ -18,7 +18,10 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
         return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null);
     }
 
-    /// <summary>True while one of these deliveries or dead letters may not have reached its target. Positions pass them earlier.</summary>
+    /// <summary>
+    /// True while one of these deliveries or dead letters may not have reached its target. A position moves past a record before the
+    /// record's delivery has arrived.
+    /// </summary>
     public static bool IsAnyOpen(IEnumerable<Delivery> deliveries, PartitionView view) =>
         deliveries.Any(delivery => view.Deliveries.Open.Values.Any(open => IsSame(delivery, open)));
 

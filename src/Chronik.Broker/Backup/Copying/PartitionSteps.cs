@@ -88,15 +88,19 @@ internal sealed class PartitionSteps
         backup.ForgetLost(range => !hasCopy || !view.Remote.Lists(range));
         bool isStoreEmpty = backup.Phase == BackupPhase.Checked && !backup.HasFoundRanges && !backup.HasWritten;
         // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
-        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) backup.Stored(view.LogStartOffset);
+        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) backup.AdvanceStoredStart(view.LogStartOffset);
     }
 
-    /// <summary>A running rewrite precedes the cleaning, which would take its objects for those of a failed one.</summary>
+    /// <summary>
+    /// Returns the most urgent step that is due. A running rewrite goes before the cleaning, which would mistake the new objects for those
+    /// of a failed rewrite.
+    /// </summary>
     private BackupStep? Choose(PartitionBackup backup, PartitionView view)
     {
         if (!PartitionBackup.HasCopy(view)) return CleaningOf(backup, view);
         if (backup.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
         if (backup.StoredStart < backup.Settled.Start) return BackupStep.NoteDeletion;
+        // In the two remaining phases, Rewriting and Replacing, a rewrite is running.
         if (backup.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
         if (_context.Backups.NeedsRecheck(backup, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
@@ -145,7 +149,7 @@ internal sealed class PartitionSteps
     {
         KafkaOffset start = backup.Settled.Start;
         DeletionNote.WriteStart(_context.Store, backup.Partition.Id, backup.Epoch, start, cancellation);
-        backup.Stored(start);
+        backup.AdvanceStoredStart(start);
         return true;
     }
 

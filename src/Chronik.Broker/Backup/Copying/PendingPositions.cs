@@ -17,7 +17,7 @@ internal sealed class PendingPositions
 
     public long CurrentChecksum { get; set; }
 
-    /// <summary>Of the positions that a restore would find; null until the store is listed.</summary>
+    /// <summary>The checksum of the positions that a restore would find; null until the store is listed.</summary>
     public long? StoredChecksum { get; set; }
 
     /// <summary>The <see cref="BackupContext.CheckedSince"/> for which the store was listed.</summary>
@@ -38,17 +38,18 @@ internal sealed class PendingPositions
     /// <summary>The last timestamp whose positions the store has; null while that is unknown.</summary>
     public long? SavedAt => _saved?.At;
 
-    /// <summary>The store has the positions of this view.</summary>
-    public void AreStored(PartitionView view, long now) => _saved = new Saved(now, view.Shares, view.Deliveries.Cursor);
+    /// <summary>Records that the store has the positions of this view.</summary>
+    public void MarkCurrent(PartitionView view, long now) => _saved = new Saved(now, view.Shares, view.Deliveries.Cursor);
 
-    /// <summary>The store has the positions of an earlier time.</summary>
-    public void WereStored(long at) => _saved = new Saved(at, null, null);
+    /// <summary>Records that the store has the positions of an earlier time.</summary>
+    public void MarkStoredAsOf(long at) => _saved = new Saved(at, null, null);
 
     /// <summary>Zero if the store has the positions of the view; null while that is unknown. Thread-safe.</summary>
     public TimeSpan? AgeOf(PartitionView view, TimeProvider time)
     {
         if (_saved is not { } saved) return null;
         bool isCurrent = saved.Shares == view.Shares && saved.Cursor == view.Deliveries.Cursor;
+        // Outdated positions are at least one tick old, because zero means current.
         return isCurrent ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Max(1, time.GetElapsedTime(saved.At).Ticks));
     }
 
@@ -63,6 +64,6 @@ internal readonly record struct PositionSources(PartitionPositions Positions, lo
 /// <param name="Deliveries">The deliveries that the positions have passed, and that may not have reached their targets.</param>
 internal sealed record PositionWrite(StoredPositions Positions, long TakenAt, List<Delivery> Deliveries)
 {
-    /// <summary>The barriers of these targets that are not reached yet; null until the deliveries have arrived.</summary>
+    /// <summary>The barriers of the deliveries' target topics that are not reached yet; null until the deliveries have arrived.</summary>
     public List<BackupBarrier>? Barriers { get; set; }
 }

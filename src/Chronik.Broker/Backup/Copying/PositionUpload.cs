@@ -10,8 +10,13 @@ namespace Chronik.Broker.Backup;
 /// Copies the positions of share groups and schedules. A position is written only after the store has the deliveries and dead letters that
 /// it has passed. So a restored cluster may repeat work, but skips none. Only the scheduler's thread calls it.
 /// </summary>
+/// <remarks>
+/// A leader first lists the store, to learn the checksum of the stored positions. If the current positions differ, it sets them aside,
+/// waits until their deliveries have arrived, waits for a barrier on each target topic, and then writes them.
+/// </remarks>
 internal sealed class PositionUpload(BackupContext context, StoreDeletions deletions)
 {
+    // The log's end and epoch are stored in steps of a tenth of the jump that a restore adds to them.
     private const long EndStep = RecoveryGaps.Offsets / 10;
     private const int EpochStep = RecoveryGaps.Epochs / 10;
     private const int PollsInInterval = 10;
@@ -19,16 +24,16 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     private readonly NodeContext _node = context.Node;
     private readonly StoreOwnership _ownership = context.Ownership;
     private readonly List<PartitionBackup> _unlisted = [];
-    private readonly List<PositionWrite> _waiting = []; // For their barriers.
+    private readonly List<PositionWrite> _awaitingBarriers = [];
     private readonly Dictionary<TopicId, BackupBarrier> _newBarriers = []; // The partitions of one scan share them.
-    private readonly List<string> _replaced = [];
+    private readonly List<string> _replacedKeys = [];
     private (MetadataImage Image, TopicImage[] Topics)? _deadLetterTopics;
-    private long _count;
+    private long _writeCount;
 
     public void BeginScan()
     {
         _unlisted.Clear();
-        _waiting.Clear();
+        _awaitingBarriers.Clear();
         _newBarriers.Clear();
     }
 
@@ -40,7 +45,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         long now = _node.Time.GetTimestamp();
         Update(positions, SourcesOf(backup.Partition.Id, view));
         if (positions.StoredChecksum is null) _unlisted.Add(backup);
-        else if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum) positions.AreStored(view, now);
+        else if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum) positions.MarkCurrent(view, now);
         else PrepareWrite(backup, view, now);
     }
 
@@ -63,7 +68,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     {
         TimeSpan shortest = context.Options.CheckInterval / 2;
         TimeSpan longest = context.Options.UploadInterval / PollsInInterval;
-        PositionWrite[] waiting = [.. _waiting];
+        PositionWrite[] waiting = [.. _awaitingBarriers];
         BackupBarrier[] due =
             [.. waiting.SelectMany(write => write.Barriers!).Distinct().Where(barrier => barrier.IsPollDue(shortest, longest))];
         if (due.Length == 0) return null;
@@ -86,7 +91,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
 
         bool Write(CancellationToken cancellation)
         {
-            long count = Interlocked.Increment(ref _count);
+            long count = Interlocked.Increment(ref _writeCount);
             key = next.Positions.Write(context.Store, _ownership.Number, backup.Partition.Id, backup.Epoch, count, cancellation);
             return true;
         }
@@ -95,9 +100,9 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     /// <summary>Deletes the objects that newer ones have replaced. If that fails, the next listing finds them again.</summary>
     public Job? NextCleaning()
     {
-        if (_replaced.Count == 0 || !deletions.MayTry) return null;
-        string[] keys = [.. _replaced];
-        return new Job(Delete) { Succeeded = () => _replaced.RemoveRange(0, keys.Length) };
+        if (_replacedKeys.Count == 0 || !deletions.MayTry) return null;
+        string[] keys = [.. _replacedKeys];
+        return new Job(Delete) { Succeeded = () => _replacedKeys.RemoveRange(0, keys.Length) };
 
         bool Delete(CancellationToken cancellation)
         {
@@ -121,12 +126,13 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     private void PrepareWrite(PartitionBackup backup, PartitionView view, long now)
     {
         PendingPositions positions = backup.Positions;
-        if (positions.SavedAt is { } at) positions.WereStored(at);
+        // The stored positions keep their timestamp, but no longer count as current.
+        if (positions.SavedAt is { } at) positions.MarkStoredAsOf(at);
         if (positions.Next is null && IsWriteDue(backup)) positions.Next = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
         if (positions.Next is not { } next) return;
         if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Deliveries, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
-        if (next.Barriers.Count > 0) _waiting.Add(next);
+        if (next.Barriers.Count > 0) _awaitingBarriers.Add(next);
     }
 
     /// <summary>A new group does not wait: without a position, it would skip its records after a restore.</summary>
@@ -156,7 +162,10 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
             Epoch: epoch - (_ownership.Plan?.Epoch ?? 0) >= EpochStep ? epoch - (epoch % EpochStep) : null);
     }
 
-    /// <summary>A group may have had another topic for its letters a moment ago, so all such topics count.</summary>
+    /// <summary>
+    /// The topics that may have got deliveries: the schedule's target and, with share groups, every dead-letter topic, because a group may
+    /// have used another one a moment ago.
+    /// </summary>
     private IEnumerable<TopicImage> TargetsOf(StoredPositions positions, PartitionView view)
     {
         MetadataImage image = _node.Metadata.Image;
@@ -177,13 +186,13 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
 
     private void NoteWrite(PendingPositions positions, PositionWrite written, string key)
     {
-        // A leader that has just been replaced may have seen the object of its successor.
-        if (positions.StoredKey is { } before && string.CompareOrdinal(before, key) < 0) _replaced.Add(before);
+        // A leader that has just been replaced may have listed its successor's object. That key sorts later, and must stay.
+        if (positions.StoredKey is { } before && string.CompareOrdinal(before, key) < 0) _replacedKeys.Add(before);
         positions.StoredKey = key;
         positions.StoredChecksum = written.Positions.Checksum();
         positions.StoredGroups = GroupsOf(written.Positions);
         positions.Next = null;
-        positions.WereStored(written.TakenAt);
+        positions.MarkStoredAsOf(written.TakenAt);
     }
 
     /// <summary>Skips partitions that have written their positions meanwhile, because the listing may be older than that.</summary>
@@ -197,6 +206,6 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
             backup.Positions.StoredKey = key;
         }
 
-        _replaced.AddRange(stored.SelectMany(keys => keys.SkipLast(1)));
+        _replacedKeys.AddRange(stored.SelectMany(keys => keys.SkipLast(1)));
     }
 }

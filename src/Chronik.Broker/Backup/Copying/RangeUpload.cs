@@ -23,7 +23,8 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
         Backlog backlog = backup.Backlog;
         if (from < backlog.InheritedTo || from < backup.WantedTo || backup.Partition.Name.Topic == TopicNames.Schemas) return true;
         TimeSpan waited = context.Node.Time.GetElapsedTime(backlog.Since);
-        if (2 * waited >= PartitionErasure.QuarterOf(view.Config)) return true; // No replica erases in a segment that the store lacks.
+        // No replica erases in a segment that the store lacks, so records wait for at most an eighth of key.erase.ms.
+        if (2 * waited >= PartitionErasure.QuarterOf(view.Config)) return true;
         return backlog.Bytes >= context.Options.RangeBytes || waited >= context.Options.UploadInterval;
     }
 
@@ -47,10 +48,10 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
 
         RemoteLogChange change = new() { ExpectedEnd = expected, End = range.Next, Added = [range] };
         IReplicaCalls replicas = context.Replicas;
-        bool isNamed = replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
+        bool isInLog = replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
             && replicas.Await(backup.Partition, published => published.Remote.End != expected, CommitTimeout, cancellation);
-        if (isNamed) backup.Unconfirmed = null;
-        return isNamed;
+        if (isInLog) backup.Unconfirmed = null;
+        return isInLog;
     }
 
     /// <summary>Writes the next missing object under its old name. False if compaction has changed its records.</summary>
@@ -61,6 +62,7 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
         {
             using RangeWriter writer = new(context, buffers, backup, view);
             if (range.IsRewritten || !PartitionBackup.IsLocal(range, view) || !writer.TryReadAgain(range)) return false;
+            // Compaction may have changed the range. The planted fault ignores that, as a bug for the simulator to find.
             if (view.Log.Cleaning.ChangedTo > range.First && context.Options.PlantedFault != BackupFault.CopyCompactedAgain) return false;
             writer.Write(range, cancellation);
         }

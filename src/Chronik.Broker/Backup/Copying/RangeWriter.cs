@@ -21,7 +21,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
     private PartitionId Id => backup.Partition.Id;
 
     /// <summary>Reads the batches of the next object. Null if the log has none there.</summary>
-    /// <param name="until">The last batch begins before it. A hole also ends there.</param>
+    /// <param name="until">The last batch begins before this offset. If that batch is a hole, it is cut off at this offset.</param>
     /// <exception cref="StorageException">The log is damaged.</exception>
     public RemoteRange? Read(KafkaOffset from, KafkaOffset until)
     {
@@ -38,13 +38,13 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         // A range begins inside a batch only if its first writer had compacted that batch away, so the lost object had a hole there.
         RecordBatchView first = new(_content);
         bool beginsInsideBatch = read.First < range.First;
-        int dropped = beginsInsideBatch ? (int)first.Size : 0;
-        KafkaOffset kept = beginsInsideBatch ? first.NextOffset : read.First;
-        byte[] holes = [.. RecoveryEnd.Holes(range.First, kept, first.LeaderEpoch).SelectMany(hole => hole)];
+        int droppedBytes = beginsInsideBatch ? (int)first.Size : 0;
+        KafkaOffset keptFrom = beginsInsideBatch ? first.NextOffset : read.First;
+        byte[] holes = [.. RecoveryEnd.Holes(range.First, keptFrom, first.LeaderEpoch).SelectMany(hole => hole)];
         Reserve(_length + holes.Length);
-        _content.AsSpan(dropped.._length).CopyTo(_content.AsSpan(holes.Length));
+        _content.AsSpan(droppedBytes.._length).CopyTo(_content.AsSpan(holes.Length));
         holes.CopyTo(_content, 0);
-        _length += holes.Length - dropped;
+        _length += holes.Length - droppedBytes;
         return true;
     }
 
@@ -54,6 +54,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         if (Read(range.First, range.Next, int.MaxValue) is not { } read) return false;
         if (read.First != range.First || read.Next != range.Next || read.Bytes != range.Bytes) return false;
         ReadOnlySpan<byte> content = Seal(range).Span;
+        // An object ends with its checksum of 4 bytes.
         byte[] stored = new byte[sizeof(uint) + 1]; // One byte more shows that the object ends there.
         int? count = context.Store.ReadPart(StoreKeys.Range(Id, range), content.Length - sizeof(uint), stored, cancellation);
         return count == sizeof(uint) && content.EndsWith(stored.AsSpan(0, sizeof(uint)));
@@ -67,7 +68,8 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         IObjectStore store = context.Store;
         string key = StoreKeys.Range(Id, range);
         backup.HasWritten = true;
-        // Another leader may have copied a missing object again, with more deleted records.
+        // Other content is no error if the log lists the range: another leader may have copied the missing object again, with more deleted
+        // records.
         if (!store.TryCreate(key, content, cancellation) && !view.Remote.Lists(range))
             throw new ObjectStoreException($"{store.Name}: {key} exists with other content. Does another cluster write to this store?");
         context.Status.Uploaded(content.Length);
@@ -75,6 +77,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
 
     public void Dispose() => buffers.Return(_content);
 
+    /// <summary>Appends the footer to the batches that were read, and returns the whole object.</summary>
     private ReadOnlyMemory<byte> Seal(RemoteRange range)
     {
         List<StoredAbort> aborts =
@@ -124,14 +127,15 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         if (next > until && TryEndHoleAt(_content.AsSpan(_length - lastSize, lastSize), until)) next = until;
         KafkaOffset first = new RecordBatchView(_content).BaseOffset;
         if (maxTimestamp < 0) maxTimestamp = context.Node.NowMs;
-        // A restore obeys the start in the newest name, so the name must not have a deletion that does not count yet.
+        // An object's name includes a log start, and a restore obeys the newest one. So the name gets the settled start: the last one that
+        // the DeletionGate has released.
         return new RemoteRange(first, next, view.Epoch, backup.Settled.Start, _length, maxTimestamp)
         {
             TransactionsTo = context.Node.Level >= FeatureLevel.Verifiable ? transactionsTo : KafkaOffset.Zero,
         };
     }
 
-    /// <summary>Compaction joins holes across the ends of objects.</summary>
+    /// <summary>Shortens a hole, because compaction joins holes across the ends of objects. False if the batch is no hole.</summary>
     private static bool TryEndHoleAt(Span<byte> batch, KafkaOffset end)
     {
         RecordBatchView last = new(batch);

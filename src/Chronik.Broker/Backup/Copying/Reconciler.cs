@@ -11,14 +11,19 @@ namespace Chronik.Broker.Backup;
 /// Compares a partition's objects with its log: when a leader begins, after a rewrite, and at intervals. It finds missing objects, writes
 /// the <see cref="RangeList"/>, and notices a cluster that was started from outdated data directories.
 /// </summary>
+/// <remarks>
+/// A recovery (a restore or a take-over) leaves the objects of the replaced cluster in the store. Their epochs are at most the "former
+/// epoch". All objects with a higher epoch were written by this cluster.
+/// </remarks>
 internal sealed class Reconciler(BackupContext context)
 {
-    private const int UnlistedMax = 20; // A listing may lack a few new objects. A new store lacks too many to ask for each.
+    // A listing may lack a few new objects, so up to this many are looked up one by one. A new store lacks too many for that.
+    private const int UnlistedMax = 20;
 
     private readonly NodeContext _node = context.Node;
     private readonly IObjectStore _store = context.Store;
     private readonly StoreOwnership _ownership = context.Ownership;
-    private long _lists;
+    private long _rangeListCount;
 
     /// <summary>True if an earlier leader's object has records that this log never got. They may exist nowhere else.</summary>
     public static bool IsBeyondLog(RemoteRange range, PartitionView view) =>
@@ -39,7 +44,7 @@ internal sealed class Reconciler(BackupContext context)
         }
     }
 
-    /// <summary>False if the check cannot end yet.</summary>
+    /// <summary>Compares, and records the result in the backup. False if the store is, or may be, ahead of this log.</summary>
     public bool TryReconcile(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
         PartitionId id = backup.Partition.Id;
@@ -48,8 +53,8 @@ internal sealed class Reconciler(BackupContext context)
         HashSet<RemoteRange> existing = [.. StoreKeys.RangesAmong(objects, id)];
         if (_node.Level >= FeatureLevel.Recoverable)
         {
-            if (MayBeOutdated(backup, view, existing, cancellation)) return false;
-            WriteList(id, view, objects, cancellation);
+            if (HaltIfStoreIsAhead(backup, view, existing, cancellation)) return false;
+            UpdateRangeList(id, view, objects, cancellation);
         }
 
         List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !existing.Contains(range))];
@@ -67,51 +72,61 @@ internal sealed class Reconciler(BackupContext context)
             .Where(range => FindDamage(_store, id, range, cancellation) is not null);
         ImmutableList<RemoteRange> lost = [.. irreparable, .. damaged];
         backup.HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
-        backup.Stored(StartIn(objects, id, view));
-        backup.Checked(began, [.. repairable], lost);
+        backup.AdvanceStoredStart(FindStoredStart(objects, id, view));
+        backup.CompleteCheck(began, [.. repairable], lost);
         return true;
     }
 
-    /// <summary>The start that counts for a restore already: earlier leaders have put it into notes and into the names of ranges.</summary>
-    private KafkaOffset StartIn(List<StoredObject> objects, PartitionId id, PartitionView view)
+    /// <summary>
+    /// The log start at which a restore would begin now: the highest start in the deletion notes, in the names of ranges, and in the plan
+    /// that has restored this cluster. It is never beyond the local log's start.
+    /// </summary>
+    private KafkaOffset FindStoredStart(List<StoredObject> objects, PartitionId id, PartitionView view)
     {
         int formerEpoch = _ownership.FormerEpochOf(id, view);
-        IEnumerable<long> noted =
+        IEnumerable<long> inNotes =
             DeletionNote.Among(objects, id).Where(note => note.Epoch.Value > formerEpoch).Select(note => note.LogStart?.Value ?? 0);
-        IEnumerable<long> named = StoreKeys.RangesAmong(objects, id).Where(range => range.Epoch.Value > formerEpoch)
+        IEnumerable<long> inNames = StoreKeys.RangesAmong(objects, id).Where(range => range.Epoch.Value > formerEpoch)
             .Concat(view.Remote.Ranges.TakeLast(1)).Select(range => range.LogStart.Value);
         long planned = _ownership.Plan is { IsTakeOver: false } plan ? plan.Find(id).Begin.Value : 0;
-        return new KafkaOffset(Math.Min(noted.Concat(named).Append(planned).Max(), view.LogStartOffset.Value));
+        return new KafkaOffset(Math.Min(inNotes.Concat(inNames).Append(planned).Max(), view.LogStartOffset.Value));
     }
 
     /// <summary>
-    /// True if an object shows that this cluster has forgotten committed records. A recovery and relaxed durability may lose records, too,
-    /// so they do not count.
+    /// True if an object that the log does not list shows that this cluster has forgotten committed records. Records that a recovery or
+    /// relaxed durability may have lost do not count.
     /// </summary>
     private static bool IsForgotten(RemoteRange range, PartitionBackup backup, PartitionView view)
     {
+        // If this leader has written nothing yet, an object of its epoch shows that the epoch was used before.
         if (range.Epoch == view.Epoch) return !backup.HasWritten;
         IEnumerable<int> epochs = view.Epochs.Starts.Select(start => start.Epoch.Value);
         int nextEpoch = epochs.FirstOrDefault(epoch => epoch > range.Epoch.Value, view.Epoch.Value);
+        // An election raises the epoch by little, and a recovery by about RecoveryGaps.Epochs. Half of that tells the two apart.
         bool precedesRecovery = nextEpoch - range.Epoch.Value >= RecoveryGaps.Epochs / 2;
         return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view) && !precedesRecovery;
     }
 
-    /// <summary>Closes the store if this cluster has written objects that it no longer knows of.</summary>
-    private bool MayBeOutdated(PartitionBackup backup, PartitionView view, HashSet<RemoteRange> existing, CancellationToken cancellation)
+    /// <summary>
+    /// Returns true if the comparison must stop. If this cluster has written objects that it no longer knows of, closes the store for all
+    /// nodes. If a new leader may have written the objects, only invalidates the backup, so that the comparison is repeated.
+    /// </summary>
+    private bool HaltIfStoreIsAhead(
+        PartitionBackup backup, PartitionView view, HashSet<RemoteRange> existing, CancellationToken cancellation)
     {
-        if (RestoreJobs.IsTrial(_node, backup.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
+        // A repeated trial restore gives a topic the same id and epochs, so unknown objects may be from the earlier trial.
+        if (RestoreJobs.IsTrial(_node, backup.Partition)) return false;
         int formerEpoch = _ownership.FormerEpochOf(backup.Partition.Id, view);
         List<RemoteRange> unknown = [.. existing.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
         if (!unknown.Exists(range => IsForgotten(range, backup, view)))
         {
             if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return false;
-            // Usually another replica has just become the leader. Then this one does not lead for long.
+            // An object has a later epoch. Usually another replica has just become the leader, and this replica will soon step down.
             backup.Invalidate();
             backup.SawLaterEpochAt ??= _node.Time.GetTimestamp();
             TimeSpan seenFor = _node.Time.GetElapsedTime(backup.SawLaterEpochAt.Value);
-            bool isSure = view.Replicas.Count == 1 || seenFor > context.Options.LateRequests;
-            if (!isSure) return true;
+            bool rulesOutNewLeader = view.Replicas.Count == 1 || seenFor > context.Options.LateRequests;
+            if (!rulesOutNewLeader) return true;
             bool stillLeads = backup.Partition.View is { IsLeader: true } now && now.Epoch == view.Epoch;
             if (!stillLeads) return true;
         }
@@ -120,14 +135,16 @@ internal sealed class Reconciler(BackupContext context)
         return true;
     }
 
-    private void WriteList(PartitionId id, PartitionView view, List<StoredObject> objects, CancellationToken cancellation)
+    /// <summary>Writes the list of the ranges up to the last rewritten one, unless the store's newest list has exactly these.</summary>
+    private void UpdateRangeList(PartitionId id, PartitionView view, List<StoredObject> objects, CancellationToken cancellation)
     {
+        // Without a rewritten range, the index is -1 and the wanted list is empty.
         int lastRewritten = view.Remote.Ranges.FindLastIndex(range => range.IsRewritten);
         List<RemoteRange> wanted = [.. view.Remote.Ranges.Take(lastRewritten + 1)];
         bool isCurrent = RangeList.Among(objects, id).LastOrDefault(list => list.Epoch <= view.Epoch.Value) is { } newest
             ? newest.Epoch > _ownership.FormerEpochOf(id, view) && IsWanted(RangeList.TryRead(_store, newest.Object.Key, cancellation))
             : wanted.Count == 0;
-        if (!isCurrent) RangeList.Write(_store, id, view.Epoch, Interlocked.Increment(ref _lists), wanted, cancellation);
+        if (!isCurrent) RangeList.Write(_store, id, view.Epoch, Interlocked.Increment(ref _rangeListCount), wanted, cancellation);
 
         bool IsWanted(List<RemoteRange>? listed) => listed?.Where(range => range.Next > view.LogStartOffset).SequenceEqual(wanted) == true;
     }

@@ -6,7 +6,7 @@ namespace Chronik.Broker.Backup;
 /// <summary>The progress of a <see cref="CopyRewrite"/>.</summary>
 /// <remarks>From &lt;= Next, and ExpectedEnd &lt;= Until. The rewrite is complete when Next has reached Until.</remarks>
 /// <param name="ExpectedEnd">Where the old ranges end.</param>
-/// <param name="ChangedTo">Tombstones before it may go meanwhile: their values had left the log when the rewrite began.</param>
+/// <param name="ChangedTo">Compaction may drop tombstones before this offset: their values were gone when the rewrite began.</param>
 internal sealed record RunningRewrite(KafkaOffset ExpectedEnd, KafkaOffset From, KafkaOffset Until, KafkaOffset ChangedTo)
 {
     private RemoteRange? _lastWritten;
@@ -23,7 +23,7 @@ internal sealed record RunningRewrite(KafkaOffset ExpectedEnd, KafkaOffset From,
     /// <summary>The ranges from the first new one on. The log keeps the earlier ones.</summary>
     public List<RemoteRange> Replacements { get; } = [];
 
-    /// <summary>The offsets before it have their objects.</summary>
+    /// <summary>Where the rewrite continues. All earlier offsets have their objects.</summary>
     public KafkaOffset Next { get; private set; } = From;
 
     /// <summary>Takes the unchanged ranges that begin at an offset, and follow each other. False if none begins there.</summary>
@@ -54,6 +54,7 @@ internal sealed record RunningRewrite(KafkaOffset ExpectedEnd, KafkaOffset From,
     {
         if (view.Remote.End != ExpectedEnd || Next < Until) return true;
         if (_lastWritten is { } last) return view.Remote.Lists(last) || view.LogStartOffset >= last.Next;
+        // No object was written. Either there was nothing to do, or the log only has to record how far the erasure has come.
         return Next == From || view.Remote.ErasedTo >= ErasedTo;
     }
 }

@@ -12,12 +12,13 @@ namespace Chronik.Broker.Backup;
 internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, StoreHeartbeat heartbeat, ObjectStoreOptions options)
 {
     private readonly ConcurrentDictionary<TopicId, bool> _restored = [];
-    private volatile Undos? _undos;
+    private volatile TopicRestores? _restores;
 
     /// <summary>How long the store keeps a partition's unneeded objects. A topic with key.erase.ms may keep them for less time.</summary>
     public static TimeSpan KeepOf(long? eraseMs, ObjectStoreOptions options)
     {
-        // The store's time is late by up to one heartbeat, and the wait adds another.
+        // An object must go within a quarter of key.erase.ms. Two heartbeat intervals are subtracted: the store's time, which is read from
+        // the last heartbeat, is late by up to one, and LeftAfter adds another.
         TimeSpan most = PartitionErasure.QuarterOf(eraseMs) - (2 * options.HeartbeatInterval);
         return TimeSpan.FromTicks(Math.Clamp(most.Ticks, 0, options.KeepDeleted.Ticks));
     }
@@ -29,10 +30,11 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
     public bool IsBeingRestored(TopicId source, CancellationToken cancellation)
     {
         MetadataImage image = node.Metadata.Image;
-        Undos? undos = _undos;
-        if (undos?.Image != image) undos = new(image, image.Topics.Values.Where(IsUndo).ToLookup(topic => topic.RestoreSource!.Topic));
-        _undos = undos;
-        foreach (TopicImage topic in undos!.BySource[source].Where(topic => !_restored.ContainsKey(topic.Id)))
+        TopicRestores? restores = _restores;
+        if (restores?.Image != image)
+            restores = new(image, image.Topics.Values.Where(IsFromOwnStore).ToLookup(topic => topic.RestoreSource!.Topic));
+        _restores = restores;
+        foreach (TopicImage topic in restores!.BySource[source].Where(topic => !_restored.ContainsKey(topic.Id)))
         {
             IReadOnlyList<CopyDescribed> served = replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation);
             if (served.DistinctBy(copy => copy.Partition).Count() < topic.Partitions.Length) return true;
@@ -41,7 +43,7 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
 
         return false;
 
-        static bool IsUndo(TopicImage topic) => topic.RestoreSource is { Store: null };
+        static bool IsFromOwnStore(TopicImage topic) => topic.RestoreSource is { Store: null };
     }
 
     /// <summary>The rest of the delay that began when an object, such as a deletion note, was written; zero if it is over.</summary>
@@ -62,5 +64,5 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
     }
 
     /// <summary>The topics that 'topic restore' has created, by the topic whose objects they read. Cached for one image.</summary>
-    private sealed record Undos(MetadataImage Image, ILookup<TopicId, TopicImage> BySource);
+    private sealed record TopicRestores(MetadataImage Image, ILookup<TopicId, TopicImage> BySource);
 }

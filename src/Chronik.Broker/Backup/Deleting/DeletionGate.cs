@@ -12,11 +12,12 @@ namespace Chronik.Broker.Backup;
 /// <remarks>
 /// Since level 7, a deletion waits for the next restore point. Below it, one barrier serves all deletions that this node had seen when the
 /// barrier began. Both usually wait for the uploads that come by themselves, so retention causes no extra objects.
+/// A "round" is one such barrier with its deletions. A deletion is queued as an action that releases it; each scan builds the queue anew.
 /// </remarks>
 internal sealed class DeletionGate(BackupContext context)
 {
     private const int RoundsMax = 3; // A topic may always lose records before their upload. That must not keep all deletions waiting.
-    private const int IntervalsInQuarter = 8; // Two barriers that do not hurry may take 1/16 of key.erase.ms.
+    private const int IntervalsInQuarter = 8; // Deletions hurry unless this many upload intervals fit into key.erase.ms / 4.
     private const int PollsInInterval = 10;
 
     private List<Action> _waiting = [];
@@ -28,6 +29,7 @@ internal sealed class DeletionGate(BackupContext context)
 
     public bool IsUrgent { get; private set; }
 
+    /// <summary>Empties the queue. If the restore point is new, first releases the deletions that have waited for it.</summary>
     public void BeginScan(PublishedPoint point)
     {
         if (point != _point)
@@ -40,16 +42,17 @@ internal sealed class DeletionGate(BackupContext context)
     /// <summary>Queues a new log start offset, and objects that the last restore point may need.</summary>
     public void Observe(PartitionBackup backup, PartitionView view)
     {
-        bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
-        if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasing);
+        bool isErasureUrgent = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
+        if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasureUrgent);
         if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
         SettledLog log = new(view.LogStartOffset, view.Remote);
+        // A deliberate bug that the simulator must find: the deletion is released without waiting.
         if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.Settle(log);
         if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
-        Wait(() => backup.Settle(log), isUrgent: isErasing || backup.Settled.Start < backup.Flush.LogStart);
+        Wait(() => backup.Settle(log), isUrgent: isErasureUrgent || backup.Settled.Start < backup.Flush.LogStart);
     }
 
-    /// <summary>Call it in each scan until the action has run.</summary>
+    /// <summary>Queues a deletion, and does not block. Call it in each scan until the action has run.</summary>
     /// <param name="isUrgent">True to make all partitions upload at once.</param>
     public void Wait(Action release, bool isUrgent)
     {
@@ -75,7 +78,10 @@ internal sealed class DeletionGate(BackupContext context)
     private Round Begin(List<Action> releases, bool hurries, int number) =>
         new(new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Hurries = hurries }, releases, number);
 
-    /// <summary>Records that were deleted before their upload may have been replaced by later ones, so those must be copied, too.</summary>
+    /// <summary>
+    /// Releases the round's deletions, or begins another round if records were deleted before their upload. Later records may have replaced
+    /// those, and must be copied first.
+    /// </summary>
     private void End(Round round)
     {
         if (round != _round) return;

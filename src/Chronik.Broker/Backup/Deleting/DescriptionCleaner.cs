@@ -17,10 +17,12 @@ internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay de
     {
         string prefix = StoreKeys.ClustersOf(context.Ownership.Number);
         StoredObject[] all = [.. _store.List(prefix, cancellation).OrderBy(found => found.Key, StringComparer.Ordinal)];
-        // A description is no longer needed from the moment when the next one is written.
+        // A description is no longer needed from the moment when the next one is written. So left[i], the time for which all[i]
+        // must still stay, is measured from all[i + 1].
         TimeSpan[] left = [.. all.Skip(1).Select(found => delay.LeftAfter(found, cancellation))];
-        int replaced = left.TakeWhile(time => time == TimeSpan.Zero).Count();
-        string[] keys = [.. all.Take(replaced + 1).Select(found => found.Key)];
+        int expiredCount = left.TakeWhile(time => time == TimeSpan.Zero).Count();
+        // The keys of the expired descriptions, followed by the key of the oldest description that stays.
+        string[] keys = [.. all.Take(expiredCount + 1).Select(found => found.Key)];
         if (keys.Length > 1 && Read(keys[^1]) is { } oldestKept)
         {
             HashSet<Guid> needed =
@@ -36,7 +38,7 @@ internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay de
             _store.Delete(keys[..^1], cancellation);
         }
 
-        return replaced < left.Length ? left[replaced] : null;
+        return expiredCount < left.Length ? left[expiredCount] : null;
 
         StoredCluster? Read(string key) => StoredCluster.Read(_store, key, cancellation);
     }

@@ -8,12 +8,16 @@ namespace Chronik.Broker.Backup;
 /// Delays the deletion of a partition's objects. The leader first writes a <see cref="DeletionNote"/>. An object may go when its note is
 /// old enough, and the log still does not need it. All state is in the store, so any leader can continue.
 /// </summary>
+/// <remarks>
+/// A note either names a log start, and so covers all ranges before that start, or lists unused ranges after the start. A note has
+/// "expired" when its delay is over. Old notes and old <see cref="RangeList"/> objects are deleted, too.
+/// </remarks>
 internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, DeletionDelay delay)
 {
     /// <summary>Writes the notes that are missing, and returns the keys that may be deleted now, notes last.</summary>
     /// <param name="objects">All objects of the partition.</param>
     /// <param name="unneeded">The ranges among them that the log will never name.</param>
-    /// <returns>Also when to ask again; null if nothing waits.</returns>
+    /// <returns>The keys, and the time until the next call is due. That time is null if nothing waits.</returns>
     public (List<string> Keys, TimeSpan? Wait) FindDeletable(
         PartitionBackup backup, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
@@ -28,18 +32,19 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
             else notes.Add(new Note(note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], LeftAfter(note.Object)));
         }
 
-        // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
+        // A note is outdated if the log lists one of its ranges: copying was turned on again, and has reused the object's name. The age of
+        // that note must not count when the new object is deleted.
         List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
         notes.RemoveAll(outdated.Contains);
-        bool hasNewNote = WriteMissing(backup, notes, unneeded, cancellation);
+        bool hasNewNote = WriteMissingNotes(backup, notes, unneeded, cancellation);
 
         List<Note> expired = notes.FindAll(note => note.Left == TimeSpan.Zero);
-        KafkaOffset expiredTo = StartIn(expired);
+        KafkaOffset expiredTo = HighestStartIn(expired);
 
-        // A list may go once a later one is old enough.
+        // A range list may go once a later one is old enough. If oldestKept is 0 or -1, all lists stay.
         List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
         int oldestKept = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
-        if (oldestKept > 0 && backup.HasPendingDeletion(view) && !BeginsInTime(lists[oldestKept])) oldestKept = 0;
+        if (oldestKept > 0 && backup.HasPendingDeletion(view) && !CoversStoredStart(lists[oldestKept])) oldestKept = 0;
         List<string> keys =
         [
             .. unneeded.Where(range => range.Next <= expiredTo || expired.Exists(note => note.Unused.Contains(range)))
@@ -55,19 +60,19 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
 
         TimeSpan LeftAfter(StoredObject written) => delay.LeftAfter(written, view.Config, cancellation);
 
-        // A restore needs an older list for records that this one has left out, until their deletion counts.
-        bool BeginsInTime(RangeList list) =>
+        // Until the store has the new log start, a restore begins at the stored one. If a list begins later, the older lists are needed.
+        bool CoversStoredStart(RangeList list) =>
             RangeList.TryRead(store, list.Object.Key, cancellation) is [var first, ..] && first.First <= backup.StoredStart;
     }
 
-    private static KafkaOffset StartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);
+    private static KafkaOffset HighestStartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);
 
     /// <summary>False if no note was missing.</summary>
-    private bool WriteMissing(PartitionBackup backup, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
+    private bool WriteMissingNotes(PartitionBackup backup, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
         PartitionId partition = backup.Partition.Id;
         KafkaOffset start = backup.StoredStart;
-        bool hasAdvanced = start > StartIn(notes);
+        bool hasAdvanced = start > HighestStartIn(notes);
         if (hasAdvanced) DeletionNote.WriteStart(store, partition, backup.Epoch, start, cancellation);
         List<RemoteRange> unlisted = unneeded.FindAll(range => range.Next > start && !notes.Exists(note => note.Unused.Contains(range)));
         if (unlisted.Count > 0) DeletionNote.WriteUnused(store, partition, backup.Epoch, unlisted, cancellation);

@@ -12,13 +12,20 @@ namespace Chronik.Broker.Backup;
 /// they could record them, those that a rewrite has replaced, and all objects when the copy is turned off. <see cref="KeptRanges"/> says
 /// when. Thread-safe for different partitions.
 /// </summary>
+/// <remarks>
+/// <para>When a copy is turned off, the log first forgets its ranges. Then the objects are deleted, and last the copy's end is reset to
+/// 0.</para>
+/// <para>A recovery is a restore, or a take-over by a surviving node. "Leftovers" are objects of the replaced cluster whose records the
+/// recovery did not bring into the log. They may be the only copy of those records, so the cleaner keeps them while the topic has a
+/// copy.</para>
+/// </remarks>
 internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletions, DeletionDelay delay)
 {
     private readonly TimeProvider _time = context.Node.Time;
     private readonly KeptRanges _kept = new(context.Store, context.Ownership, delay);
     private readonly ConcurrentDictionary<PartitionId, long> _deletedAt = [];
-    private readonly ConcurrentDictionary<PartitionId, Cleaned> _cleaned = [];
-    private readonly ConcurrentDictionary<string, LeaderEpoch> _lastEpochs = new(); // Of the former clusters' objects that were read.
+    private readonly ConcurrentDictionary<PartitionId, LastCleaning> _cleaned = [];
+    private readonly ConcurrentDictionary<string, LeaderEpoch> _lastEpochs = new(); // By key: the epoch of an object's last batch.
 
     /// <summary>
     /// True when objects may have to be deleted, because the leader or the log has changed, or their time has come. Also true when
@@ -33,7 +40,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         if (MustForget(view)) return true; // The log can forget its ranges without the store.
         if (!deletions.MayTry) return false;
         if (backup.Pinned is { IsReleased: true }) return true;
-        if (!_cleaned.TryGetValue(partition.Id, out Cleaned last) || last.State != StateOf(backup, view)) return true;
+        if (!_cleaned.TryGetValue(partition.Id, out LastCleaning last) || last.State != StateOf(backup, view)) return true;
         if (view.Config.EraseMs is not null && MayHaveLateObjects(partition, last)) return true;
         return last.Wait is { } wait ? _time.GetElapsedTime(last.At) >= wait : IsCopyTurnedOff(view) && mayRestart;
     }
@@ -68,20 +75,23 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         return false;
     }
 
-    /// <summary>A surviving node may not have known of the copy. Its log then names no objects, but the store has some.</summary>
+    /// <summary>
+    /// True if the store must be searched for leftovers although the log names no objects. The node that took over may not have known of
+    /// the copy.
+    /// </summary>
     private bool IsSearchDue(PartitionBackup backup, PartitionView view)
     {
         PartitionId id = backup.Partition.Id;
         if (view.Config.EraseMs is null || context.Ownership.FormerEpochOf(id, view) == 0 || !deletions.MayTry) return false;
-        return !_cleaned.TryGetValue(id, out Cleaned last) || _time.GetElapsedTime(last.At) >= last.Wait;
+        return !_cleaned.TryGetValue(id, out LastCleaning last) || _time.GetElapsedTime(last.At) >= last.Wait;
     }
 
     private void SearchLeftovers(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
         PartitionId id = backup.Partition.Id;
         List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(context.Store.List(StoreKeys.Partition(id), cancellation), id)];
-        TimeSpan? wait = NoteLeftovers(backup.Partition, view, ranges, cancellation) ? context.Options.PauseAfterFailure : null;
-        _cleaned[id] = new Cleaned(StateOf(backup, view), _time.GetTimestamp(), wait);
+        TimeSpan? wait = ReportLeftovers(backup.Partition, view, ranges, cancellation) ? context.Options.PauseAfterFailure : null;
+        _cleaned[id] = new LastCleaning(StateOf(backup, view), _time.GetTimestamp(), wait);
     }
 
     private void DeleteUnreferenced(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
@@ -94,30 +104,33 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition.Id)];
         List<RemoteRange> unneeded = ranges.FindAll(range => MayDelete(partition.Id, range, view, cancellation));
         bool awaitsGate = unneeded.RemoveAll(range => !IsSettled(range, backup, view)) > 0;
-        bool isCopyGone = IsCopyTurnedOff(view) && unneeded.Count == 0; // It needs no more notes.
+        bool isCopyGone = IsCopyTurnedOff(view) && unneeded.Count == 0; // Such a copy needs no more deletion notes.
         List<string> keys;
         TimeSpan? wait = null;
         if (delay.Applies && !isCopyGone) (keys, wait) = _kept.FindDeletable(backup, view, objects, unneeded, cancellation);
         else keys = unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range));
 
         awaitsGate |= TryPin(backup, view, keys);
-        bool isHeld = keys.Count > 0 && !TryDelete(partition.Id, keys, cancellation);
-        if (isHeld) wait = context.Options.PauseAfterFailure;
-        if (!isHeld && !awaitsGate) partition.Erasure.Deleted(_time, wait);
+        bool isPostponed = keys.Count > 0 && !TryDelete(partition.Id, keys, cancellation);
+        if (isPostponed) wait = context.Options.PauseAfterFailure;
+        if (!isPostponed && !awaitsGate) partition.Erasure.Deleted(_time, wait);
         // Only a listing shows that the operator has deleted a leftover.
-        bool hasLeftovers = NoteLeftovers(partition, view, ranges, cancellation);
+        bool hasLeftovers = ReportLeftovers(partition, view, ranges, cancellation);
         bool isDueSoon = wait is { } left && left < context.Options.PauseAfterFailure;
         if (hasLeftovers && !isDueSoon) wait = context.Options.PauseAfterFailure;
-        _cleaned[partition.Id] = new Cleaned(StateOf(backup, view), _time.GetTimestamp(), wait);
+        _cleaned[partition.Id] = new LastCleaning(StateOf(backup, view), _time.GetTimestamp(), wait);
     }
 
-    /// <summary>Takes the keys out that must wait for the next restore point. False if there are none.</summary>
+    /// <summary>
+    /// Pins the objects that must wait for the next restore point, because a restore that cuts the partition at the last point may need
+    /// them. Removes their keys from <paramref name="keys"/>, and returns false if there are none.
+    /// </summary>
     private bool TryPin(PartitionBackup backup, PartitionView view, List<string> keys)
     {
         // Until a restored partition has copied its last records again, a second restore uses the plan of the first.
         bool usesPlan = view.Config.IsCopied && view.Remote.End.Value <= context.Ownership.Plan?.Find(backup.Partition.Id).Cut;
         bool mayBeCut = usesPlan || context.Backups.Points.Published.MayCut(backup.Partition, view);
-        PinnedObjects? released = backup.Pinned is { IsReleased: true } earlier ? earlier : null;
+        PinnedObjects? released = backup.Pinned is { IsReleased: true } oldPins ? oldPins : null;
         HashSet<string> pinned = mayBeCut ? [.. keys.Where(key => released is null || !released.Contains(key))] : [];
         if (pinned.Count == 0) backup.Pinned = null;
         else if (backup.Pinned == released) backup.Pinned = new PinnedObjects(pinned);
@@ -137,8 +150,9 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     /// <summary>
     /// Tells the erasure about objects that a recovery has left behind, because it cannot erase in them. True if there are any.
     /// </summary>
-    private bool NoteLeftovers(Partition partition, PartitionView view, List<RemoteRange> ranges, CancellationToken cancellation)
+    private bool ReportLeftovers(Partition partition, PartitionView view, List<RemoteRange> ranges, CancellationToken cancellation)
     {
+        // Leftovers matter only with key.erase.ms. Without it, -1 matches no range.
         int formerEpoch = view.Config.EraseMs is null ? -1 : context.Ownership.FormerEpochOf(partition.Id, view);
         List<RemoteRange> leftovers = ranges.FindAll(
             range => range.Epoch.Value <= formerEpoch && !view.Remote.Lists(range) && !MayDelete(partition.Id, range, view, cancellation));
@@ -165,6 +179,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     /// </summary>
     private bool IsLeftBehind(PartitionId id, RemoteRange range, PartitionView view, CancellationToken cancellation)
     {
+        // For a log that the survivor lacked, epochs and offsets jump much further than usual. Half of that jump tells the cases apart.
         bool survivorLackedLog = view.Epoch.Value - range.Epoch.Value > RecoveryGaps.EpochsOfLostLog / 2
             && view.LogStartOffset - range.Next > RecoveryGaps.OffsetsOfLostLog / 2;
         if (range.Epoch.Value > context.Ownership.FormerEpochOf(id, view)) return false;
@@ -200,8 +215,9 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     }
 
     /// <summary>
-    /// The log may not know the epochs of records that are only in the store. There, an object of a later cluster may have the skipped
-    /// offsets in place of this range's last records.
+    /// True if a recovery's jump may have skipped the range's last records. The log may not know the epochs of records that are only in the
+    /// store. So this is assumed if the listed object for the range's last offset is only in the store, and is from a later cluster: its
+    /// epoch is higher by more than half a jump.
     /// </summary>
     private static bool MayEndInGap(RemoteRange range, PartitionView view)
     {
@@ -225,10 +241,13 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         _deletedAt.TryGetValue(partition.Id, out long at) && _time.GetElapsedTime(at) < context.Options.LateRequests;
 
     /// <summary>A delayed upload may bring erased records back after their deletion. So the cleaner looks once more, later.</summary>
-    private bool MayHaveLateObjects(Partition partition, Cleaned last) => _deletedAt.TryGetValue(partition.Id, out long at)
+    private bool MayHaveLateObjects(Partition partition, LastCleaning last) => _deletedAt.TryGetValue(partition.Id, out long at)
         && _time.GetElapsedTime(at, last.At) < context.Options.LateRequests && !AwaitsLateRequests(partition);
 
-    /// <summary>A deletion that does not count yet changes nothing in the store. But it may make an erasure overdue.</summary>
+    /// <summary>
+    /// The values whose change makes a cleaning due. A log start that the store does not have yet frees no object. It is included only with
+    /// key.erase.ms, because it may make an erasure overdue.
+    /// </summary>
     private static LogState StateOf(PartitionBackup backup, PartitionView view) => new(
         view.Epoch, backup.StoredStart, view.Config.EraseMs is null ? backup.StoredStart : view.LogStartOffset, view.Remote.Ranges.IsEmpty,
         view.Config.EraseMs);
@@ -236,5 +255,5 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     private readonly record struct LogState(LeaderEpoch Epoch, KafkaOffset StoredStart, KafkaOffset Start, bool IsEmpty, long? EraseMs);
 
     /// <param name="Wait">From the timestamp <paramref name="At"/> until more objects may go; null if none waits.</param>
-    private readonly record struct Cleaned(LogState State, long At, TimeSpan? Wait);
+    private readonly record struct LastCleaning(LogState State, long At, TimeSpan? Wait);
 }

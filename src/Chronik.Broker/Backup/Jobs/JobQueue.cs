@@ -9,6 +9,8 @@ namespace Chronik.Broker.Backup;
 /// holds up no other. Only the scheduler's thread calls it.
 /// </summary>
 /// <remarks>
+/// A lane runs its jobs one after the other. Here a "transfer" is a job that was queued, and so counts against the limits. A "chore" is a
+/// transfer for housekeeping, with a low priority.
 /// <code>
 ///   Idle --Offer--> Queued --Dispatch--> Running --Collect--> Idle, and is offered again if its job has advanced
 ///                                           '---- failure --> BackingOff --Offer, after a pause--> Queued
@@ -63,10 +65,10 @@ internal sealed class JobQueue(
     /// <summary>Takes the results of the jobs that have ended. True if a job that was started at once has advanced.</summary>
     public bool Collect()
     {
-        bool hasNews = false;
+        bool hasUnqueuedJobAdvanced = false;
         while (_ended.TryDequeue(out Outcome? outcome))
         {
-            if (outcome.IsTransfer) Count(outcome.Job, -1);
+            if (outcome.IsTransfer) AdjustUsage(outcome.Job, -1);
             if (outcome.Failure is { } failure)
             {
                 BackOff(outcome.Lane, failure);
@@ -77,10 +79,10 @@ internal sealed class JobQueue(
             if (!outcome.HasAdvanced) continue;
             outcome.Job.Succeeded?.Invoke();
             if (outcome.IsTransfer) Offer(outcome.Lane);
-            else hasNews = true;
+            else hasUnqueuedJobAdvanced = true;
         }
 
-        return hasNews;
+        return hasUnqueuedJobAdvanced;
     }
 
     /// <summary>Forgets the problems of lanes that have no job left, for example because their partitions have moved.</summary>
@@ -112,7 +114,7 @@ internal sealed class JobQueue(
     {
         lane.State = LaneState.Running;
         lane.Since = time.GetTimestamp();
-        if (isTransfer) Count(job, 1);
+        if (isTransfer) AdjustUsage(job, 1);
         threads.Start(cancellation =>
         {
             Outcome outcome = new(lane, job, isTransfer);
@@ -131,7 +133,7 @@ internal sealed class JobQueue(
         });
     }
 
-    private void Count(Job job, int change)
+    private void AdjustUsage(Job job, int change)
     {
         _transfers += change;
         _bytes += change * job.Bytes;
@@ -156,6 +158,7 @@ internal sealed class JobQueue(
         {
             double doubled = limits.FirstBackoff.TotalSeconds * Math.Pow(2, lane.Failures - 1);
             double seconds = Math.Min(limits.LongestBackoff.TotalSeconds, doubled);
+            // Exponential backoff with jitter: between 50% and 100% of the pause.
             lane.Backoff = TimeSpan.FromSeconds(seconds * (0.5 + (random.NextDouble() / 2)));
             _problems[lane] = failure.Message;
         }

@@ -11,6 +11,10 @@ namespace Chronik.Broker.Backup;
 /// What one node records about the partitions that it leads, during a <see cref="PointAttempt"/>. It no longer changes once the restore
 /// point is published.
 /// </summary>
+/// <remarks>
+/// A "hold" asks a transaction coordinator to decide no commit while the partitions' ends are recorded. The hold is "quiet" from when all
+/// decided commits have their markers until the hold ends.
+/// </remarks>
 internal sealed class NodeNote
 {
     private readonly LocalPartitions _partitions;
@@ -18,15 +22,15 @@ internal sealed class NodeNote
     private readonly Dictionary<PartitionId, PartitionNote> _notes = [];
     private readonly Dictionary<PartitionId, HoldRequest> _holds = [];
 
-    public NodeNote(NodeContext node, LocalPartitions partitions, PointRequest first, Action<PartitionId, HoldRequest> tellCoordinator)
+    public NodeNote(NodeContext node, LocalPartitions partitions, PointRequest request, Action<PartitionId, HoldRequest> tellCoordinator)
     {
         _partitions = partitions;
         _tellCoordinator = tellCoordinator;
-        Id = first.Id;
+        Id = request.Id;
         BeganAt = node.Time.GetTimestamp();
         foreach (Partition partition in partitions.All)
         {
-            bool isInPoint = partition.Id.Partition < first.Topics!.GetValueOrDefault(partition.Id.Topic.Value);
+            bool isInPoint = partition.Id.Partition < request.Topics!.GetValueOrDefault(partition.Id.Topic.Value);
             if (!isInPoint) continue;
             PartitionView view = partition.View;
             if (PartitionNote.CanBeTaken(partition, view)) _notes[partition.Id] = new PartitionNote(node, partition, view);
@@ -43,7 +47,7 @@ internal sealed class NodeNote
 
     public PartitionNote? Find(PartitionId id) => _notes.GetValueOrDefault(id);
 
-    /// <summary>Does a step for each partition that this node still leads.</summary>
+    /// <summary>Does a step for each partition that this node still leads. Returns the partitions for which it is done.</summary>
     public List<NotedPartition> RunStep(PointRequest request)
     {
         List<NotedPartition> done = [];

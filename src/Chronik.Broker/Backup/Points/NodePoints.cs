@@ -22,6 +22,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
 
     public PublishedPoint Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new(node, null);
 
+    /// <summary>The controller's last report: the newest restore point, and what delays the next one.</summary>
     public PointNews News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointNews.None;
 
     public bool NeedsPoint
@@ -58,13 +59,15 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
 
     private void Begin(PointRequest request)
     {
-        IReadOnlyList<Action> earlier = Deletions;
-        _attempt = new NodeNote(node, partitions, request, TellCoordinator) { Deletions = earlier };
+        // Read first: the point may release only the deletions that were waiting before the attempt began.
+        IReadOnlyList<Action> deletionsBeforeAttempt = Deletions;
+        _attempt = new NodeNote(node, partitions, request, TellCoordinator) { Deletions = deletionsBeforeAttempt };
     }
 
     private PointAnswer AnswerPoll(PointNews news)
     {
         News = news;
+        // If the controller names the running attempt as its newest point, that attempt has been published.
         if (IsRunning(news.Id))
         {
             Published = new PublishedPoint(node, _attempt);

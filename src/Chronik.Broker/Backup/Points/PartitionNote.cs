@@ -20,6 +20,9 @@ internal sealed class PartitionNote
     private readonly bool _isCompactedAhead;
     private List<Delivery> _openDeliveries;
 
+    /// <summary>
+    /// Records the log's start and the positions. Also pauses the partition's deletions, so that its records can be copied first.
+    /// </summary>
     public PartitionNote(NodeContext node, Partition partition, PartitionView view)
     {
         _id = partition.Id;

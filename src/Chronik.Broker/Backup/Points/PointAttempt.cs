@@ -10,10 +10,10 @@ namespace Chronik.Broker.Backup;
 /// <remarks>
 /// <code>
 ///   NotePositions   share groups and schedules; wait for the deliveries that they have passed
-///   Hold            no commit begins; wait until the others have their markers
+///   Hold            no commit begins; wait until the transactions that are committing have their markers
 ///   NoteOffsets     the ends of __consumer_offsets
-///   NoteEnds        all other ends, which thus have the output for each position and offset
-///   Release         the notes count only if each hold has lasted
+///   NoteEnds        all other ends; they come last, so they include all that was written before the noted positions and offsets
+///   Release         commits go on; the attempt counts only if each coordinator has held its commits until now
 /// </code>
 /// </remarks>
 /// <param name="metadata">The controller's log.</param>
@@ -21,13 +21,14 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
 {
     private const string NoLeader = "it has no leader that answers";
     private const int DeliveryChecks = 10;
+    private const int PauseDivisor = 8; // The pause between two requests to hold grows by 1/8 of the time waited so far.
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
 
     private readonly NodeContext _node = context.Node;
     private readonly PointTopics _topics = new(context.Node);
     private readonly Dictionary<PartitionId, NotedPartition> _ends = [];
-    private Dictionary<PartitionId, NotedPartition> _starts = [];
+    private Dictionary<PartitionId, NotedPartition> _firstAnswers = []; // From the step NotePositions.
     private IReadOnlyCollection<NodeId>? _leaders; // Null for all nodes.
 
     public required TimeSpan HoldLimit { get; init; }
@@ -36,18 +37,18 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
     public PointObstacle? Obstacle { get; private set; }
 
     /// <summary>From the first request to hold until the last answer to the release.</summary>
-    public TimeSpan Pause { get; private set; }
+    public TimeSpan HoldDuration { get; private set; }
 
     /// <summary>The records that the store must get before the point is published.</summary>
     public IEnumerable<NeededRecords> Needed =>
         from entry in _ends
         where entry.Value.Point is { IsPaused: false }
-        select new NeededRecords(entry.Key, _topics.NameOf(entry.Key), _starts[entry.Key].CopiedTo, entry.Value.Point!.End);
+        select new NeededRecords(entry.Key, _topics.NameOf(entry.Key), _firstAnswers[entry.Key].CopiedTo, entry.Value.Point!.End);
 
-    /// <summary>Null if there is an <see cref="Obstacle"/>.</summary>
-    /// <param name="previous">A partition with a blocked delivery keeps the positions of that point.</param>
+    /// <summary>Runs all steps, and returns the point, which is not stored yet. Null if there is an <see cref="Obstacle"/>.</summary>
+    /// <param name="previous">The last restore point. A partition with a blocked delivery keeps its positions from there.</param>
     /// <param name="described">The topics that the description had before this attempt.</param>
-    public RestorePoint? Note(RestorePoint? previous, IEnumerable<StoredTopic> described)
+    public RestorePoint? Run(RestorePoint? previous, IEnumerable<StoredTopic> described)
     {
         DateTimeOffset time = _node.Time.GetUtcNow();
         if (!TryNotePositions() || !TryNoteEnds() || !HasSameTopics()) return null;
@@ -63,7 +64,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         PartitionPoint? Join(PartitionId partition)
         {
             if (_ends[partition].Point is not { } ends) return _topics.OutlineOf(partition); // It is being restored.
-            return ends with { Positions = _starts[partition].Point!.Positions ?? previous?.Find(partition)?.Positions };
+            return ends with { Positions = _firstAnswers[partition].Point!.Positions ?? previous?.Find(partition)?.Positions };
         }
     }
 
@@ -75,7 +76,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
             IReadOnlyList<PointAnswer> answers = context.Replicas.AskForPoint(request, _leaders, cancellation);
             _leaders = [.. answers.Where(answer => answer.Partitions.Count > 0).Select(answer => answer.Node)];
             if (Collect(request.Step, answers, NoLeader) is not { } noted) return false;
-            _starts = noted;
+            _firstAnswers = noted;
             bool awaitsDeliveries = noted.Values.Any(partition => partition.Point is { Positions: null });
             if (check == DeliveryChecks || !awaitsDeliveries) return true;
             context.Replicas.Pause(context.Options.CheckInterval / DeliveryChecks, cancellation);
@@ -87,7 +88,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         long began = _node.Time.GetTimestamp();
         bool isNoted = TryHold(began) && TryNote(PointStep.NoteOffsets) && TryNote(PointStep.NoteEnds);
         bool hasLasted = Ask(PointStep.Release, "its coordinator has changed, or could not hold its commits for long enough") is not null;
-        if (_topics.PartitionsIn(PointStep.Hold).Any()) Pause = _node.Time.GetElapsedTime(began);
+        if (_topics.PartitionsIn(PointStep.Hold).Any()) HoldDuration = _node.Time.GetElapsedTime(began);
         return isNoted && hasLasted;
     }
 
@@ -98,7 +99,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
             TimeSpan waited = _node.Time.GetElapsedTime(began);
             if (waited >= HoldLimit) return false;
             Obstacle = null;
-            context.Replicas.Pause(ShortestPause + (waited / 8), cancellation);
+            context.Replicas.Pause(ShortestPause + (waited / PauseDivisor), cancellation);
         }
 
         return true;
@@ -125,6 +126,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         return false;
     }
 
+    /// <summary>Has the leaders do a step. Sets <see cref="Obstacle"/> and returns null if the step fails.</summary>
     private Dictionary<PartitionId, NotedPartition>? Ask(PointStep step, string cause)
     {
         if (!_topics.PartitionsIn(step).Any()) return [];
@@ -132,8 +134,10 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         return Collect(step, context.Replicas.AskForPoint(request, _leaders, cancellation), cause);
     }
 
-    /// <summary>Null unless exactly one node has done the step for each partition.</summary>
-    /// <param name="cause">For a partition without an answer.</param>
+    /// <summary>
+    /// Sets <see cref="Obstacle"/> unless exactly one node has done the step for each partition. Null if there is any obstacle.
+    /// </summary>
+    /// <param name="cause">The obstacle to report for a partition without an answer.</param>
     private Dictionary<PartitionId, NotedPartition>? Collect(PointStep step, IReadOnlyList<PointAnswer> answers, string cause)
     {
         Dictionary<PartitionId, NotedPartition> noted = [];

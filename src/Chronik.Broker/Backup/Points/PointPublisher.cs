@@ -12,11 +12,13 @@ namespace Chronik.Broker.Backup;
 /// <param name="metadata">The controller's log.</param>
 internal sealed class PointPublisher(BackupContext context, StoreDeletions deletions, Partition metadata, LeaderEpoch epoch)
 {
-    // Each attempt holds commits and causes uploads. So after many failures, the pause is ten times as long as the last attempt.
+    // Each attempt holds the commits of transactions back and causes uploads. So each failure adds a step to the backoff. A step is as long
+    // as the last attempt, but between 1 and 6 check intervals.
     private const int BackoffStepsMax = 10;
-    private const int LongestStepChecks = 6;
+    private const int CheckIntervalsInStepMax = 6;
 
-    // The limit grows after a hold was too short, so that slow disks and distant nodes get their points, too.
+    // An attempt may hold commits twice as long as the last one did, within these bounds. So slow disks and distant nodes get their points,
+    // too.
     private static readonly TimeSpan ShortestHold = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(2);
 
@@ -34,6 +36,9 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     /// <summary>The topics in the last description of the cluster.</summary>
     public IReadOnlyList<StoredTopic> Described { get; set; } = [];
 
+    /// <summary>
+    /// A job that reports the newest point to all nodes, and asks whether any needs the next one; null if no poll is due.
+    /// </summary>
     public Job? NextPoll()
     {
         if (_published is not { } published) return null;
@@ -44,13 +49,13 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         _polled = (published, _time.GetTimestamp());
         TimeSpan overdue = _dueSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
         PointNews news = published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
-        return new Job(Poll) { Succeeded = NoteDemand };
+        return new Job(Poll) { Succeeded = MakePointDue };
 
         bool Poll(CancellationToken cancellation) =>
             context.Replicas.AskForPoint(new PointRequest(PointStep.Poll, news.Id) { News = news }, nodes: null, cancellation)
                 .Any(answer => answer.NeedsPoint);
 
-        void NoteDemand()
+        void MakePointDue()
         {
             if (_published == published) _dueSince ??= _time.GetTimestamp();
         }
@@ -66,7 +71,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     private Job ReadNewest()
     {
         (string Key, byte[] Bytes)? found = null;
-        return new Job(Read) { Succeeded = Note };
+        return new Job(Read) { Succeeded = TakeNewest };
 
         bool Read(CancellationToken cancellation)
         {
@@ -74,7 +79,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             return true;
         }
 
-        void Note()
+        void TakeNewest()
         {
             try
             {
@@ -97,14 +102,15 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         IReadOnlyList<StoredTopic> described = Described;
         long began = _time.GetTimestamp();
         RestorePoint? point = null;
-        TimeSpan pause = TimeSpan.Zero;
-        return new Job(Run) { Succeeded = () => NoteResult(point, pause, _time.GetElapsedTime(began)) };
+        TimeSpan heldFor = TimeSpan.Zero;
+        return new Job(Run) { Succeeded = () => NoteResult(point, heldFor, _time.GetElapsedTime(began)) };
 
+        // Returns true also for a failed attempt, so that NoteResult runs. The point is null then.
         bool Run(CancellationToken cancellation)
         {
             PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = _holdLimit };
-            RestorePoint? noted = attempt.Note(_newest, described);
-            pause = attempt.Pause;
+            RestorePoint? noted = attempt.Run(_newest, described);
+            heldFor = attempt.HoldDuration;
             _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
             if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return true;
             noted!.Write(context.Store, context.Ownership.Number, cancellation);
@@ -121,16 +127,17 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     }
 
     /// <param name="point">Null if the attempt has failed.</param>
-    private void NoteResult(RestorePoint? point, TimeSpan pause, TimeSpan duration)
+    private void NoteResult(RestorePoint? point, TimeSpan heldFor, TimeSpan duration)
     {
         _failures = point is null ? _failures + 1 : 0;
         TimeSpan check = context.Options.CheckInterval;
-        TimeSpan step = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, check.Ticks, LongestStepChecks * check.Ticks));
+        TimeSpan step = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, check.Ticks, CheckIntervalsInStepMax * check.Ticks));
         _backoff = (_time.GetTimestamp(), Math.Min(_failures, BackoffStepsMax) * step);
-        if (pause > TimeSpan.Zero) _holdLimit = TimeSpan.FromTicks(Math.Clamp(2 * pause.Ticks, ShortestHold.Ticks, LongestHold.Ticks));
+        if (heldFor > TimeSpan.Zero)
+            _holdLimit = TimeSpan.FromTicks(Math.Clamp(2 * heldFor.Ticks, ShortestHold.Ticks, LongestHold.Ticks));
         if (point is null) return;
         _newest = point;
-        _published = new PointNews(point.Id, point.Time) { Pause = pause };
+        _published = new PointNews(point.Id, point.Time) { Pause = heldFor };
         _dueSince = null;
     }
 }

@@ -8,7 +8,7 @@ namespace Chronik.Broker.Backup;
 /// <summary>The steps of a <see cref="PointAttempt"/>. The numbers are sent to peers, so they must not change.</summary>
 internal enum PointStep
 {
-    /// <summary>Tells the news, and asks whether the node needs the next point.</summary>
+    /// <summary>Reports the newest restore point, and asks whether the node needs the next point.</summary>
     Poll = 0,
     NotePositions = 1,
     Hold = 2,
@@ -39,7 +39,7 @@ internal sealed record PointAnswer(NodeId Node, IReadOnlyList<NotedPartition> Pa
 
 internal sealed record NotedPartition(Guid Topic, int Partition)
 {
-    /// <summary>As far as it is noted. Null for a hold, and for a partition that is being restored.</summary>
+    /// <summary>The values recorded so far. Null for a hold, and for a partition that is being restored.</summary>
     public PartitionPoint? Point { get; init; }
 
     /// <summary>Where the copy ended when the attempt began.</summary>

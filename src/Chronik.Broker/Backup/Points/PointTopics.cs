@@ -21,7 +21,7 @@ internal sealed class PointTopics
             topic.Name == TopicNames.TransactionState || RemoteConfigs.IsRemote(_image, topic, node.Self, node.Settings);
     }
 
-    /// <summary>The number of partitions of each.</summary>
+    /// <summary>The number of partitions, by topic id.</summary>
     public Dictionary<Guid, int> Counts { get; }
 
     public IEnumerable<TopicImage> Copied => _topics.Where(topic => topic.Name != TopicNames.TransactionState);
@@ -44,7 +44,7 @@ internal sealed class PointTopics
 
     public bool Exists(Guid topic) => _image.TopicsById.ContainsKey(new TopicId(topic));
 
-    /// <summary>The state with which a partition from a trial or an undo will begin; null for another one.</summary>
+    /// <summary>The state with which a partition from a trial or from 'topic restore' will begin; null for other partitions.</summary>
     public PartitionPoint? OutlineOf(PartitionId id)
     {
         if (_image.TopicsById[id.Topic].RestoreSource?.Partitions.ElementAtOrDefault(id.Partition) is not { } outline) return null;
