@@ -18,7 +18,7 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class EndTxnHandler(GatewayServices services)
     : TransactionHandler<EndTxnRequest, EndTxnResponse>(services, ApiKey.EndTxn)
 {
-    private const short FencedSince = 2;
+    private const short FirstVersionWithProducerFenced = 2;
 
     protected override void Authorize(EndTxnRequest body, RequestAccess<EndTxnResponse> access) =>
         access.Require(AclOperation.Write, AclResource.TransactionalId(body.TransactionalId));
@@ -29,7 +29,8 @@ internal sealed class EndTxnHandler(GatewayServices services)
         request.Operation = cancellation;
         EndTxnResponse response =
             await AskAsync(body.TransactionalId, body, request.Version, cancellation.Token).ConfigureAwait(false);
-        response.ErrorCode = (short)TransactionResponses.ForClient((KafkaError)response.ErrorCode, request.Version, FencedSince);
+        response.ErrorCode = (short)TransactionResponses.ForClient(
+            (KafkaError)response.ErrorCode, request.Version, FirstVersionWithProducerFenced);
         return response;
     }
 

@@ -17,7 +17,9 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
     private const int FinalEpoch = -1;
     private const int InitialEpoch = 0;
 
-    /// <summary>A session has more topics than the request names, so <see cref="FetchOperation"/> asks for each.</summary>
+    /// <summary>
+    /// Checks nothing: a session may have topics that the request does not name, so <see cref="FetchOperation"/> authorizes each topic.
+    /// </summary>
     protected override void Authorize(FetchRequest body, RequestAccess<FetchResponse> access) => access.None();
 
     protected override void Serve(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)

@@ -11,8 +11,8 @@ namespace Chronik.Gateway.Handlers;
 /// <remarks>
 /// Share groups are coordinated like all groups. Kafka's share coordinators, which have a key type of their own, do not exist here: each
 /// partition keeps the state of its share groups. Transactions exist only from level 3 on. Waiting does not help in both cases, so the
-/// answer is INVALID_REQUEST with the reason: the client fails at once instead of retrying until its timeout. librdkafka, which sends no
-/// batches, gives up only on an authorization error.
+/// answer is INVALID_REQUEST with the reason: the client fails at once instead of retrying until its timeout. librdkafka gives up only on
+/// an authorization error. It uses a version below 4, so these versions get such an error for transactions.
 /// </remarks>
 internal sealed class FindCoordinatorHandler(GatewayServices services)
     : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>(services, ApiKey.FindCoordinator)

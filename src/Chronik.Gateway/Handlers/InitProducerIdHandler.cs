@@ -21,7 +21,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     : ApiHandler<InitProducerIdRequest, InitProducerIdResponse>(services, ApiKey.InitProducerId)
 {
     private const int BlockSize = 1_000;
-    private const short FencedSince = 4;
+    private const short FirstVersionWithProducerFenced = 4;
 
     /// <summary>How long to wait for a new controller: less than a client waits for an answer.</summary>
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(5);
@@ -83,13 +83,14 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
         IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version)
             .ConfigureAwait(false);
         if (answer is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
-        response.ErrorCode = (short)TransactionResponses.ForClient((KafkaError)response.ErrorCode, version, FencedSince);
+        response.ErrorCode = (short)TransactionResponses.ForClient(
+            (KafkaError)response.ErrorCode, version, FirstVersionWithProducerFenced);
         return response;
     }
 
     /// <summary>
     /// Reserves a block of ids, waiting for a controller if necessary. Null when none answered in time. A block whose
-    /// answer is lost stays unused.
+    /// answer is lost stays unused. A timeout sets <c>_failedAt</c>, so that the requests that wait behind this one fail at once.
     /// </summary>
     private async Task<IReadOnlyList<ItemResult>?> AllocateAsync(long began)
     {

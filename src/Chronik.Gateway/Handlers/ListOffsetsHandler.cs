@@ -17,6 +17,7 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class ListOffsetsHandler(GatewayServices services)
     : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>(services, ApiKey.ListOffsets)
 {
+    // Special timestamps of a request. Each asks for a certain offset instead of a search by time.
     private const long Latest = -1;
     private const long Earliest = -2;
     private const long MaxTimestamp = -3;
@@ -76,7 +77,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             error = version >= 5 ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
         if (error != KafkaError.None) return Refused(asked, error);
 
-        KafkaOffset end = EndOf(view, isCommitted: isolation == FetchOperation.ReadCommitted);
+        KafkaOffset end = EndOf(view, readsCommitted: isolation == FetchOperation.ReadCommitted);
         switch (asked.Timestamp)
         {
             case Latest:
@@ -89,7 +90,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             case LatestTiered when view.Remote.Ranges is [.., { } newest]:
                 KafkaOffset last = new(newest.Next.Value - 1);
                 return Found(asked, last, NoTimestamp, EpochAt(view, last));
-            case EarliestPendingUpload when FirstPending(view) is { } pending:
+            case EarliestPendingUpload when FirstOffsetToUpload(view) is { } pending:
                 return Found(asked, pending, NoTimestamp, EpochAt(view, pending));
             case LatestTiered or EarliestPendingUpload:
                 return Found(asked, KafkaOffset.Unknown, NoTimestamp, LeaderEpoch.Unknown);
@@ -115,10 +116,11 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
         }
     }
 
-    private KafkaOffset EndOf(PartitionView view, bool isCommitted)
+    /// <summary>The end of the partition for a consumer. The "shown" ends leave out a jump until a record follows the jump.</summary>
+    private KafkaOffset EndOf(PartitionView view, bool readsCommitted)
     {
-        if (Services.Node.Metadata.HidesJumps()) return isCommitted ? view.ShownStableEnd() : view.ShownEnd();
-        return isCommitted ? view.LastStableOffset : view.HighWatermark;
+        if (Services.Node.Metadata.HidesJumps()) return readsCommitted ? view.ShownStableEnd() : view.ShownEnd();
+        return readsCommitted ? view.LastStableOffset : view.HighWatermark;
     }
 
     // At the log's end, the next batch will have the leader's own epoch.
@@ -126,7 +128,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
         offset == view.LogEndOffset ? view.Epoch : view.Epochs.EpochAt(offset);
 
     // The first offset that is not in the object store yet; null when all are.
-    private static KafkaOffset? FirstPending(PartitionView view)
+    private static KafkaOffset? FirstOffsetToUpload(PartitionView view)
     {
         KafkaOffset next = view.Remote.End > view.LogStartOffset ? view.Remote.End : view.LogStartOffset;
         return view.Config.IsRemote && next < view.HighWatermark ? next : null;

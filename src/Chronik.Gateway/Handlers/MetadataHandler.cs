@@ -34,9 +34,10 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     protected override ValueTask<MetadataResponse> HandleAsync(MetadataRequest body, Request request)
     {
         MetadataImage image = Services.Node.Metadata;
-        if (body.Topics is not null && body.AllowAutoTopicCreation && Missing(body, image) is { Count: > 0 } missing && AutoCreates(image))
+        if (body.Topics is not null && body.AllowAutoTopicCreation && TopicsToCreate(body, image) is { Count: > 0 } missing
+            && AutoCreates(image))
             return CreateAndAnswerAsync(body, request, missing);
-        return new ValueTask<MetadataResponse>(Answer(body, request, null));
+        return new ValueTask<MetadataResponse>(Answer(body, request, refused: null));
     }
 
     protected override MetadataResponse Failure(MetadataRequest body, Request request, KafkaError error)
@@ -51,7 +52,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     private bool AutoCreates(MetadataImage image) =>
         BrokerConfigs.BooleanValue(image, Services.Node.Id, Services.Node.Settings, "auto.create.topics.enable");
 
-    private List<string> Missing(MetadataRequest body, MetadataImage image)
+    private List<string> TopicsToCreate(MetadataRequest body, MetadataImage image)
     {
         List<string> missing = new();
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics!)
@@ -75,32 +76,33 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     {
         MetadataImage image = Services.Node.Metadata;
         MetadataResponse response = ResponseWithBrokers(body, request);
-        bool operations = body.IncludeTopicAuthorizedOperations;
+        bool withOperations = body.IncludeTopicAuthorizedOperations;
         PartitionStates states = new(Services.Node, request.Connection.Brokers, request.Version >= FirstVersionWithListenerNotFound);
         if (body.Topics is null || (request.Version == 0 && body.Topics.Count == 0))
         {
             response.Topics = new List<MetadataResponse.MetadataResponseTopic>(image.Topics.Count);
             foreach (TopicImage topic in image.Topics.Values)
-                if (MayDescribe(request, AclResource.Topic(topic.Name))) response.Topics.Add(Describe(topic, request, operations, states));
+                if (MayDescribe(request, AclResource.Topic(topic.Name)))
+                    response.Topics.Add(Describe(topic, request, withOperations, states));
             return response;
         }
 
         foreach (MetadataRequest.MetadataRequestTopic asked in body.Topics)
-            response.Topics.Add(Find(asked, image, request, operations, states, refused));
+            response.Topics.Add(Find(asked, image, request, withOperations, states, refused));
         return response;
     }
 
     private MetadataResponse.MetadataResponseTopic Find(
-        MetadataRequest.MetadataRequestTopic asked, MetadataImage image, Request request, bool operations, in PartitionStates states,
+        MetadataRequest.MetadataRequestTopic asked, MetadataImage image, Request request, bool withOperations, in PartitionStates states,
         IReadOnlyDictionary<string, ItemResult>? refused)
     {
         // The id has priority: Java's admin client sends an empty name with it instead of null.
         TopicId id = new(asked.TopicId);
         if (id != TopicId.None || asked.Name is not { } name)
             return image.TopicsById.TryGetValue(id, out TopicImage? byId)
-                ? Describe(byId, request, operations, states)
+                ? Describe(byId, request, withOperations, states)
                 : Refused(null, id, KafkaError.UnknownTopicId, request.Version);
-        if (image.Topics.TryGetValue(name, out TopicImage? topic)) return Describe(topic, request, operations, states);
+        if (image.Topics.TryGetValue(name, out TopicImage? topic)) return Describe(topic, request, withOperations, states);
         if (TopicNames.Refusal(name) is not null) return Refused(name, id, KafkaError.InvalidTopicException, request.Version);
         KafkaError error = KafkaError.UnknownTopicOrPartition;
         return Refused(name, id, refused?.GetValueOrDefault(name)?.Error ?? error, request.Version);
@@ -122,14 +124,14 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     }
 
     private MetadataResponse.MetadataResponseTopic Describe(
-        TopicImage topic, Request request, bool operations, in PartitionStates states)
+        TopicImage topic, Request request, bool withOperations, in PartitionStates states)
     {
         MetadataResponse.MetadataResponseTopic described = new()
         {
             Name = topic.Name,
             TopicId = topic.Id.Value,
             IsInternal = TopicNames.IsInternal(topic.Name),
-            TopicAuthorizedOperations = operations ? OperationsOf(request, AclResource.Topic(topic.Name)) : OperationsOmitted,
+            TopicAuthorizedOperations = withOperations ? OperationsOf(request, AclResource.Topic(topic.Name)) : OperationsOmitted,
             Partitions = new List<MetadataResponse.MetadataResponsePartition>(topic.Partitions.Length),
         };
         for (int i = 0; i < topic.Partitions.Length; i++)

@@ -50,7 +50,7 @@ internal sealed class OffsetCommitHandler(GatewayServices services)
             ? image.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId))
             : image.Topics.GetValueOrDefault(topic.Name);
 
-    // Removes unknown partitions from the topic; returns null when none is left.
+    // Moves the topic's unknown partitions to "refused". Returns the topic with both its name and its id set; null if no partition is left.
     private static OffsetCommitRequest.OffsetCommitRequestTopic? RemoveUnknownPartitions(
         OffsetCommitRequest.OffsetCommitRequestTopic topic, TopicImage? image, short version,
         List<OffsetCommitResponse.OffsetCommitResponseTopic> refused)

@@ -27,6 +27,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         access.Filter(
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
+
+        // Null asks for all topics of a group. Only the answer names these topics, so the answer is filtered.
         if (body.Groups.Exists(group => group.Topics is null)) access.Change(answer => HideTopics(answer, access));
         for (int index = 0; index < body.Groups.Count; index++) AuthorizeTopics(body.Groups[index], index, access);
     }
@@ -34,6 +36,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
     {
         OffsetFetchResponse response = await AskCoordinatorsAsync(body, request).ConfigureAwait(false);
+
+        // A committed offset may lie in a jump that consumers do not see yet. Such an offset is lowered to the end that they see.
         await ShownCommits.ClampToShownEndsAsync(response, Services.Node).ConfigureAwait(false);
         return response;
     }
@@ -45,13 +49,13 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in body.Groups)
         {
             List<OffsetFetchResponse.OffsetFetchResponseTopics> unknown = request.Version >= FirstVersionWithTopicIds
-                ? TakeUnknown(group)
+                ? ResolveIdsAndRemoveUnknown(group)
                 : [];
             OffsetFetchRequest forGroup = new() { Groups = [group], RequireStable = body.RequireStable };
             OffsetFetchResponse answer = await AskAsync(group.GroupId, forGroup, request).ConfigureAwait(false);
             foreach (OffsetFetchResponse.OffsetFetchResponseGroup part in answer.Groups)
             {
-                if (request.Version >= FirstVersionWithTopicIds) FillIds(part);
+                if (request.Version >= FirstVersionWithTopicIds) FillIdsAndRemoveDeleted(part);
                 part.Topics.AddRange(unknown);
                 response.Groups.Add(part);
             }
@@ -113,7 +117,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         access.Allows(AclOperation.Describe, AclResource.Topic(topic), isAudited: false);
 
     // Sets the names of known topics, and removes unknown ones from the request.
-    private List<OffsetFetchResponse.OffsetFetchResponseTopics> TakeUnknown(OffsetFetchRequest.OffsetFetchRequestGroup group)
+    private List<OffsetFetchResponse.OffsetFetchResponseTopics> ResolveIdsAndRemoveUnknown(OffsetFetchRequest.OffsetFetchRequestGroup group)
     {
         MetadataImage image = Services.Node.Metadata;
         List<OffsetFetchResponse.OffsetFetchResponseTopics> unknown = new();
@@ -128,7 +132,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     }
 
     // Topics that were deleted have no id, so their offsets are left out.
-    private void FillIds(OffsetFetchResponse.OffsetFetchResponseGroup group)
+    private void FillIdsAndRemoveDeleted(OffsetFetchResponse.OffsetFetchResponseGroup group)
     {
         MetadataImage image = Services.Node.Metadata;
         group.Topics.RemoveAll(topic =>

@@ -26,7 +26,7 @@ internal sealed class ProduceHandler(GatewayServices services)
             if (access.Refusal != KafkaError.None) return;
         }
 
-        access.None();
+        access.None(); // The request as a whole needs no further permission. Topics are denied one by one.
         bool hasIds = access.Version >= ProduceOperation.FirstVersionWithTopicIds;
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
         {

@@ -6,7 +6,9 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>RenewDelegationToken: lets a token live for at most one more expiry time, and not beyond its last moment.</summary>
+/// <summary>
+/// RenewDelegationToken: extends a token by at most delegation.token.expiry.time.ms from now, and not beyond its maximum lifetime.
+/// </summary>
 internal sealed class RenewDelegationTokenHandler(GatewayServices services)
     : TokenHandler<RenewDelegationTokenRequest, RenewDelegationTokenResponse>(services, ApiKey.RenewDelegationToken)
 {

@@ -15,7 +15,7 @@ internal sealed class SaslHandshakeHandler(GatewayServices services)
 
     protected override void Serve(SaslHandshakeRequest body, Request request, RequestAccess<SaslHandshakeResponse>? access)
     {
-        // After version 0, tokens have no headers. They could not be told apart from requests that the client sent before.
+        // Version 0 is refused: the tokens that follow such a handshake have no headers, and could not be told apart from other requests.
         bool isServed = request.Version > 0 && request.Connection.Login?.Check(request.Key) == RequestVerdict.Serve;
         request.Complete(isServed
             ? request.Connection.Login!.Handshake(body.Mechanism, request.Version)

@@ -44,6 +44,8 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         foreach ((PartitionId partitionId, Task<KafkaError> result, string? message) in acknowledging)
             Add(response, partitionId, await result.ConfigureAwait(false), message, partitions);
         if (body.ShareSessionEpoch == ShareSessions.FinalEpoch) Services.ShareSessions.Close(request.Connection.Id);
+
+        // Add calls LeaderOf, which collects the address of each leader that it returns.
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         return response;

@@ -34,7 +34,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         Update(session, body);
         if (session.Partitions.Count > Services.Limits.FetchSessionPartitions)
         {
-            Services.ShareSessions.Close(request.Connection.Id); // Or the session would keep them, and grow with each request.
+            Services.ShareSessions.Close(request.Connection.Id); // Otherwise the session could grow with each refused request.
             string limit = $"A session may have {Services.Limits.FetchSessionPartitions} partitions, not {session.Partitions.Count}.";
             return new(Refused(KafkaError.InvalidRequest, limit));
         }
@@ -123,6 +123,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             Services.Metrics.Fetched(data.ErrorCode);
         }
 
+        // LeaderOf has collected the address of each leader that it returned.
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         return response;

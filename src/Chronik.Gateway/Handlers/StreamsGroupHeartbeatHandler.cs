@@ -49,7 +49,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         try
         {
             if (await CreateTopicsAsync(body.GroupId, request).ConfigureAwait(false) is { } problem) status.StatusDetail += $"; {problem}";
-            request.PauseMs = 0; // The client's quota for topics counts, but a member that has to pause could lose its session.
+            request.PauseMs = 0; // Creating topics may have set a quota's pause. A member that pauses could lose its session.
         }
         finally
         {
@@ -78,7 +78,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         [
             .. parts.SelectMany(part => part.RepartitionSourceTopics.Concat(part.StateChangelogTopics)).DistinctBy(topic => topic.Name)
                 .Where(topic => topic.Partitions > 0 && !image.Topics.ContainsKey(topic.Name))
-                .Select(Read),
+                .Select(NewTopicOf),
         ];
         if (missing.Length == 0) return null; // They exist, and the coordinator will soon know.
         IReadOnlyDictionary<string, ItemResult> refused =
@@ -86,11 +86,11 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         return refused.Values.FirstOrDefault()?.Message;
     }
 
-    private static NewTopic Read(StreamsGroupDescribeResponse.TopicInfo topic) => new()
+    private static NewTopic NewTopicOf(StreamsGroupDescribeResponse.TopicInfo topic) => new()
     {
         Name = topic.Name,
         PartitionCount = topic.Partitions,
-        ReplicationFactor = topic.ReplicationFactor > 0 ? topic.ReplicationFactor : -1,
+        ReplicationFactor = topic.ReplicationFactor > 0 ? topic.ReplicationFactor : -1, // -1: the broker's default.
         Configs = [.. topic.TopicConfigs.Select(config => KeyValuePair.Create(config.Key, (string?)config.Value))],
     };
 }

@@ -34,7 +34,7 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
     protected async Task<ItemResult> SubmitAsync(MetadataCommand command) =>
         (await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeout).ConfigureAwait(false))[0];
 
-    /// <summary>The id of the token with a password; null when there is none.</summary>
+    /// <summary>The id of the token whose password is this HMAC; null when there is none.</summary>
     protected string? Find(ReadOnlyMemory<byte> hmac) => Services.Node.Metadata.Security.Tokens.Keys
         .FirstOrDefault(id => CryptographicOperations.FixedTimeEquals(Users.TokenHmac(Settings.Secret, id), hmac.Span));
 

@@ -16,8 +16,8 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class TxnOffsetCommitHandler(GatewayServices services)
     : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(services, ApiKey.TxnOffsetCommit)
 {
-    private const short AddsSince = 5;
-    private const short AbortableSince = 4;
+    private const short FirstVersionThatAddsPartition = 5;
+    private const short FirstVersionWithAbortable = 4;
 
     protected override void Authorize(TxnOffsetCommitRequest body, RequestAccess<TxnOffsetCommitResponse> access)
     {
@@ -30,17 +30,20 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
 
     protected override async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest body, Request request)
     {
-        if (Services.Node.OffsetsPartitionOf(body.GroupId) is not { } offsets
-            || Services.Node.Find(offsets) is not { View.IsLeader: true } partition)
+        if (Services.Node.OffsetsPartitionOf(body.GroupId) is not { } offsetsPartition
+            || Services.Node.Find(offsetsPartition) is not { View.IsLeader: true } partition)
             return Refused(body, request, KafkaError.NotCoordinator);
         PartitionView view = partition.View;
         KafkaOffset? confirmedAt = null;
         if (!view.Transactions.IsOpen(body.ProducerId, body.ProducerEpoch))
         {
-            bool adds = request.Version >= AddsSince;
+            // The transaction may end while its coordinator is asked. confirmedAt remembers the high watermark, so that the append can
+            // detect that. Versions that add the partition also raise the producer's epoch for each transaction, which is enough.
+            bool adds = request.Version >= FirstVersionThatAddsPartition;
             confirmedAt = view.ConfirmedNow(isRaised: adds);
             IReadOnlyList<KafkaError> errors = await Services.Node.JoinTransactionAsync(
-                new JoinTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, adds, [offsets])).ConfigureAwait(false);
+                new JoinTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, adds, [offsetsPartition]))
+                .ConfigureAwait(false);
             if (errors[0] != KafkaError.None) return Refused(body, request, ForClient(errors[0], request.Version));
         }
 
@@ -94,7 +97,7 @@ internal sealed class TxnOffsetCommitHandler(GatewayServices services)
         KafkaError.ConcurrentTransactions or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator =>
             KafkaError.CoordinatorLoadInProgress,
         KafkaError.ProducerFenced => KafkaError.InvalidProducerEpoch,
-        KafkaError.InvalidTxnState when version >= AbortableSince => KafkaError.TransactionAbortable,
+        KafkaError.InvalidTxnState when version >= FirstVersionWithAbortable => KafkaError.TransactionAbortable,
         _ => error,
     };
 }

@@ -9,6 +9,10 @@ using Chronik.Storage;
 namespace Chronik.Gateway.Lookups;
 
 /// <summary>Finds records by timestamp in the whole partition: in the local log and in the object store.</summary>
+/// <remarks>
+/// Only records before the offset <c>limit</c> count. The partition starts at <c>view.LogStartOffset</c>. Its local log starts at
+/// <c>view.Log.LogStartOffset</c>, which is later if old records are only in the object store.
+/// </remarks>
 internal sealed class TimestampLookup(Partition partition, RemoteReader? store, KafkaOffset limit)
 {
     /// <summary>The first record, in offset order, with at least this timestamp; null when there is none.</summary>
@@ -44,7 +48,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             foreach (RemoteRange range in RemoteOnly(view, localStart).OrderByDescending(range => range.MaxTimestamp))
             {
                 if (best is { } largest && range.MaxTimestamp < largest.TimestampMs) break;
-                TimestampedOffset? found = await SearchAsync(range, null, view.LogStartOffset).ConfigureAwait(false);
+                TimestampedOffset? found = await SearchAsync(range, atLeast: null, view.LogStartOffset).ConfigureAwait(false);
                 if (HasLargerTimestamp(found, best) || WinsTie(found, best)) best = found;
             }
 
@@ -73,7 +77,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             RangeRead read = await store.ReadPartAsync(partition, range, from).ConfigureAwait(false);
             if (read.Content is not { } content)
                 throw new ObjectStoreException(read.Trouble ?? "the records have just been deleted") { IsTransient = true };
-            store.Release(partition, range, from);
+            store.Release(partition, range, from); // This search will not ask for the part again.
             TimestampedOffset? found = Pick(content, atLeast, start);
             if (found is not null && atLeast is not null) return found;
             if (HasLargerTimestamp(found, best)) best = found;
@@ -83,6 +87,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         return best;
     }
 
+    /// <summary>The first record with at least the given timestamp. If none is given, the record with the largest timestamp.</summary>
     private TimestampedOffset? Pick(RangeContent content, long? atLeast, KafkaOffset start)
     {
         TimestampedOffset? best = null;

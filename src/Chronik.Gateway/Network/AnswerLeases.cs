@@ -27,13 +27,13 @@ internal sealed class AnswerMemoryFullException : Exception
 }
 
 /// <summary>
-/// What a request holds of the answer memory: for its decoded message, its response, and answers of other nodes. Only its request has it:
+/// A request's share of the answer memory: for its decoded message, its response, and answers of other nodes. Do not copy this struct:
 /// a copy would give the same memory back again.
 /// </summary>
 internal struct AnswerLeases(KafkaConnection connection)
 {
     // Smaller requests and answers are not counted: they are nearly all, and the number of connections limits them.
-    private const int CountedFrom = 64 << 10;
+    private const int SmallestCountedBytes = 64 << 10;
 
     private AnswerLease? _decoded;
     private List<AnswerLease>? _answers;
@@ -65,7 +65,7 @@ internal struct AnswerLeases(KafkaConnection connection)
 
     private readonly AnswerLease? Take(long bytes, bool waitsForClient)
     {
-        if (bytes < CountedFrom) return null;
+        if (bytes < SmallestCountedBytes) return null;
         return connection.Services.AnswerMemory.TryTake(bytes, waitsForClient, connection.CloseForAnswerMemory)
             ?? throw new AnswerMemoryFullException();
     }

@@ -16,15 +16,15 @@ internal delegate (ApiVersionsResponse Response, short Version) ApiVersionsRespo
 
 /// <summary>The login of one connection. A listener without logins has none.</summary>
 /// <remarks>
-/// The first login comes before the connection has an actor, so a client without one costs little: requests are small, are answered one
-/// after the other, and the time is limited. A client that logs in again does so between other requests, through the handlers of the
-/// two APIs.
+/// The first login comes before the connection has an actor, so a client that has not logged in costs little: its requests
+/// are small, are answered one after the other, and the time is limited. A client that logs in again does so between other requests,
+/// through the handlers of SaslHandshake and SaslAuthenticate.
 /// </remarks>
 internal sealed class ClientLogin
 {
-    private const int SizeBytes = sizeof(int);
+    private const int LengthPrefixBytes = sizeof(int);
     private const int HeaderBytesMin = 8; // Key, version and correlation id.
-    private const int FirstBytes = 1 << 10;
+    private const int InitialBufferBytes = 1 << 10;
 
     /// <summary>Kafka's sasl.server.max.receive.size.</summary>
     private const int FrameBytesMax = 512 << 10;
@@ -85,11 +85,11 @@ internal sealed class ClientLogin
         }
         catch (OperationCanceledException)
         {
-            if (!stopping.IsCancellationRequested) Fail($"no login within {LoginTimeout.TotalSeconds} s");
+            if (!stopping.IsCancellationRequested) LogFailure($"no login within {LoginTimeout.TotalSeconds} s");
         }
         catch (ProtocolException e)
         {
-            Fail($"malformed request: {e.Message}");
+            LogFailure($"malformed request: {e.Message}");
         }
         catch (Exception e) when (e is IOException or ConnectionAbortedException or SocketException)
         {
@@ -104,7 +104,7 @@ internal sealed class ClientLogin
     {
         KafkaError error = _session.Handshake(mechanism, version, NowMs);
         if (error != KafkaError.None)
-            Fail($"it wants {SaslStep.Shown(mechanism)}, but sasl.enabled.mechanisms is {string.Join(',', _options.Mechanisms)}");
+            LogFailure($"it wants {SaslStep.Shown(mechanism)}, but sasl.enabled.mechanisms is {string.Join(',', _options.Mechanisms)}");
         return new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. _options.Mechanisms] };
     }
 
@@ -116,17 +116,21 @@ internal sealed class ClientLogin
         return ResponseOf(answer);
     }
 
+    /// <summary>Checks a SASL token. When the first login succeeds, sets the connection's principal.</summary>
     private SaslAnswer Authenticate(ReadOnlySpan<byte> token)
     {
-        bool isFirst = _session.Identity is null;
+        bool isFirstLogin = _session.Identity is null;
         SaslAnswer answer = _session.Authenticate(token, Services.UsersAt(NowMs));
-        if (answer.Failure is { } reason) Fail($"{_session.Mechanism}: {reason}");
-        if (!isFirst || _session.Identity is not { } identity) return answer;
+        if (answer.Failure is { } reason) LogFailure($"{_session.Mechanism}: {reason}");
+        if (!isFirstLogin || _session.Identity is not { } identity) return answer;
         _connection.Principal = identity.Principal;
         Services.Logins.Succeeded(_connection.Client, _session.Mechanism!);
         return answer;
     }
 
+    /// <summary>
+    /// Null if this node cannot check the login now. Clients retry after a closed connection, but give up after an error.
+    /// </summary>
     private static SaslAuthenticateResponse? ResponseOf(SaslAnswer answer) => answer.IsUndecided ? null : new()
     {
         ErrorCode = (short)answer.Error,
@@ -141,6 +145,7 @@ internal sealed class ClientLogin
         using KafkaWriter writer = new();
         if (_session.ExpectsBareToken)
         {
+            // After a handshake of version 0, both sides send SASL tokens without a Kafka header.
             SaslAnswer answer = Authenticate(frame);
             if (answer.Failure is not null) return null;
             int start = writer.BeginFrame();
@@ -154,7 +159,7 @@ internal sealed class ClientLogin
         short version = BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(short)));
         if (_session.Check(key, NowMs) != RequestVerdict.Serve)
         {
-            Fail($"it sent {(ApiKey)key} without a login (set security.protocol and sasl.mechanism in the client)");
+            LogFailure($"it sent {(ApiKey)key} without a login (set security.protocol and sasl.mechanism in the client)");
             return null;
         }
 
@@ -191,37 +196,40 @@ internal sealed class ClientLogin
         };
     }
 
-    /// <summary>The next request without its size; null when the client has closed the connection, or speaks another protocol.</summary>
+    /// <summary>
+    /// The next request without its length prefix; null when the client has closed the connection, or speaks another protocol.
+    /// </summary>
     private async Task<byte[]?> ReadFrameAsync(CancellationToken cancellation)
     {
-        if (await ReadAsync(SizeBytes, cancellation).ConfigureAwait(false) is not { } bytes) return null;
+        if (await ReadAsync(LengthPrefixBytes, cancellation).ConfigureAwait(false) is not { } bytes) return null;
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (size is >= 0 and <= FrameBytesMax) return await ReadAsync(size, cancellation).ConfigureAwait(false);
         Services.Metrics.Error("framing");
-        Fail(ForeignProtocol.Describe(bytes, hasLogin: true) ?? $"{size} bytes are too many before a login: at most {FrameBytesMax}");
+        LogFailure(ForeignProtocol.Describe(bytes, hasLogin: true)
+            ?? $"{size} bytes are too many before a login: at most {FrameBytesMax}");
         return null;
     }
 
     /// <summary>Memory grows with the bytes that arrive, not with the announced size.</summary>
     private async Task<byte[]?> ReadAsync(int count, CancellationToken cancellation)
     {
-        byte[] bytes = new byte[Math.Min(count, FirstBytes)];
-        for (int have = 0; have < count;)
+        byte[] bytes = new byte[Math.Min(count, InitialBufferBytes)];
+        for (int filled = 0; filled < count;)
         {
             System.IO.Pipelines.ReadResult result = await _connection.Input.ReadAsync(cancellation).ConfigureAwait(false);
-            int more = (int)Math.Min(result.Buffer.Length, count - have);
-            if (have + more > bytes.Length) Array.Resize(ref bytes, Math.Min(count, Math.Max(2 * bytes.Length, have + more)));
+            int more = (int)Math.Min(result.Buffer.Length, count - filled);
+            if (filled + more > bytes.Length) Array.Resize(ref bytes, Math.Min(count, Math.Max(2 * bytes.Length, filled + more)));
             ReadOnlySequence<byte> taken = result.Buffer.Slice(0, more);
-            taken.CopyTo(bytes.AsSpan(have));
-            have += more;
+            taken.CopyTo(bytes.AsSpan(filled));
+            filled += more;
             _connection.Input.AdvanceTo(taken.End);
-            if (have < count && (result.IsCompleted || result.IsCanceled)) return null;
+            if (filled < count && (result.IsCompleted || result.IsCanceled)) return null;
         }
 
         return bytes;
     }
 
-    /// <summary>Takes the way that later responses take, so that none overtakes this one.</summary>
+    /// <summary>Uses the same socket or pipe as later responses do, so that none of them overtakes this response.</summary>
     private async Task SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
         if (ResponseSender.SocketOf(_connection) is { } socket)
@@ -233,5 +241,5 @@ internal sealed class ClientLogin
         await _connection.Output.WriteAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
-    private void Fail(string reason) => Services.Logins.Failed(_connection.Client, reason);
+    private void LogFailure(string reason) => Services.Logins.Failed(_connection.Client, reason);
 }

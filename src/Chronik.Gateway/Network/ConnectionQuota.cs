@@ -15,7 +15,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     private readonly QuotaManager _quotas = connection.Services.Quotas;
     private readonly TimeProvider _time = connection.Services.Time;
     private long _workingSince; // 0 while the thread does not work for this connection, or is not measured.
-    private TimeSpan _work;
+    private TimeSpan _unchargedWork;
 
     private string User => connection.Principal.Name;
 
@@ -29,11 +29,11 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     public void End()
     {
         if (_workingSince == 0) return;
-        _work += _time.GetElapsedTime(_workingSince);
+        _unchargedWork += _time.GetElapsedTime(_workingSince);
         _workingSince = 0;
     }
 
-    /// <summary>Counts the records that a fetch has found.</summary>
+    /// <summary>Counts the records that a fetch has found, and sets the request's pause.</summary>
     /// <returns>False when the client has to pause, and gets an answer without records.</returns>
     public bool MaySend(Request request, long bytes)
     {
@@ -49,18 +49,19 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (!_quotas.IsUsed) return;
         if (_workingSince != 0)
         {
+            // Adds the time so far to _unchargedWork, and goes on measuring.
             End();
             Begin();
         }
 
-        long pause = Math.Max(request.PauseMs, Count(request, QuotaKeys.RequestPercentage, 100 * _work.TotalSeconds));
-        _work = TimeSpan.Zero;
+        long pause = Math.Max(request.PauseMs, CountForPause(request, QuotaKeys.RequestPercentage, PercentOfSecond(_unchargedWork)));
+        _unchargedWork = TimeSpan.Zero;
         if (request.Api == ApiKey.Produce)
-            pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, (long)request.Size + request.ScheduledBytes));
+            pause = Math.Max(pause, CountForPause(request, QuotaKeys.ProducerByteRate, (long)request.Size + request.ScheduledBytes));
         if (request.Response is ReadKeyResponse read)
-            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
+            pause = Math.Max(pause, CountForPause(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
         if (request.Response is ReadKeysResponse reads)
-            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(part => part.Batches.Length)));
+            pause = Math.Max(pause, CountForPause(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(part => part.Batches.Length)));
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
@@ -70,7 +71,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// <summary>Counts work that another thread has done for a request. The next answer names the pause. Any thread.</summary>
     public void CountWork(Request request, TimeSpan time)
     {
-        if (_quotas.IsUsed) Count(request, QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
+        if (_quotas.IsUsed) CountForPause(request, QuotaKeys.RequestPercentage, PercentOfSecond(time));
     }
 
     /// <summary>Lowers the number of bytes that a fetch may get to what its quota allows.</summary>
@@ -78,7 +79,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         !_quotas.IsUsed || IsExempt(request) ? maxBytes : _quotas.LimitFetch(User, request.ClientId, maxBytes);
 
     /// <summary>
-    /// Counts partitions that a client wants to create or delete. The client has to pause if the quota is exceeded. Any thread.
+    /// Counts partitions that a client wants to create or delete. Raises the request's pause if the quota is exceeded. Any thread.
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="topics">The topics of the request.</param>
@@ -104,7 +105,11 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         return (allowed, refused);
     }
 
-    private long Count(Request request, string key, double amount) =>
+    /// <summary>The unit of the quota request_percentage: 100 stands for one second of one thread.</summary>
+    private static double PercentOfSecond(TimeSpan work) => 100 * work.TotalSeconds;
+
+    /// <summary>Adds an amount to the client's use of a quota. Returns how long the client must pause, in milliseconds.</summary>
+    private long CountForPause(Request request, string key, double amount) =>
         IsExempt(request) ? 0 : _quotas.Count(key, User, request.ClientId, amount);
 
     /// <summary>

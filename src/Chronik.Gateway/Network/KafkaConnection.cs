@@ -25,14 +25,14 @@ namespace Chronik.Gateway.Network;
 /// </summary>
 /// <remarks>
 /// <code>
-///   socket --> Kestrel's pipe --> reader: size checked, room taken, body copied once --> Request --> connection actor
+///   socket --> Kestrel's pipe --> reader: length checked, memory taken, body copied once --> Request --> connection actor
 ///   socket &lt;------------------------------ ResponseSender &lt;------------------------------ response --'
 /// </code>
 /// The reader's last message to the actor is always <see cref="InputEnded"/>, so the actor sees every request that was read.
 /// </remarks>
 internal sealed class KafkaConnection
 {
-    private const int SizeBytes = 4;
+    private const int LengthPrefixBytes = 4;
 
     // Key, version and correlation id: the start of every request.
     private const int RequestHeaderMinimum = 8;
@@ -46,13 +46,13 @@ internal sealed class KafkaConnection
     private Forwarder? _forwarder;
     private OrderedWork? _waitingProduces;
     private PooledBuffer? _body;
-    private MemoryLease _lease;
-    private volatile bool _waitsForRoom;
+    private MemoryLease _bodyMemory;
+    private volatile bool _waitsForMemory;
     private long _arrivingSinceMs;
-    private int _size;
-    private int _received;
+    private int _requestBytes; // The length of the request that is arriving; 0 between requests.
+    private int _receivedBytes;
     private long _lastActivityMs = Environment.TickCount64;
-    private long _pausedUntil; // A timestamp of GatewayServices.Time.
+    private long _pausedUntil; // The end of a quota's pause, as a timestamp of GatewayServices.Time; 0 if there never was one.
 
     public KafkaConnection(long id, ConnectionContext context, GatewayServices services)
     {
@@ -104,7 +104,7 @@ internal sealed class KafkaConnection
     private bool IsFromThisMachine =>
         Remote is IPEndPoint { Address: { } from } && (IPAddress.IsLoopback(from) || from.Equals((Local as IPEndPoint)?.Address));
 
-    /// <summary>Why no request of the client is served; null when they are.</summary>
+    /// <summary>Why no request of the client is served; null for a client that is served.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>The client's login; null on a listener without logins.</summary>
@@ -171,7 +171,7 @@ internal sealed class KafkaConnection
         get
         {
             long sinceMs = Volatile.Read(ref _arrivingSinceMs);
-            return sinceMs > 0 && !_waitsForRoom ? TimeSpan.FromMilliseconds(Environment.TickCount64 - sinceMs) : TimeSpan.Zero;
+            return sinceMs > 0 && !_waitsForMemory ? TimeSpan.FromMilliseconds(Environment.TickCount64 - sinceMs) : TimeSpan.Zero;
         }
     }
 
@@ -272,12 +272,13 @@ internal sealed class KafkaConnection
         await _finished.Task.ConfigureAwait(false);
     }
 
+    /// <summary>The client's identity before any login. Sets <see cref="Refusal"/> if no rule maps its certificate to a user.</summary>
     private Client Identify(ConnectionContext context)
     {
         if (context.Features.Get<InProcess>() is { } own) return own.Caller ?? new Client(InProcess.Principal, InProcess.Host);
         string host = context.RemoteEndPoint is IPEndPoint { Address: { } address } ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
-        // On a listener with logins, only these tell the client's identity.
+        // On a listener with logins, the login identifies the client, and the certificate's name is ignored.
         string? name = Listener.HasLogin ? null : Tls?.ClientName;
         string? user = name is not null && Listener.Names is { } rules ? rules.Map(name) : name;
         if (user is null && name is not null) Refusal = $"no rule in ssl.principal.mapping.rules has a name for its certificate {name}";
@@ -290,6 +291,7 @@ internal sealed class KafkaConnection
         actor.Tell(InputEnded.Broken, ActorRefs.NoSender);
     }
 
+    /// <summary>Sends each complete request to the actor. Returns true if the input ended between two requests.</summary>
     private async Task<bool> ReadAsync(IActorRef actor)
     {
         PipeReader input = _context.Transport.Input;
@@ -300,26 +302,26 @@ internal sealed class KafkaConnection
             Services.Metrics.BytesIn(unread.Length);
             while (true)
             {
-                if (_size == 0)
+                if (_requestBytes == 0)
                 {
-                    if (unread.Length < SizeBytes) break;
+                    if (unread.Length < LengthPrefixBytes) break;
                     if (Volatile.Read(ref _pausedUntil) != 0 && PauseLeft > TimeSpan.Zero) await WaitOutPauseAsync().ConfigureAwait(false);
-                    if (!ReadSize(ref unread)) return false;
-                    ValueTask entered = Gate.EnterAsync(_size);
+                    if (!TryBeginRequest(ref unread)) return false;
+                    ValueTask entered = Gate.EnterAsync(_requestBytes);
                     if (!entered.IsCompleted) Services.Metrics.Throttled("in-flight");
                     await entered.AsTask().WaitAsync(_closing.Token).ConfigureAwait(false);
                     Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64); // Waiting for the gate is not the client's fault.
                 }
 
                 if (unread.IsEmpty) break;
-                if (_body is null || _received == _body.Length) await GrowAsync(unread.Length).ConfigureAwait(false);
-                Copy(ref unread);
-                if (_received == _size) Deliver(actor);
+                if (_body is null || _receivedBytes == _body.Length) await GrowBodyAsync(unread.Length).ConfigureAwait(false);
+                CopyToBody(ref unread);
+                if (_receivedBytes == _requestBytes) Deliver(actor);
             }
 
-            // A size of which fewer than four bytes are there waits for more. Everything else was consumed.
+            // An incomplete length prefix stays in the pipe until more bytes arrive. Everything else was consumed.
             input.AdvanceTo(unread.Start, unread.End);
-            if (result.IsCompleted || result.IsCanceled) return _size == 0 && unread.IsEmpty;
+            if (result.IsCompleted || result.IsCanceled) return _requestBytes == 0 && unread.IsEmpty;
         }
     }
 
@@ -337,11 +339,11 @@ internal sealed class KafkaConnection
         }
     }
 
-    // Logs the reason for a wrong size. The client gets no response, only a closed connection.
-    private bool ReadSize(ref ReadOnlySequence<byte> unread)
+    // Consumes the length prefix and sets _requestBytes. Logs an invalid length and returns false, which closes the connection.
+    private bool TryBeginRequest(ref ReadOnlySequence<byte> unread)
     {
-        Span<byte> bytes = stackalloc byte[SizeBytes];
-        unread.Slice(0, SizeBytes).CopyTo(bytes);
+        Span<byte> bytes = stackalloc byte[LengthPrefixBytes];
+        unread.Slice(0, LengthPrefixBytes).CopyTo(bytes);
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (size < RequestHeaderMinimum || size > Services.Limits.MaxRequestBytes)
         {
@@ -351,17 +353,17 @@ internal sealed class KafkaConnection
             return false;
         }
 
-        unread = unread.Slice(SizeBytes);
-        _size = size;
+        unread = unread.Slice(LengthPrefixBytes);
+        _requestBytes = size;
         Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64);
         return true;
     }
 
     // Memory grows with the bytes that arrived, not with the announced size: first one block, then four times the bytes so far. A request
     // that had to wait for memory may get enough for all of it at once.
-    private async ValueTask GrowAsync(long available)
+    private async ValueTask GrowBodyAsync(long available)
     {
-        int length = (int)Math.Min(_size, Math.Max(FirstBlockBytes, GrowthFactor * (_received + available)));
+        int length = (int)Math.Min(_requestBytes, Math.Max(FirstBlockBytes, GrowthFactor * (_receivedBytes + available)));
         long bytes = BufferPool.BlockBytes(length);
         MemoryBudget memory = Services.RequestMemory;
         MemoryLease lease;
@@ -371,42 +373,42 @@ internal sealed class KafkaConnection
         }
         else
         {
-            _waitsForRoom = true;
+            _waitsForMemory = true;
             Services.Metrics.Throttled("memory");
-            lease = await memory.TakeAsync(bytes, BufferPool.BlockBytes(_size), _closing.Token).ConfigureAwait(false);
+            lease = await memory.TakeAsync(bytes, BufferPool.BlockBytes(_requestBytes), _closing.Token).ConfigureAwait(false);
             // Count only the time in which the request holds memory that others need, not its own wait.
             Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64);
-            _waitsForRoom = false;
-            if (lease.IsReserve) length = _size;
+            _waitsForMemory = false;
+            if (lease.IsReserve) length = _requestBytes;
         }
 
         PooledBuffer larger = Services.Buffers.Rent(length);
         if (_body is { } smaller)
         {
-            smaller.Span[.._received].CopyTo(larger.Span);
+            smaller.Span[.._receivedBytes].CopyTo(larger.Span);
             smaller.Release();
-            memory.Return(_lease);
+            memory.Return(_bodyMemory);
         }
 
         _body = larger;
-        _lease = lease;
+        _bodyMemory = lease;
     }
 
-    private void Copy(ref ReadOnlySequence<byte> unread)
+    private void CopyToBody(ref ReadOnlySequence<byte> unread)
     {
-        int count = (int)Math.Min(unread.Length, _body!.Length - _received);
-        unread.Slice(0, count).CopyTo(_body.Span[_received..]);
-        _received += count;
+        int count = (int)Math.Min(unread.Length, _body!.Length - _receivedBytes);
+        unread.Slice(0, count).CopyTo(_body.Span[_receivedBytes..]);
+        _receivedBytes += count;
         unread = unread.Slice(count);
     }
 
     private void Deliver(IActorRef actor)
     {
-        Request request = new(this, _body!, _lease, _size);
+        Request request = new(this, _body!, _bodyMemory, _requestBytes);
         _body = null;
-        _size = 0;
+        _requestBytes = 0;
         Volatile.Write(ref _arrivingSinceMs, 0);
-        _received = 0;
+        _receivedBytes = 0;
         Touch();
         actor.Tell(request, ActorRefs.NoSender);
     }
@@ -416,6 +418,6 @@ internal sealed class KafkaConnection
         if (_body is not { } body) return;
         _body = null;
         body.Release();
-        Services.RequestMemory.Return(_lease);
+        Services.RequestMemory.Return(_bodyMemory);
     }
 }

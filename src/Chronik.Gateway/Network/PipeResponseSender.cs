@@ -6,7 +6,7 @@ namespace Chronik.Gateway.Network;
 /// <remarks>
 /// Responses are gathered, and then flushed once. With TLS each flush costs at least one record and one system call.
 /// </remarks>
-internal sealed class PipeResponseSender(PipeWriter output, Action progress) : ResponseSender
+internal sealed class PipeResponseSender(PipeWriter output, Action requestPump) : ResponseSender
 {
     private const int FlushBytes = 64 << 10;
 
@@ -35,7 +35,7 @@ internal sealed class PipeResponseSender(PipeWriter output, Action progress) : R
             while (_queue.TryDequeue(out Request? response)) _writing.Add(response);
             _write = WriteAsync();
             if (_write.IsCompleted) continue;
-            _write.ContinueWith((_, state) => ((Action)state!)(), progress, TaskScheduler.Default);
+            _write.ContinueWith((_, state) => ((Action)state!)(), requestPump, TaskScheduler.Default);
             return;
         }
     }
@@ -49,25 +49,25 @@ internal sealed class PipeResponseSender(PipeWriter output, Action progress) : R
 
     private async Task WriteAsync()
     {
-        int gathered = 0;
+        int unflushedBytes = 0;
         foreach (Request response in _writing)
         {
             foreach (ResponsePart part in response.Parts)
             {
                 for (int done = 0; done < part.Length;)
                 {
-                    int count = Math.Min(part.Length - done, FlushBytes - gathered);
+                    int count = Math.Min(part.Length - done, FlushBytes - unflushedBytes);
                     Write(part, done, count);
                     done += count;
-                    gathered += count;
-                    if (gathered < FlushBytes) continue;
+                    unflushedBytes += count;
+                    if (unflushedBytes < FlushBytes) continue;
                     await FlushAsync().ConfigureAwait(false);
-                    gathered = 0;
+                    unflushedBytes = 0;
                 }
             }
         }
 
-        if (gathered > 0) await FlushAsync().ConfigureAwait(false);
+        if (unflushedBytes > 0) await FlushAsync().ConfigureAwait(false);
     }
 
     private void Write(ResponsePart part, int from, int count)

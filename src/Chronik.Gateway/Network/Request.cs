@@ -19,28 +19,30 @@ namespace Chronik.Gateway.Network;
 /// </remarks>
 internal sealed class Request : IDeadLetterSuppression
 {
-    private const int Starting = 0;
-    private const int Started = 1;
+    // The values of _state. If a request is done before its handler returns, the actor learns that from HandlerReturned. A request that is
+    // done later sends itself to the actor again.
+    private const int InHandler = 0;
+    private const int AwaitingAnswer = 1;
     private const int Done = 2;
 
     // Estimated bytes for one array element of a request: its object, and its part of the handler's work and of the
     // answer. Roughly measured.
     private const int BytesPerElement = 256;
 
-    private readonly MemoryLease _lease;
+    private readonly MemoryLease _frameMemory;
     private readonly long _receivedAt = Stopwatch.GetTimestamp();
     private PooledBuffer? _frame;
     private KafkaWriter? _writer;
     private IResponseSource? _source;
     private int _state;
     private bool _isNotified;
-    private AnswerLeases _memory;
+    private AnswerLeases _answerMemory;
 
     /// <summary>Takes over the reader's reference to the frame.</summary>
     public Request(KafkaConnection connection, PooledBuffer frame, MemoryLease lease, int size)
     {
-        _lease = lease;
-        _memory = new AnswerLeases(connection);
+        _frameMemory = lease;
+        _answerMemory = new AnswerLeases(connection);
         Connection = connection;
         _frame = frame;
         Size = size;
@@ -84,7 +86,7 @@ internal sealed class Request : IDeadLetterSuppression
     public IDeadline? Deadline { get; set; }
 
     /// <summary>Bytes of request memory.</summary>
-    public long HeldBytes => _lease.Bytes;
+    public long HeldBytes => _frameMemory.Bytes;
 
     /// <summary>True once the request was answered or its connection is to be closed.</summary>
     public bool IsDone => Volatile.Read(ref _state) == Done;
@@ -111,8 +113,10 @@ internal sealed class Request : IDeadLetterSuppression
         KafkaReader reader = new(Frame.Memory[..Size], Connection.Services.Limits.MaxRequestElements);
         ClientId = RequestDecoder.ReadHeader(ref reader).ClientId ?? "";
         TRequest body = TRequest.Read(ref reader, Version);
+
+        // Clients decide how long these requests wait. So their connections may be closed when answer memory is short.
         bool waitsForClient = Api is ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup;
-        _memory.TakeDecoded((long)reader.Elements * BytesPerElement, waitsForClient);
+        _answerMemory.TakeDecoded((long)reader.Elements * BytesPerElement, waitsForClient);
         return body;
     }
 
@@ -167,14 +171,14 @@ internal sealed class Request : IDeadLetterSuppression
     }
 
     /// <summary>Call when the handler has returned. True when the request is already done.</summary>
-    public bool HandlerReturned() => Interlocked.CompareExchange(ref _state, Started, Starting) == Done;
+    public bool HandlerReturned() => Interlocked.CompareExchange(ref _state, AwaitingAnswer, InHandler) == Done;
 
     /// <summary>Releases the frame before the request is answered, for requests that wait long. Idempotent.</summary>
     public void ReleaseFrame()
     {
         if (Interlocked.Exchange(ref _frame, null) is not { } frame) return;
         frame.Release();
-        Connection.Services.RequestMemory.Return(_lease);
+        Connection.Services.RequestMemory.Return(_frameMemory);
     }
 
     /// <summary>
@@ -182,7 +186,7 @@ internal sealed class Request : IDeadLetterSuppression
     /// On the connection's thread.
     /// </summary>
     public DetachedMemory Detach() =>
-        new(Connection.Services, Interlocked.Exchange(ref _frame, null), _lease, _memory.DetachDecoded());
+        new(Connection.Services, Interlocked.Exchange(ref _frame, null), _frameMemory, _answerMemory.DetachDecoded());
 
     /// <summary>Encodes the response into <see cref="Parts"/>.</summary>
     /// <exception cref="AnswerMemoryFullException">The response is large, and the memory for large ones is full.</exception>
@@ -192,7 +196,7 @@ internal sealed class Request : IDeadLetterSuppression
         _writer = new KafkaWriter();
         int start = _writer.BeginFrame();
         _writer.WriteInt32(CorrelationId);
-        if (api.ResponseHeaderVersion(Version) > 0) _writer.WriteUnsignedVarint(0);
+        if (api.ResponseHeaderVersion(Version) > 0) _writer.WriteUnsignedVarint(0); // The header has no tagged fields.
         Response!.Write(_writer, ResponseVersion);
         _writer.EndFrame(start);
         long bytes = 0;
@@ -203,12 +207,12 @@ internal sealed class Request : IDeadLetterSuppression
             Parts.Add(part);
         }
 
-        _memory.TakeAnswer(bytes);
+        _answerMemory.TakeAnswer(bytes);
     }
 
     /// <summary>Counts the memory of another node's answer until this request's response was sent. On the connection's thread.</summary>
     /// <exception cref="AnswerMemoryFullException">The answer is large, and the memory for large ones is full.</exception>
-    public void CountAnswer(int bytes) => _memory.TakeAnswer(bytes);
+    public void CountAnswer(int bytes) => _answerMemory.TakeAnswer(bytes);
 
     /// <summary>Call when the response was sent, or never will be.</summary>
     public void Release()
@@ -225,9 +229,9 @@ internal sealed class Request : IDeadLetterSuppression
     /// Gives the memory back also while the response is still being made: no client will read it. Idempotent; for
     /// the connection actor only.
     /// </summary>
-    public void ReturnAnswerMemory() => _memory.ReturnMemory();
+    public void ReturnAnswerMemory() => _answerMemory.ReturnMemory();
 
-    /// <summary>Call before the answer is sent, from any thread.</summary>
+    /// <summary>Logs an answer that ends a producer or a group member. Call before the answer is sent, from any thread.</summary>
     public void LogFatal(FatalAnswer answer) =>
         Connection.Services.FatalAnswers.Note(answer, Api, Version, ClientId, Connection.ClientHost);
 
@@ -252,6 +256,6 @@ internal sealed class Request : IDeadLetterSuppression
     private void Finish()
     {
         ReleaseFrame();
-        if (Interlocked.Exchange(ref _state, Done) == Started) Connection.Post(this);
+        if (Interlocked.Exchange(ref _state, Done) == AwaitingAnswer) Connection.Post(this);
     }
 }

@@ -15,9 +15,9 @@ namespace Chronik.Gateway.Network;
 /// </remarks>
 internal sealed partial class SocketResponseSender : ResponseSender
 {
-    private const int GatherMax = 64;
+    private const int PartsPerSendMax = 64;
     private const int SmallRangeBytes = 16 << 10;
-    private const int RefillBytes = 64 << 10;
+    private const int FileBufferBytes = 64 << 10;
     private const int SendFileBytes = 1 << 20;
     private const int BytesPerPump = 8 << 20;
     private const int Eintr = 4;
@@ -27,25 +27,25 @@ internal sealed partial class SocketResponseSender : ResponseSender
 
     private readonly Socket _socket;
     private readonly BufferPool _buffers;
-    private readonly Action _progress;
+    private readonly Action _requestPump;
     private readonly SocketAsyncEventArgs _args = new(unsafeSuppressExecutionContextFlow: true);
     private readonly Queue<Request> _queue = new();
     private List<ArraySegment<byte>>? _gathered;
-    private PooledBuffer? _refill;
+    private PooledBuffer? _fileBuffer;
     private int _part; // The index of the next part to send, in the first queued response.
     private int _partSent; // The bytes of that part that were sent, if it is a file range.
-    private SendExtent? _extent; // How far the current send reaches.
+    private SendExtent? _extent; // How far the current send reaches. Set when it starts; FinishAsyncSend applies it.
     private volatile bool _sending;
 
     public SocketResponseSender(Socket socket, BufferPool buffers, Action progress)
     {
         _socket = socket;
         _buffers = buffers;
-        _progress = progress;
+        _requestPump = progress;
         _args.Completed += (_, _) =>
         {
             _sending = false;
-            _progress();
+            _requestPump();
         };
     }
 
@@ -63,18 +63,20 @@ internal sealed partial class SocketResponseSender : ResponseSender
             if (budget <= 0)
             {
                 // Let the actor read its mailbox, also when a client reads large files quickly.
-                _progress();
+                _requestPump();
                 return;
             }
 
             List<ResponsePart> parts = _queue.Peek().Parts;
             if (_part == parts.Count)
             {
-                Next(sent);
+                FinishResponse(sent);
                 continue;
             }
 
             ResponsePart part = parts[_part];
+
+            // Each Send method returns true if its send is still running. The completion of that send requests the next Pump.
             bool pending = part.File is null || part.FileLength <= SmallRangeBytes ? SendMemory() : SendFile(part, ref budget);
             if (pending) return;
             FinishAsyncSend(sent);
@@ -85,8 +87,8 @@ internal sealed partial class SocketResponseSender : ResponseSender
     {
         while (_queue.TryDequeue(out Request? unsent)) unsent.Release();
         _args.Dispose();
-        _refill?.Release();
-        _refill = null;
+        _fileBuffer?.Release();
+        _fileBuffer = null;
     }
 
     // Sends bytes in memory and small file ranges of all queued responses, up to the first large file range.
@@ -94,29 +96,29 @@ internal sealed partial class SocketResponseSender : ResponseSender
     {
         _gathered ??= [];
         _gathered.Clear();
-        int refillUsed = 0;
-        int responses = 0;
+        int fileBufferUsed = 0;
+        int wholeResponses = 0;
         int firstPart = _part;
-        int parts = 0;
+        int nextPart = 0;
         foreach (Request response in _queue)
         {
             int index = firstPart;
-            for (; index < response.Parts.Count && _gathered.Count < GatherMax; index++)
+            for (; index < response.Parts.Count && _gathered.Count < PartsPerSendMax; index++)
             {
                 ResponsePart part = response.Parts[index];
                 if (part.File is null) _gathered.Add(Segment(part.Bytes));
-                else if (part.FileLength > SmallRangeBytes || refillUsed + part.FileLength > RefillBytes) break;
-                else _gathered.Add(ReadSmall(part, ref refillUsed));
+                else if (part.FileLength > SmallRangeBytes || fileBufferUsed + part.FileLength > FileBufferBytes) break;
+                else _gathered.Add(ReadSmall(part, ref fileBufferUsed));
             }
 
-            parts = index;
+            nextPart = index;
             if (index < response.Parts.Count) break;
-            responses++;
+            wholeResponses++;
             firstPart = 0;
-            parts = 0;
+            nextPart = 0;
         }
 
-        _extent = new SendExtent(responses, parts);
+        _extent = new SendExtent(wholeResponses, nextPart);
         if (_gathered.Count == 1)
         {
             _args.BufferList = null;
@@ -133,9 +135,9 @@ internal sealed partial class SocketResponseSender : ResponseSender
 
     private ArraySegment<byte> ReadSmall(ResponsePart part, ref int used)
     {
-        _refill ??= _buffers.Rent(RefillBytes);
-        ReadExactly(part, 0, _refill.Span.Slice(used, part.FileLength));
-        ArraySegment<byte> segment = new(_refill.Array, used, part.FileLength);
+        _fileBuffer ??= _buffers.Rent(FileBufferBytes);
+        ReadExactly(part, 0, _fileBuffer.Span.Slice(used, part.FileLength));
+        ArraySegment<byte> segment = new(_fileBuffer.Array, used, part.FileLength);
         used += part.FileLength;
         return segment;
     }
@@ -146,7 +148,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
         {
             int wanted = Math.Min(part.FileLength - _partSent, SendFileBytes);
             long position = part.Position + _partSent;
-            nint sent = Sendfile(part, ref position, wanted, out int errno);
+            nint sent = CallSendfile(part, ref position, wanted, out int errno);
             if (sent > 0)
             {
                 _partSent += (int)sent;
@@ -175,7 +177,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
         return false;
     }
 
-    private nint Sendfile(ResponsePart part, ref long position, int count, out int errno)
+    private nint CallSendfile(ResponsePart part, ref long position, int count, out int errno)
     {
         SafeHandle socket = _socket.SafeHandle;
         bool socketHeld = false;
@@ -203,15 +205,15 @@ internal sealed partial class SocketResponseSender : ResponseSender
     // Sends the next piece asynchronously, which waits until the socket has room.
     private bool SendPiece(ResponsePart part)
     {
-        int count = Math.Min(part.FileLength - _partSent, RefillBytes);
-        _refill ??= _buffers.Rent(RefillBytes);
-        ReadExactly(part, _partSent, _refill.Span[..count]);
+        int count = Math.Min(part.FileLength - _partSent, FileBufferBytes);
+        _fileBuffer ??= _buffers.Rent(FileBufferBytes);
+        ReadExactly(part, _partSent, _fileBuffer.Span[..count]);
         _partSent += count;
-        bool whole = _partSent == part.FileLength;
-        if (whole) _partSent = 0;
-        _extent = new SendExtent(0, whole ? _part + 1 : _part);
+        bool isLastPiece = _partSent == part.FileLength;
+        if (isLastPiece) _partSent = 0;
+        _extent = new SendExtent(Responses: 0, Part: isLastPiece ? _part + 1 : _part);
         _args.BufferList = null;
-        _args.SetBuffer(_refill.Array, 0, count);
+        _args.SetBuffer(_fileBuffer.Array, 0, count);
         return Send();
     }
 
@@ -232,7 +234,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
         return false;
     }
 
-    // Call after a send has completed.
+    // Advances the queue past the parts that the completed send contained. Does nothing after sendfile, which sets no extent.
     private void FinishAsyncSend(List<Request> sent)
     {
         if (_extent is not { } extent) return;
@@ -240,14 +242,14 @@ internal sealed partial class SocketResponseSender : ResponseSender
         if (_args.SocketError != SocketError.Success) throw new IOException($"the client is gone: {_args.SocketError}");
         for (int i = 0; i < extent.Responses; i++) sent.Add(_queue.Dequeue());
         _part = extent.Part;
-        if (_queue.Count == 0 && _refill is { } refill)
+        if (_queue.Count == 0 && _fileBuffer is { } fileBuffer)
         {
-            refill.Release();
-            _refill = null;
+            fileBuffer.Release();
+            _fileBuffer = null;
         }
     }
 
-    private void Next(List<Request> sent)
+    private void FinishResponse(List<Request> sent)
     {
         sent.Add(_queue.Dequeue());
         _part = 0;

@@ -12,13 +12,13 @@ namespace Chronik.Gateway.Produce;
 /// Forwards batches unchanged to the nodes that lead their partitions. The leader validates, appends and answers;
 /// this node returns its answer.
 /// </summary>
-/// <param name="slots">The answers, in the order of the request.</param>
+/// <param name="slots">The result of each batch, in the order of the request. A <c>slot</c> is an index into this list.</param>
 /// <param name="completed">Called once for each leader, after its answer or its loss. Any thread.</param>
 internal sealed class ForwardedProduce(
     GatewayServices services, ProduceRequest body, Request request, List<ProduceSlot> slots, Action completed)
 {
-    private readonly Dictionary<ForwardLink, Forwarded> _byLeader = [];
-    private long _taken; // Bytes taken from GatewayServices.Forwarding.
+    private readonly Dictionary<ForwardLink, LeaderRequest> _byLeader = [];
+    private long _reservedBytes; // Bytes taken from GatewayServices.Forwarding.
 
     /// <summary>The number of leaders that get a request.</summary>
     public int Count => _byLeader.Count;
@@ -44,7 +44,7 @@ internal sealed class ForwardedProduce(
         int slot, PartitionId partitionId, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data,
         ForwardLink link)
     {
-        if (!HasMemory())
+        if (!TryReserveMemory())
         {
             slots[slot].Refuse(
                 KafkaError.NotLeaderOrFollower,
@@ -52,9 +52,9 @@ internal sealed class ForwardedProduce(
             return;
         }
 
-        if (!_byLeader.TryGetValue(link, out Forwarded? forwarded))
+        if (!_byLeader.TryGetValue(link, out LeaderRequest? forwarded))
         {
-            forwarded = new Forwarded(new ProduceRequest
+            forwarded = new LeaderRequest(new ProduceRequest
             {
                 TransactionalId = body.TransactionalId,
                 Acks = body.Acks,
@@ -68,7 +68,7 @@ internal sealed class ForwardedProduce(
 
     public void Send()
     {
-        foreach ((ForwardLink link, Forwarded forwarded) in _byLeader)
+        foreach ((ForwardLink link, LeaderRequest forwarded) in _byLeader)
         {
             services.Metrics.Forwarded(ApiKey.Produce);
             foreach ((_, PartitionId partitionId) in forwarded.Slots) request.Connection.Forwarder.Sent(partitionId, link);
@@ -82,28 +82,28 @@ internal sealed class ForwardedProduce(
     /// <summary>Call when the request has ended.</summary>
     public void ReturnMemory()
     {
-        if (_taken > 0) services.Forwarding.Return(_taken);
+        if (_reservedBytes > 0) services.Forwarding.Return(_reservedBytes);
     }
 
-    private bool HasMemory()
+    private bool TryReserveMemory()
     {
-        if (_taken > 0) return true;
+        if (_reservedBytes > 0) return true;
         if (!services.Forwarding.TryTake(request.HeldBytes)) return false;
-        _taken = request.HeldBytes;
+        _reservedBytes = request.HeldBytes;
         return true;
     }
 
     // On the link's thread. The leader answers in the order of the request. An answer of another length counts as no answer.
-    private void TakeAnswer(Forwarded forwarded, ForwardedAnswer? answer)
+    private void TakeAnswer(LeaderRequest forwarded, ForwardedAnswer? answer)
     {
-        List<ProduceResponse.PartitionProduceResponse> all = answer?.Response is ProduceResponse response
+        List<ProduceResponse.PartitionProduceResponse> results = answer?.Response is ProduceResponse response
             ? [.. response.Responses.SelectMany(topic => topic.PartitionResponses)] : [];
         for (int i = 0; i < forwarded.Slots.Count; i++)
         {
             (int slot, PartitionId partitionId) = forwarded.Slots[i];
-            if (answer == ForwardedCall.NoAnswer) slots[slot].Accept();
-            else if (all.Count != forwarded.Slots.Count) slots[slot].Refuse(KafkaError.NotLeaderOrFollower, "the leader was lost");
-            else slots[slot].CopyFrom(all[i]);
+            if (answer == ForwardedCall.NoAnswer) slots[slot].Accept(); // acks=0: the batch was sent, and no answer is due.
+            else if (results.Count != forwarded.Slots.Count) slots[slot].Refuse(KafkaError.NotLeaderOrFollower, "the leader was lost");
+            else slots[slot].CopyFrom(results[i]);
             request.Connection.Forwarder.Answered(partitionId);
         }
 
@@ -111,7 +111,7 @@ internal sealed class ForwardedProduce(
     }
 
     /// <summary>The request to one leader.</summary>
-    private sealed class Forwarded(ProduceRequest request)
+    private sealed class LeaderRequest(ProduceRequest request)
     {
         public ProduceRequest Request => request;
 

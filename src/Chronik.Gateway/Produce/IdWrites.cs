@@ -12,6 +12,11 @@ using Chronik.Replication;
 namespace Chronik.Gateway.Produce;
 
 /// <summary>Runs an <see cref="IdWrite"/> for each batch of a request that names ids of a schedule with several partitions.</summary>
+/// <remarks>
+/// A scheduled record replaces an older one with the same id, which may wait in another partition. So the other partitions are searched
+/// before the append, and older records are cancelled after it. Only then does <c>client</c> get the append's result. A slot is the index
+/// of a batch in the request, counted over all topics.
+/// </remarks>
 internal sealed class IdWrites(GatewayServices services, Request request, IAppendSink client) : IAppendSink
 {
     private readonly Dictionary<int, IdWrite> _bySlot = [];
@@ -24,7 +29,7 @@ internal sealed class IdWrites(GatewayServices services, Request request, IAppen
         foreach ((int i, ProduceRequest.PartitionProduceData data) in batches.Index())
         {
             if (services.Node.Find(topic.Id, data.Index) is not { } partition) continue;
-            if (Read(topic, partition, request.SliceOf(data.Records).Span) is not { } write) continue;
+            if (IdWriteOf(topic, partition, request.SliceOf(data.Records).Span) is not { } write) continue;
             _bySlot[firstSlot + i] = write;
             if (partition.Published.IsLeader) _searches.Add(write.PrepareAsync());
         }
@@ -35,8 +40,8 @@ internal sealed class IdWrites(GatewayServices services, Request request, IAppen
 
     public void Appended(int slot, in AppendResult result) => _ = FinishAsync(slot, result);
 
-    // ProducedBatch refuses a batch that is too large or damaged, and names the cause.
-    private IdWrite? Read(TopicImage topic, Partition partition, ReadOnlySpan<byte> batch)
+    // Null for a batch without ids, and for one that is too large or damaged: ProducedBatch refuses that batch later, with the cause.
+    private IdWrite? IdWriteOf(TopicImage topic, Partition partition, ReadOnlySpan<byte> batch)
     {
         TopicConfig config = partition.Published.Config;
         RecordBatchRules rules = new(config.MaxMessageBytes, AllowZstd: true, long.MinValue, long.MaxValue);

@@ -19,6 +19,7 @@ namespace Chronik.Gateway.Produce;
 /// Partitions call <see cref="Appended"/> on their own threads, which only stores the result. The response is made on the connection's
 /// thread. The frame contains the batches, so it stays in request memory until the last partition has answered, even if the request timed
 /// out before (acks=all), as in Kafka. Such a batch may still be committed; the producer's retry is then a duplicate.
+/// Each batch has a slot for its result. The number <c>slot</c> is the batch's index in the request, counted over all topics.
 /// </remarks>
 internal sealed class ProduceOperation(
     GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
@@ -32,8 +33,8 @@ internal sealed class ProduceOperation(
     private readonly List<ProduceSlot> _slots = SlotsFor(body);
     private ProduceRules _rules = new(services, body, request, access);
     private ForwardedProduce? _toForward; // For batches of other leaders.
-    private int _pending = 1;
-    private int _answered;
+    private int _pending = 1; // Appends and leaders that have not answered, plus 1 until Start has passed on all batches.
+    private int _answered; // Set to 1 by the last result or by the timeout. Whichever comes first completes the request.
     private bool _isDropped; // The request ended before Start, so it appends nothing.
     private DetachedMemory? _detached; // Set when the request timed out.
 
@@ -43,7 +44,7 @@ internal sealed class ProduceOperation(
     /// <summary>Starts the checks that must complete before <see cref="Start"/>.</summary>
     public Task ConfirmAsync()
     {
-        request.Operation = this;
+        request.Operation = this; // Until Start, a disconnect calls Dispose.
         if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
         return _rules.ConfirmAsync(this);
     }
@@ -98,6 +99,7 @@ internal sealed class ProduceOperation(
 
     public void Expire()
     {
+        // Start clears the operation. If it is still set, nothing was appended, and the request is dropped.
         if (request.Operation is not null)
         {
             request.Operation = null;
@@ -105,6 +107,7 @@ internal sealed class ProduceOperation(
             return;
         }
 
+        // Partitions may still read the frame, so its memory must outlive the answer.
         DetachedMemory detached = request.Detach();
         _detached = detached;
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
@@ -204,7 +207,7 @@ internal sealed class ProduceOperation(
         if (Interlocked.Decrement(ref _pending) > 0) return;
         _toForward?.ReturnMemory();
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
-        else _detached!.ReturnMemory();
+        else _detached!.ReturnMemory(); // Expire has answered already, and has kept the frame for the partitions.
     }
 
     private ProduceResponse.PartitionProduceResponse Describe(
@@ -212,7 +215,7 @@ internal sealed class ProduceOperation(
     {
         AppendResult result = slot.Result;
         services.Metrics.Produced((short)result.Error);
-        bool isAudited = access is { Refusal: not KafkaError.None };
+        bool isAudited = access is { Refusal: not KafkaError.None }; // Refused access is a matter for the audit log.
         if (result.Error != KafkaError.None && !isAudited) LogIfFatal(topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()
         {
@@ -236,7 +239,8 @@ internal sealed class ProduceOperation(
         TopicPartition partition = new(topic.FindImage(services.Node, request.Version)?.Name ?? topic.Name, index);
         FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
 
-        // Only an authorized batch has a producer. A client without permission must not reach a coordinator.
+        // The log may ask the transaction's coordinator for details. A client without permission must not cause that, so only the slot of
+        // an authorized batch has a producer.
         if (slot.Producer is { } producer)
         {
             answer = answer with

@@ -20,6 +20,7 @@ namespace Chronik.Gateway.Produce;
 ///   Admit           for each batch  on the client's node, also if the batch is then forwarded
 ///   PrepareAppend   for each batch  on the node that appends it
 /// </code>
+/// <c>slot</c> is a batch's index in the request, counted over all topics. <c>state</c> receives the batch's result.
 /// This is a mutable struct, to save each request an allocation. Do not copy it, or keep it in a readonly field.
 /// </remarks>
 internal struct ProduceRules(GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
@@ -111,11 +112,14 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
 
         SchemaVerdict verdict = _schemas?.VerdictOf(slot) ?? SchemaVerdict.Unchecked(config);
         IdWrite? ids = _scheduleIds?.Find(slot);
+
+        // Unconfirmed is a reason to retry, and Invalid a reason to give up. The partition's leader refuses such batches itself: it keeps
+        // later batches from overtaking, and recognises the repetition of a batch that it has appended.
         return new AppendRequest(batch, (RequiredAcks)body.Acks, ids is null ? sink : _scheduleIds, slot)
         {
             IsForwarded = IsForwarded,
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = transactionProblem ?? verdict.Delay ?? ids?.Delay,
+            Unconfirmed = transactionProblem ?? verdict.RetryReason ?? ids?.Delay,
             Invalid = verdict.Refusal ?? ids?.Refusal,
             NotBeforeMs = ids?.NotBeforeMs ?? 0,
             MayRead = config.KeyIndex == KeyIndexMode.Versions && MayRead(partition.Name.Topic),
@@ -149,7 +153,10 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
         return _transaction?.Check(slot) ?? default;
     }
 
-    /// <summary>A forwarded request has the permissions of a node, not those of its client.</summary>
+    /// <summary>
+    /// True if the producer may read the topic, so that a refusal may name a key's version. A forwarded request cannot prove that: it has
+    /// the permissions of a node, not those of its client.
+    /// </summary>
     private readonly bool MayRead(string topic) =>
         access is null || (!IsForwarded && access.Allows(AclOperation.Read, AclResource.Topic(topic), isAudited: false));
 }

@@ -14,11 +14,12 @@ namespace Chronik.Gateway.Produce;
 /// Before the first batch of a transaction is appended to a partition, the coordinator must confirm that the transaction is open and
 /// contains that partition. From version 12 on, producing adds the partition (KIP-890).
 /// </summary>
+/// <remarks>A slot is the index of a batch in the request, counted over all topics.</remarks>
 internal sealed class TransactionConfirmation(
     GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
 {
-    private const short AddsSince = 12;
-    private const short AbortableSince = 11;
+    private const short FirstVersionThatAddsPartition = 12;
+    private const short FirstVersionWithAbortable = 11;
 
     private Confirmation?[]? _confirmations; // By slot; null where no confirmation was needed.
 
@@ -36,6 +37,7 @@ internal sealed class TransactionConfirmation(
     }
 
     /// <summary>The reason why a batch cannot belong to its transaction; no error when it can be tried.</summary>
+    /// <remarks>A temporary error of the coordinator becomes NOT_ENOUGH_REPLICAS, because producers retry after that error.</remarks>
     public (KafkaError Error, string? Message) Check(int slot)
     {
         KafkaError error = _confirmations?[slot]?.Error ?? KafkaError.None;
@@ -55,7 +57,7 @@ internal sealed class TransactionConfirmation(
 
     /// <summary>From version 11 on, clients know the error for transactions that can only be aborted.</summary>
     public static KafkaError ForClient(KafkaError error, short version) =>
-        error == KafkaError.InvalidTxnState && version >= AbortableSince ? KafkaError.TransactionAbortable : error;
+        error == KafkaError.InvalidTxnState && version >= FirstVersionWithAbortable ? KafkaError.TransactionAbortable : error;
 
     private IEnumerable<Unconfirmed> UnconfirmedBatches()
     {
@@ -80,14 +82,16 @@ internal sealed class TransactionConfirmation(
         RecordBatchView batch = new(records.Span);
         if (!batch.IsTransactional || view.Transactions.IsOpen(batch.ProducerId, batch.ProducerEpoch)) return null;
 
-        KafkaOffset at = view.ConfirmedNow(isRaised: request.Version >= AddsSince);
+        // The transaction may end while its coordinator is asked. The high watermark is remembered, so that the append can detect that.
+        // Versions that add the partition also raise the producer's epoch for each transaction, which is enough.
+        KafkaOffset at = view.ConfirmedNow(isRaised: request.Version >= FirstVersionThatAddsPartition);
         return new Unconfirmed(slot, partition.Name, (batch.ProducerId, batch.ProducerEpoch), at);
     }
 
     private async Task ConfirmAsync((long ProducerId, short Epoch) producer, List<Unconfirmed> partitions, Confirmation?[] confirmations)
     {
         JoinTransaction join = new(
-            body.TransactionalId!, producer.ProducerId, producer.Epoch, request.Version >= AddsSince,
+            body.TransactionalId!, producer.ProducerId, producer.Epoch, request.Version >= FirstVersionThatAddsPartition,
             partitions.ConvertAll(batch => batch.Partition));
         IReadOnlyList<KafkaError> errors = await services.Node.JoinTransactionAsync(join).ConfigureAwait(false);
         for (int i = 0; i < partitions.Count; i++) confirmations[partitions[i].Slot] = new Confirmation(partitions[i].At, errors[i]);

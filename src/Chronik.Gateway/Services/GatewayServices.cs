@@ -37,6 +37,8 @@ public sealed class GatewayServices
         Logins = new LoginLog(audit ?? log, time);
         FatalAnswers = new FatalAnswerLog(node, log, time);
         Access = new AccessControl(settings.Access, node, Audit);
+
+        // The request memory has a reserve for one request of the largest size. Forwarded requests may hold half of the rest.
         RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
         Forwarding = new ForwardingBudget((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
         AnswerMemory = new AnswerMemory(

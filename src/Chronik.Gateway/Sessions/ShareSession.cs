@@ -9,7 +9,7 @@ internal sealed class ShareSession(string groupId, ShareMember member)
 {
     private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
     private readonly LinkedList<PartitionId> _partitions = [];
-    private readonly HashSet<Partition> _acquiredFrom = []; // Also its lock.
+    private readonly HashSet<Partition> _acquiredFrom = []; // Lock this set to use it or _hasEnded.
     private bool _hasEnded;
 
     public string GroupId => groupId;

@@ -18,10 +18,10 @@ internal sealed class ShareSessions(GatewayLimits limits)
     public (ShareSession? Session, KafkaError Error) Use(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
     {
         ShareSession? known = _byConnection.GetValueOrDefault(connectionId);
-        bool isSame = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
-        if (epoch == InitialEpoch && mayOpen) return Open(connectionId, groupId, memberId, isSame);
+        bool isSameMember = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
+        if (epoch == InitialEpoch && mayOpen) return Open(connectionId, groupId, memberId, isSameMember);
         if (epoch == InitialEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
-        if (!isSame) return (null, KafkaError.ShareSessionNotFound);
+        if (!isSameMember) return (null, KafkaError.ShareSessionNotFound);
         if (epoch == FinalEpoch) return (known, KafkaError.None);
         if (epoch != known!.NextEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
         known.Advance();
@@ -37,9 +37,9 @@ internal sealed class ShareSessions(GatewayLimits limits)
     }
 
     /// <summary>A member that opens its session again on the same connection keeps its acquired records.</summary>
-    private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSame)
+    private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSameMember)
     {
-        if (!isSame) Close(connectionId);
+        if (!isSameMember) Close(connectionId);
         if (!_byConnection.TryGetValue(connectionId, out ShareSession? session))
         {
             if (Interlocked.Increment(ref _count) > limits.ShareSessions)

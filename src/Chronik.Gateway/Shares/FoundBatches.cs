@@ -10,17 +10,19 @@ namespace Chronik.Gateway.Shares;
 /// <summary>Batches that a reader has found for a member of a share group.</summary>
 internal sealed class FoundBatches
 {
-    /// <summary>One fetch gets no more of a partition, unless a single batch is larger. The others go to other members.</summary>
+    /// <summary>
+    /// The most that one fetch gets of a partition, unless a single batch is larger. Further batches are left for other members.
+    /// </summary>
     private const int BytesMax = 1 << 20;
 
-    private readonly List<(FoundBatch Batch, int End)> _batches = []; // End is a position in _bytes.
+    private readonly List<(FoundBatch Batch, int End)> _batches = []; // End is the index in _bytes at which the batch ends.
     private ReadOnlyMemory<byte> _bytes;
 
     public IReadOnlyList<FoundBatch> Found => _batches.ConvertAll(entry => entry.Batch);
 
     public int Length => _bytes.Length;
 
-    /// <summary>Reads committed batches, from the one with an offset on. Old ones come from the object store.</summary>
+    /// <summary>Reads committed batches, starting with the one that contains <c>from</c>. Old ones come from the object store.</summary>
     /// <param name="maxRecords">Reading stops after the batch that reaches this number.</param>
     /// <exception cref="StorageException">The first batch cannot be read.</exception>
     public static async Task<FoundBatches> ReadAsync(
@@ -39,7 +41,7 @@ internal sealed class FoundBatches
                 int length = records.AddBatches(
                     partition, batches.Span, from, maxRecords,
                     (producer, offset) => readsCommitted && view.Transactions.IsAborted(producer, offset));
-                records._bytes = batches.Span[..length].ToArray(); // The answer may never be sent. Then a pooled buffer would be lost.
+                records._bytes = batches.Span[..length].ToArray(); // A copy: an answer that is never sent would leak a pooled buffer.
             }
             finally
             {
@@ -81,8 +83,8 @@ internal sealed class FoundBatches
             RecordBatchView batch = walk.Current;
             bool hasRecords = batch.RecordCount > 0 && !batch.IsControl
                 && !(batch.IsTransactional && isAborted(batch.ProducerId, batch.BaseOffset));
-            // Offsets that are missing before the first batch were deleted.
-            if (_batches.Count == 0 && batch.BaseOffset > from) _batches.Add((new(from, batch.BaseOffset, HasRecords: false), 0));
+            // Offsets that are missing before the first batch were deleted. An item without records or bytes stands for them.
+            if (_batches.Count == 0 && batch.BaseOffset > from) _batches.Add((new(from, batch.BaseOffset, HasRecords: false), End: 0));
             _batches.Add((new FoundBatch(batch.BaseOffset, batch.NextOffset, hasRecords), walk.Bytes));
             if (hasRecords) records += batch.NextOffset - (batch.BaseOffset > from ? batch.BaseOffset : from);
         }

@@ -35,8 +35,8 @@ internal sealed class ShareFetchOperation : IDisposable
     private readonly List<CaughtUpPartition> _caughtUp = [];
     private int _bytesLeft;
     private int _recordsLeft;
-    private int _pendingFirstOffers;
-    private bool _mustAnswer;
+    private int _pendingFirstOffers; // Readers without a first answer. RequestOffer counts up, HandleOfferAsync down.
+    private bool _mustAnswer; // The response has records, an error or a quota's pause, so the fetch must not wait for more.
     private volatile bool _isTimedOut;
 
     /// <param name="responseFor">Returns a partition's part of the response, and adds it if necessary.</param>
@@ -87,7 +87,9 @@ internal sealed class ShareFetchOperation : IDisposable
         }
     }
 
-    /// <summary>Requests an offer, unless all records of the partition are acknowledged or archived.</summary>
+    /// <summary>
+    /// Requests an offer. If all records of the partition are acknowledged or archived, adds the partition to <c>_caughtUp</c> instead.
+    /// </summary>
     private void RequestOffer(SharePartitions partitions, PartitionId partitionId)
     {
         (Partition? partition, KafkaError error) = partitions.Find(partitionId);
@@ -132,7 +134,7 @@ internal sealed class ShareFetchOperation : IDisposable
 
     private async Task HandleOfferAsync(ShareOffer offer)
     {
-        if (offer.Reader is not { } reader) return;
+        if (offer.Reader is not { } reader) return; // The empty offer from EndWait.
         if (reader.AwaitsFirstOffer) _pendingFirstOffers--;
         reader.AwaitsFirstOffer = false;
         if (reader.IsWatchingLog)
@@ -147,6 +149,7 @@ internal sealed class ShareFetchOperation : IDisposable
             return;
         }
 
+        // Nothing to read if the leader has no available record yet, or if the reader no longer wants an offer.
         if (offer.From is not { } from || !reader.HasRequestedOffer) return;
         if (HasRoom) await ReadAsync(reader, from).ConfigureAwait(false);
         else reader.Withdraw();
@@ -173,7 +176,7 @@ internal sealed class ShareFetchOperation : IDisposable
                 await reader.AcquireAsync(records.Found, _recordsLeft, isRecordLimit).ConfigureAwait(false);
             if (acquired is null) Refuse(reader.PartitionId, KafkaError.NotLeaderOrFollower);
             else if (acquired.Count == 0) reader.RequestOffer(_config); // These batches had no records for members.
-            else Add(reader, records, acquired);
+            else AddToResponse(reader, records, acquired);
         }
         catch (StorageException e)
         {
@@ -183,7 +186,7 @@ internal sealed class ShareFetchOperation : IDisposable
         }
     }
 
-    private void Add(ShareReader reader, FoundBatches records, IReadOnlyList<ShareRange> acquired)
+    private void AddToResponse(ShareReader reader, FoundBatches records, IReadOnlyList<ShareRange> acquired)
     {
         _mustAnswer = true;
         ReadOnlyMemory<byte> batches = records.Slice(acquired);
@@ -206,6 +209,6 @@ internal sealed class ShareFetchOperation : IDisposable
         _responseFor(partitionId).ErrorCode = (short)error;
     }
 
-    /// <summary>A partition in which the group has no open records before <paramref name="End"/>.</summary>
+    /// <summary>A partition in which the group has finished all records before <paramref name="End"/>.</summary>
     private readonly record struct CaughtUpPartition(PartitionId PartitionId, Partition Partition, KafkaOffset End);
 }

@@ -15,7 +15,7 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     private readonly Dictionary<TopicId, bool> _mayRead = [];
     private Dictionary<NodeId, BrokerAddress>? _leaders;
 
-    /// <summary>The addresses of leaders on other nodes (<see cref="LeaderOf"/>).</summary>
+    /// <summary>The addresses of the leaders that <see cref="LeaderOf"/> has returned so far.</summary>
     public IEnumerable<BrokerAddress> Leaders => _leaders?.Values ?? Enumerable.Empty<BrokerAddress>();
 
     /// <summary>The present configuration of a share group.</summary>
@@ -53,7 +53,10 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
         return result.Task;
     }
 
-    /// <summary>The present leader, for a client that has to turn to another node; -1 if it is not known.</summary>
+    /// <summary>
+    /// The present leader, if the error sends the client to another node; otherwise, or if no leader is known, (-1, -1). Adds the leader's
+    /// address to <see cref="Leaders"/>.
+    /// </summary>
     public (int Id, int Epoch) LeaderOf(PartitionId partitionId, KafkaError error)
     {
         if (!PartitionLookup.HintsAtLeader(error)) return (-1, -1);
@@ -68,6 +71,8 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     {
         if (!services.Access.IsUsed) return true;
         if (_mayRead.TryGetValue(topic, out bool isAllowed)) return isAllowed;
+
+        // An unknown topic passes this check, so that Find reports it as unknown.
         isAllowed = !services.Node.Metadata.TopicsById.TryGetValue(topic, out TopicImage? image)
             || services.Access.Allows(request.Connection.Client, AclOperation.Read, AclResourceType.Topic, image.Name);
         _mayRead[topic] = isAllowed;

@@ -31,7 +31,7 @@ internal sealed class ShareReader(PartitionId partitionId, Partition partition, 
 
     public void Wake() => Offer(KafkaError.None, null);
 
-    /// <summary>Waits for records behind an offset, as a consumer's fetch does. That costs the replica nothing.</summary>
+    /// <summary>Waits for records from an offset on, as a consumer's fetch does. That costs the replica nothing.</summary>
     public void Watch(KafkaOffset end)
     {
         IsWatchingLog = true;

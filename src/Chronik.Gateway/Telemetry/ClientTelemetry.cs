@@ -24,12 +24,12 @@ internal sealed class ClientTelemetry(MetricsCollector collector, TimeProvider t
         ClientSubscription subscription = SubscriptionOf(client, metadata);
         lock (_lock)
         {
-            KnownClient known = Find(client.Instance);
-            if (!known.MayAsk && NowMs < known.LastMs + known.IntervalMs) return null;
-            known.LastMs = NowMs;
+            KnownClient known = TouchOrAdd(client.Instance);
+            if (!known.MaySubscribeEarly && NowMs < known.LastRequestMs + known.IntervalMs) return null;
+            known.LastRequestMs = NowMs;
             known.IntervalMs = subscription.IntervalMs;
-            known.MayAsk = false;
-            known.MaySend = true;
+            known.MaySubscribeEarly = false;
+            known.MayPushEarly = true;
             return subscription;
         }
     }
@@ -45,16 +45,17 @@ internal sealed class ClientTelemetry(MetricsCollector collector, TimeProvider t
         ClientSubscription current = SubscriptionOf(client, metadata);
         lock (_lock)
         {
-            KnownClient known = Find(client.Instance);
+            KnownClient known = TouchOrAdd(client.Instance);
             if (known.HasEnded) return KafkaError.InvalidRequest;
-            if (!known.MaySend && !isLast && NowMs < known.LastMs + known.IntervalMs) return KafkaError.ThrottlingQuotaExceeded;
-            known.LastMs = NowMs;
+            if (!known.MayPushEarly && !isLast && NowMs < known.LastRequestMs + known.IntervalMs)
+                return KafkaError.ThrottlingQuotaExceeded;
+            known.LastRequestMs = NowMs;
             known.IntervalMs = current.IntervalMs;
-            known.MaySend = false;
-            known.MayAsk = true; // Until the metrics are taken.
+            known.MayPushEarly = false;
+            known.MaySubscribeEarly = true; // After either of the next two errors, the client must subscribe again.
             if (subscription != current.Id) return KafkaError.UnknownSubscriptionId;
             if (compression is not (CompressionType.None or CompressionType.Gzip)) return KafkaError.UnsupportedCompressionType;
-            known.MayAsk = false;
+            known.MaySubscribeEarly = false;
             if (data.Length > GatewayLimits.ClientMetricsBytes) return KafkaError.TelemetryTooLarge;
             known.HasEnded = isLast;
         }
@@ -76,8 +77,11 @@ internal sealed class ClientTelemetry(MetricsCollector collector, TimeProvider t
         return ClientSubscription.Of(all.Parsed, client.Properties);
     }
 
-    /// <summary>A forgotten client can go on: only its last request is unknown then.</summary>
-    private KnownClient Find(Guid instance)
+    /// <summary>
+    /// Finds or adds a client, and marks it as the most recent one. At the limit, forgets the least recent client, which then counts as
+    /// new.
+    /// </summary>
+    private KnownClient TouchOrAdd(Guid instance)
     {
         if (_clients.Remove(instance, out LinkedListNode<KnownClient>? node)) _byUse.Remove(node);
         else node = new LinkedListNode<KnownClient>(new KnownClient(instance));
@@ -101,15 +105,15 @@ internal sealed class ClientTelemetry(MetricsCollector collector, TimeProvider t
         public Guid Instance { get; } = instance;
 
         /// <summary>When its last request was accepted.</summary>
-        public long LastMs { get; set; }
+        public long LastRequestMs { get; set; }
 
         public int IntervalMs { get; set; }
 
         /// <summary>Whether it may ask at any time, because it is new, or because its last metrics were refused.</summary>
-        public bool MayAsk { get; set; } = true;
+        public bool MaySubscribeEarly { get; set; } = true;
 
         /// <summary>Whether it may send at any time, because it has just asked.</summary>
-        public bool MaySend { get; set; } = true;
+        public bool MayPushEarly { get; set; } = true;
 
         /// <summary>Whether it has sent its last metrics.</summary>
         public bool HasEnded { get; set; }

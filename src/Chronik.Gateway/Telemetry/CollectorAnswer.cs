@@ -8,6 +8,7 @@ namespace Chronik.Gateway.Telemetry;
 /// <summary>What an OpenTelemetry collector says about a report (OTLP).</summary>
 /// <param name="Problem">Why metrics were lost; null if it took all.</param>
 /// <param name="Pause">How long it wants no further reports.</param>
+/// <remarks>The comments below show protobuf messages with their field numbers, which the code passes to <c>ProtobufField</c>.</remarks>
 internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause = default)
 {
     /// <summary>Before each message of gRPC: whether it is compressed, and its length.</summary>
@@ -15,6 +16,8 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
 
     /// <summary>A wrong answer must not turn the metrics off until the next restart.</summary>
     private const int PauseSecondsMax = 600;
+
+    private const string GrpcOk = "0";
 
     public static CollectorAnswer OfHttp(HttpResponseMessage response, byte[] body, DateTimeOffset now)
     {
@@ -29,7 +32,7 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
         if (!response.IsSuccessStatusCode) return OfHttp(response, body, now);
         string status = Header(response, "grpc-status") ?? "none";
         bool hasUncompressedMessage = body.Length >= GrpcPrefixBytes && body[0] == 0;
-        if (status == "0") return new(hasUncompressedMessage ? Rejected(body.AsMemory(GrpcPrefixBytes)) : null);
+        if (status == GrpcOk) return new(hasUncompressedMessage ? Rejected(body.AsMemory(GrpcPrefixBytes)) : null);
         return new($"it answered gRPC status {status}", Limited(RetryDelaySeconds(Header(response, "grpc-status-details-bin") ?? "")));
     }
 
@@ -59,7 +62,7 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
     /// <summary>Reads Status { 3: details { 1: type_url, 2: RetryInfo { 1: retry_delay { 1: seconds } } } }.</summary>
     private static ulong RetryDelaySeconds(string base64)
     {
-        string text = base64.Replace('+', '-').Replace('/', '_'); // gRPC may leave the padding out, which only this form allows.
+        string text = base64.Replace('+', '-').Replace('/', '_'); // gRPC may leave the padding out, which only Base64Url allows.
         if (!Base64Url.IsValid(text)) return 0;
         ReadOnlyMemory<byte> detail = ProtobufField.All(Base64Url.DecodeFromChars(text))
             .FirstOrDefault(field => field.Number == 3 && ProtobufField.Find(field.Bytes, 1).Bytes.Span.EndsWith(".RetryInfo"u8)).Bytes;

@@ -29,7 +29,7 @@ internal sealed class MetricsCollector
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
-    private int _waiting;
+    private int _reportsInFlight;
     private long _loggedAt;
     private long _pausedUntil = long.MinValue; // A timestamp.
 
@@ -48,9 +48,9 @@ internal sealed class MetricsCollector
     public bool TrySend(ClientReport report)
     {
         if (_time.GetTimestamp() < Interlocked.Read(ref _pausedUntil)) return false;
-        if (Interlocked.Increment(ref _waiting) > GatewayLimits.ClientMetricsWaiting)
+        if (Interlocked.Increment(ref _reportsInFlight) > GatewayLimits.ClientMetricsWaiting)
         {
-            Interlocked.Decrement(ref _waiting);
+            Interlocked.Decrement(ref _reportsInFlight);
             LogFailure($"{GatewayLimits.ClientMetricsWaiting} reports of clients wait for it already");
             return false;
         }
@@ -92,6 +92,8 @@ internal sealed class MetricsCollector
         {
             request.Version = HttpVersion.Version20;
             request.VersionPolicy = HttpVersionPolicy.RequestVersionExact;
+
+            // gRPC's prefix: one byte that says whether the message is compressed, then the message's length.
             body[0] = isGzip ? (byte)1 : (byte)0;
             BinaryPrimitives.WriteInt32BigEndian(body.AsSpan(1), report.Data.Length);
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
@@ -135,7 +137,7 @@ internal sealed class MetricsCollector
         finally
         {
             request.Dispose();
-            Interlocked.Decrement(ref _waiting);
+            Interlocked.Decrement(ref _reportsInFlight);
         }
     }
 

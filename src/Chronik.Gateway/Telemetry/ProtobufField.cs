@@ -19,13 +19,14 @@ internal readonly record struct ProtobufField(ulong Number, ulong Value, ReadOnl
     {
         while (TakeVarint(ref message) is { } tag && TakeVarint(ref message) is { } value)
         {
-            (ulong number, ulong type) = Math.DivRem(tag, 8);
+            (ulong number, ulong type) = Math.DivRem(tag, 8); // The low 3 bits of a tag are the wire type.
             if (type == VarintType)
             {
                 yield return new ProtobufField(number, value, default);
                 continue;
             }
 
+            // In a field of bytes, the varint after the tag is their length.
             if (type != BytesType || value > (ulong)message.Length) yield break;
             yield return new ProtobufField(number, 0, message[..(int)value]);
             message = message[(int)value..];

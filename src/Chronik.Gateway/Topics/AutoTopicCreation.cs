@@ -37,6 +37,8 @@ internal sealed class AutoTopicCreation(GatewayServices services)
             for (int i = 0; i < allowed.Count; i++)
                 if (results[i].Error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) refused[allowed[i].Name] = results[i];
             TopicResult[] created = [.. results.OfType<TopicResult>().Where(result => result.Error == KafkaError.None)];
+
+            // The topics exist already, so the quota may only pause the client. short.MaxValue means that no version is refused.
             request.Connection.Quota.CountChanges(request, created, topic => topic.PartitionCount, strictSince: short.MaxValue);
         }
         catch (Exception failure) when (failure is TimeoutException or AskTimeoutException or MetadataAppendException)

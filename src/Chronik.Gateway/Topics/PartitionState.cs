@@ -26,11 +26,11 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
 
         // Do not name a leader whose broker is missing from the response: the client could not connect to it.
         bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
-        bool isReached = isLed && HasListener(location.Leader);
+        bool isLeaderReachable = isLed && HasListener(location.Leader);
         KafkaError error = KafkaError.None;
-        if (!isReached) error = isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound : KafkaError.LeaderNotAvailable;
+        if (!isLeaderReachable) error = isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound : KafkaError.LeaderNotAvailable;
         PartitionState state = new(
-            error, isReached ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),
+            error, isLeaderReachable ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),
             Values(location.Offline));
         if (_withoutListener is not null)
         {
@@ -38,12 +38,13 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
                 if (_withoutListener.Contains(replica) && !state.Offline.Contains(replica.Value)) state.Offline.Add(replica.Value);
         }
 
-        foreach (NodeId standby in node.Metadata.Standbys) Add(standby, state);
+        foreach (NodeId standby in node.Metadata.Standbys) AddStandby(standby, state);
         return state;
     }
 
-    // Consumers read only from replicas in this list. Standbys count as in sync, or tools would always report under-replicated partitions.
-    private void Add(NodeId standby, in PartitionState state)
+    // Lists a standby as a replica, because consumers read only from listed replicas. A reachable standby counts as in sync, or tools would
+    // always report under-replicated partitions.
+    private void AddStandby(NodeId standby, in PartitionState state)
     {
         if (state.Replicas.Contains(standby.Value)) return;
         state.Replicas.Add(standby.Value);

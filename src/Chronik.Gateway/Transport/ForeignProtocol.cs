@@ -8,6 +8,8 @@ internal static class ForeignProtocol
 {
     private const int TlsHandshake = 0x16;
     private const int TlsMajorVersion = 0x03;
+    private const uint Http2Preface = 0x50524920; // "PRI "
+    private const uint SshGreeting = 0x5353482D; // "SSH-"
 
     /// <summary>An explanation for the operator; null when the protocol is unknown.</summary>
     /// <param name="firstBytes">The four bytes that Kafka would read as the size of the first request.</param>
@@ -24,13 +26,13 @@ internal static class ForeignProtocol
         return BinaryPrimitives.ReadUInt32BigEndian(firstBytes) switch
         {
             var word when IsHttp(word) => "that is HTTP; this port speaks Kafka (the HTTP port is another one)",
-            0x50524920 => "that is HTTP/2; this port speaks Kafka (the HTTP port is another one)",
-            0x5353482D => "that is SSH; this port speaks Kafka",
+            Http2Preface => "that is HTTP/2; this port speaks Kafka (the HTTP port is another one)",
+            SshGreeting => "that is SSH; this port speaks Kafka",
             _ => null,
         };
     }
 
-    /// <summary>Describes what comes to a port with TLS instead of a handshake; null for a handshake, and for nothing.</summary>
+    /// <summary>Describes what comes to a port with TLS instead of a handshake; null for a handshake, and for no bytes.</summary>
     /// <param name="bytes">The first bytes; may be only one.</param>
     /// <param name="protocol">The value of security.protocol in the port's Kafka clients; null: the port is for browsers.</param>
     public static string? DescribeWithoutTls(in ReadOnlySequence<byte> bytes, string? protocol)

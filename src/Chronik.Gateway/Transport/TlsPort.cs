@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Gateway.Tls;
 
 /// <summary>Puts TLS between a port and the code that serves its connections.</summary>
-/// <remarks>Kestrel would log failed handshakes at the level debug only, and refuse clients that offer an ALPN name of their own.</remarks>
+/// <remarks>Replaces Kestrel's TLS, which logs failed handshakes only at debug level, and refuses unknown ALPN names.</remarks>
 /// <param name="certificates">The port's certificate.</param>
 /// <param name="settings">The port's settings.</param>
 /// <param name="protocol">The value of security.protocol in Kafka clients; null: browsers connect here.</param>
@@ -66,7 +66,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
             ReadResult first = await connection.Transport.Input.ReadAsync(timeout.Token).ConfigureAwait(false);
             string? foreign = ForeignProtocol.DescribeWithoutTls(first.Buffer, protocol);
             bool isGone = first.Buffer.IsEmpty;
-            connection.Transport.Input.AdvanceTo(first.Buffer.Start);
+            connection.Transport.Input.AdvanceTo(first.Buffer.Start); // Consumes nothing: the handshake reads these bytes again.
             if (foreign is not null) Report(connection, foreign);
             if (foreign is not null || isGone) return false;
             SslServerAuthenticationOptions options = certificates.ForServer(settings, reason => refusal = reason);
@@ -90,7 +90,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
         return false;
     }
 
-    /// <summary>Some clients reconnect many times a second.</summary>
+    /// <summary>Logs each reason once a minute for each address, because some clients reconnect many times a second.</summary>
     private void Report(ConnectionContext connection, string reason)
     {
         (IPAddress?, string) key = ((connection.RemoteEndPoint as IPEndPoint)?.Address, reason);
@@ -105,6 +105,8 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
     private static string FailureReason(AuthenticationException failure)
     {
         string reason = failure.GetBaseException().Message.ReplaceLineEndings(" ");
+
+        // Keeps the text after the last "::", or the whole text if it has none.
         reason = reason[(reason.LastIndexOf("::", StringComparison.Ordinal) + 1)..].TrimStart(':');
         bool isDistrust = reason.Contains("unknown ca", StringComparison.OrdinalIgnoreCase)
             || reason.Contains("UnknownCA", StringComparison.Ordinal)
