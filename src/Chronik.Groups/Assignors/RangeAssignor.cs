@@ -17,7 +17,7 @@ internal static class RangeAssignor
         foreach ((CataloguedTopic topic, List<int> subscribers) in SubscribersOf(members))
         {
             int quota = topic.PartitionCount / subscribers.Count;
-            int extra = topic.PartitionCount % subscribers.Count;
+            int extra = topic.PartitionCount % subscribers.Count; // So many subscribers get one partition more.
             int partition = 0;
             for (int i = 0; i < subscribers.Count; i++)
             {

@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>
-/// The assignor of share groups. Each partition gets the same number of members, as few as give each member something. Members keep what
-/// they had, as far as that is possible.
+/// The assignor of share groups, in which several members may read one partition. Each partition gets the same number of members: the
+/// smallest number that leaves no member without a partition. Members keep their previous partitions where possible.
 /// </summary>
 internal static class SimpleAssignor
 {
@@ -53,21 +53,23 @@ internal static class SimpleAssignor
     private static void Distribute(PartitionId[] partitions, ShareSubscriber[] subscribers)
     {
         if (partitions.Length == 0) return;
+
+        // Members per partition, rounded up. For example, 5 members and 2 partitions give 3 slots per partition, 6 in all.
         int slotsPerPartition = (subscribers.Length + partitions.Length - 1) / partitions.Length;
         Dictionary<PartitionId, int> freeSlots = partitions.ToDictionary(partition => partition, _ => slotsPerPartition);
-        int[] missing = new int[subscribers.Length];
-        HashSet<PartitionId>[] kept = new HashSet<PartitionId>[subscribers.Length];
+        int[] slotsToFill = new int[subscribers.Length];
+        HashSet<PartitionId>[] partitionsOfMember = new HashSet<PartitionId>[subscribers.Length];
         for (int i = 0; i < subscribers.Length; i++)
         {
-            missing[i] = SlotsOfFirst(i + 1) - SlotsOfFirst(i);
-            kept[i] = [];
+            slotsToFill[i] = SlotsBeforeMember(i + 1) - SlotsBeforeMember(i);
+            partitionsOfMember[i] = [];
             foreach (GrantedPartition previous in subscribers[i].PreviousTarget)
             {
-                if (missing[i] == 0) break;
+                if (slotsToFill[i] == 0) break;
                 if (!freeSlots.TryGetValue(previous.Id, out int free) || free == 0) continue;
                 freeSlots[previous.Id]--;
-                missing[i]--;
-                kept[i].Add(previous.Id);
+                slotsToFill[i]--;
+                partitionsOfMember[i].Add(previous.Id);
             }
         }
 
@@ -81,20 +83,21 @@ internal static class SimpleAssignor
 
         for (int i = 0; i < subscribers.Length; i++)
         {
-            for (LinkedListNode<PartitionId>? node = unassigned.First; node is not null && missing[i] > 0;)
+            for (LinkedListNode<PartitionId>? node = unassigned.First; node is not null && slotsToFill[i] > 0;)
             {
                 LinkedListNode<PartitionId> slot = node;
                 node = node.Next;
-                if (!kept[i].Add(slot.Value)) continue;
+                if (!partitionsOfMember[i].Add(slot.Value)) continue;
                 unassigned.Remove(slot);
-                missing[i]--;
+                slotsToFill[i]--;
             }
 
-            subscribers[i].Assigned.AddRange(kept[i]);
+            subscribers[i].Assigned.AddRange(partitionsOfMember[i]);
         }
 
-        // The slots of the first i members together, when all slots are spread evenly.
-        int SlotsOfFirst(int i) => (int)((((long)slotsPerPartition * partitions.Length * i) + subscribers.Length - 1) / subscribers.Length);
+        // The slots of members 0 to i - 1 together, when all slots are spread evenly: all slots * i / members, rounded up.
+        int SlotsBeforeMember(int i) =>
+            (int)((((long)slotsPerPartition * partitions.Length * i) + subscribers.Length - 1) / subscribers.Length);
     }
 
     /// <summary>A member that gets a part of some topics.</summary>

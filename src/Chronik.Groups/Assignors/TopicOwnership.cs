@@ -51,6 +51,7 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
     /// <summary>More partitions for each subscriber first, then fewer subscribers, then the lower id.</summary>
     public int CompareTo(TopicOwnership? other)
     {
+        // Compares the two fractions partitions / subscribers by cross-multiplying them.
         long mine = (long)_owners.Length * other!._subscribers.Count;
         long others = (long)other._owners.Length * _subscribers.Count;
         if (mine != others) return others.CompareTo(mine);
@@ -61,14 +62,14 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
     /// <summary>Gives each free partition to the subscriber with the fewest partitions.</summary>
     public void AssignFree(int[] load)
     {
-        PriorityQueue<int, (int Load, int Member)> least = new(_subscribers.Select(member => (member, (load[member], member))));
+        PriorityQueue<int, (int Load, int Member)> leastLoaded = new(_subscribers.Select(member => (member, (load[member], member))));
         for (int partition = 0; partition < _owners.Length; partition++)
         {
             if (_owners[partition] != Free) continue;
-            int member = least.Dequeue();
+            int member = leastLoaded.Dequeue();
             _owners[partition] = member;
             load[member]++;
-            least.Enqueue(member, (load[member], member));
+            leastLoaded.Enqueue(member, (load[member], member));
         }
     }
 
@@ -87,13 +88,13 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
             stack.Push(partition);
         }
 
-        SortedSet<(int Load, int Member)> all = [.. _subscribers.Select(member => (load[member], member))];
-        SortedSet<(int Load, int Member)> givers = [.. partitionsOf.Keys.Select(member => (load[member], member))];
+        SortedSet<(int Load, int Member)> subscribersByLoad = [.. _subscribers.Select(member => (load[member], member))];
+        SortedSet<(int Load, int Member)> ownersByLoad = [.. partitionsOf.Keys.Select(member => (load[member], member))];
         bool hasChanged = false;
-        while (givers.Count > 0 && givers.Max.Load - all.Min.Load > 1)
+        while (ownersByLoad.Count > 0 && ownersByLoad.Max.Load - subscribersByLoad.Min.Load > 1)
         {
-            int from = givers.Max.Member;
-            int to = all.Min.Member;
+            int from = ownersByLoad.Max.Member;
+            int to = subscribersByLoad.Min.Member;
             int partition = partitionsOf[from].Pop();
             if (!partitionsOf.TryGetValue(to, out Stack<int>? stack))
             {
@@ -112,11 +113,11 @@ internal sealed class TopicOwnership : IComparable<TopicOwnership>
 
         void AddLoad(int member, int by)
         {
-            all.Remove((load[member], member));
-            givers.Remove((load[member], member));
+            subscribersByLoad.Remove((load[member], member));
+            ownersByLoad.Remove((load[member], member));
             load[member] += by;
-            all.Add((load[member], member));
-            if (partitionsOf[member].Count > 0) givers.Add((load[member], member));
+            subscribersByLoad.Add((load[member], member));
+            if (partitionsOf[member].Count > 0) ownersByLoad.Add((load[member], member));
         }
     }
 

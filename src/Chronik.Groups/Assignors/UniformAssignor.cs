@@ -37,7 +37,8 @@ internal static class UniformAssignor
                 if (assigned[i].Count < maxCount && free.Remove(previous.Id))
                     assigned[i].Add(previous.Id);
 
-            // A member without a previous partition for the extra slot leaves it to a later member, which may have one.
+            // If the member has not kept enough partitions to use the extra one, a later member gets the chance: that may save a
+            // reassignment. Enough members must follow to take all extra partitions.
             bool othersCanTakeExtra = members.Count - i > extra;
             if (hasExtra && assigned[i].Count < maxCount && othersCanTakeExtra) hasExtra = false;
             if (hasExtra) extra--;

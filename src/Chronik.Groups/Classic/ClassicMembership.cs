@@ -9,11 +9,18 @@ namespace Chronik.Groups;
 /// A classic group: its members, state and generation. Updates its own indexes (pending joins, supported protocols, static members), but
 /// makes no decisions.
 /// </summary>
+/// <remarks>
+/// Two things are inherited: <c>Charge</c> adds bytes to the group's memory use, and <c>Outdated</c> has the tombstones that are still to
+/// be written after the group has changed its type. The initial delay is the time for which an empty group's first rebalance waits for more
+/// members.
+/// </remarks>
 internal sealed class ClassicMembership(Group group, GroupTable table) : Membership(group, table)
 {
+    private const int PendingOverheadBytes = 128;
+
     private readonly Dictionary<string, GroupMember> _members = [];
-    private readonly Dictionary<string, string> _staticMembers = [];
-    private readonly Dictionary<string, int> _supporters = [];
+    private readonly Dictionary<string, string> _staticMembers = []; // Member ids by instance id.
+    private readonly Dictionary<string, int> _supporters = []; // By protocol name: how many members support the protocol.
     private readonly HashSet<string> _pendingMembers = [];
     private GroupState _state = GroupState.Empty;
 
@@ -120,14 +127,14 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
         LeaderId ??= member.Id;
         _members.Add(member.Id, member);
-        Count(member, 1);
+        CountSupporter(member, 1);
         Charge(member.Bytes);
         if (member.Join is not null) WaitingJoins++;
         RemovePending(member.Id);
     }
 
     /// <summary>The approximate memory of a pending member's id.</summary>
-    public static long BytesOfPending(string memberId) => 128 + (sizeof(char) * memberId.Length);
+    public static long BytesOfPending(string memberId) => PendingOverheadBytes + (sizeof(char) * memberId.Length);
 
     public void AddPending(string memberId)
     {
@@ -154,7 +161,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     {
         if (_members.Remove(memberId, out GroupMember? member))
         {
-            Count(member, -1);
+            CountSupporter(member, -1);
             Charge(-member.Bytes);
             if (member.Join is not null) WaitingJoins--;
             if (member.InstanceId is not null) _staticMembers.Remove(member.InstanceId);
@@ -189,11 +196,11 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     public void Update(GroupMember member, List<MemberProtocol> protocols, int sessionTimeoutMs, int rebalanceTimeoutMs)
     {
-        Count(member, -1);
+        CountSupporter(member, -1);
         Charge(-member.Bytes);
         member.Protocols = protocols;
         Charge(member.Bytes);
-        Count(member, 1);
+        CountSupporter(member, 1);
         member.SessionTimeoutMs = sessionTimeoutMs;
         member.RebalanceTimeoutMs = rebalanceTimeoutMs;
     }
@@ -235,6 +242,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         return votes.MaxBy(vote => vote.Value).Key;
     }
 
+    /// <summary>Sets <see cref="SubscribedTopics"/> from the members' metadata.</summary>
     public void LearnSubscriptions()
     {
         if (!IsConsumerGroup)
@@ -269,9 +277,12 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         return _members.ContainsKey(memberId) ? KafkaError.None : KafkaError.UnknownMemberId;
     }
 
+    /// <summary>Checks that the sender may commit offsets. A member's accepted commit also counts as its heartbeat.</summary>
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version)
     {
         int generation = request.GenerationIdOrMemberEpoch;
+
+        // A negative generation comes from a client outside the group, such as an admin tool. It may commit only to an empty group.
         if (generation < 0 && State == GroupState.Empty) return KafkaError.None;
         if (generation < 0 && request.MemberId.Length == 0 && request.GroupInstanceId is null) return KafkaError.UnknownMemberId;
         KafkaError error = Validate(request.MemberId, request.GroupInstanceId);
@@ -339,7 +350,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         if (_pendingMembers.Remove(memberId)) Charge(-BytesOfPending(memberId));
     }
 
-    private void Count(GroupMember member, int by)
+    private void CountSupporter(GroupMember member, int by)
     {
         foreach (MemberProtocol protocol in member.Protocols)
         {

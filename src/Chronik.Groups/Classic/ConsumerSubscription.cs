@@ -11,19 +11,23 @@ internal static class ConsumerSubscription
 {
     public const string ProtocolType = "consumer";
 
+    private const int VersionBytes = sizeof(short);
+    private const int HeaderBytes = VersionBytes + sizeof(int); // The version and the number of topics.
+    private const int LengthPrefixBytes = sizeof(short);
+
     /// <summary>Returns false when the bytes are not a subscription.</summary>
     public static bool TryReadTopics(ReadOnlySpan<byte> subscription, HashSet<string> topics)
     {
-        if (subscription.Length < 6 || BinaryPrimitives.ReadInt16BigEndian(subscription) < 0) return false;
-        int count = BinaryPrimitives.ReadInt32BigEndian(subscription[2..]);
-        ReadOnlySpan<byte> rest = subscription[6..];
+        if (subscription.Length < HeaderBytes || BinaryPrimitives.ReadInt16BigEndian(subscription) < 0) return false;
+        int count = BinaryPrimitives.ReadInt32BigEndian(subscription[VersionBytes..]);
+        ReadOnlySpan<byte> rest = subscription[HeaderBytes..];
         for (int i = 0; i < count; i++)
         {
-            if (rest.Length < 2) return false;
+            if (rest.Length < LengthPrefixBytes) return false;
             int length = BinaryPrimitives.ReadInt16BigEndian(rest);
-            if (length < 0 || length > rest.Length - 2) return false;
-            topics.Add(Encoding.UTF8.GetString(rest.Slice(2, length)));
-            rest = rest[(2 + length)..];
+            if (length < 0 || length > rest.Length - LengthPrefixBytes) return false;
+            topics.Add(Encoding.UTF8.GetString(rest.Slice(LengthPrefixBytes, length)));
+            rest = rest[(LengthPrefixBytes + length)..];
         }
 
         return count >= 0;

@@ -4,6 +4,10 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>JoinGroup: decides who may join, and whether the group must rebalance.</summary>
+/// <remarks>
+/// A pending member has got its id, and has yet to join with it (KIP-394). <c>mixed</c> serves classic members that join a group of the
+/// newer consumer protocol. A member's <c>Join</c> is its JoinGroup request that waits for an answer.
+/// </remarks>
 internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedGroups mixed, Func<Guid> newId)
 {
     /// <summary>Since this version, a static leader that returns can be told to keep the assignment (KIP-814).</summary>
@@ -38,7 +42,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             found = table.Create(request.GroupId, out string? refusal);
             if (found is null)
             {
-                Refuse(join, "", KafkaError.CoordinatorNotAvailable, refusal);
+                Refuse(join, memberId: "", KafkaError.CoordinatorNotAvailable, refusal);
                 return;
             }
         }
@@ -66,7 +70,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
 
         if (!HasRoom(group, memberId))
         {
-            RefuseForSize(group, join);
+            RefuseAndRemoveForSize(group, join);
             return;
         }
 
@@ -101,10 +105,11 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         return bytesAfter - bytesBefore;
     }
 
-    private void RefuseForSize(ClassicMembership group, JoinAttempt join)
+    private void RefuseAndRemoveForSize(ClassicMembership group, JoinAttempt join)
     {
         string memberId = join.Request.MemberId;
-        Refuse(join, "", KafkaError.GroupMaxSizeReached, $"group {group.Id} has group.max.size = {table.Limits.GroupSizeMax} members");
+        Refuse(join, memberId: "", KafkaError.GroupMaxSizeReached,
+            $"group {group.Id} has group.max.size = {table.Limits.GroupSizeMax} members");
         if (memberId.Length == 0) return;
         table.Timers.Cancel(GroupTimerKey.SessionOf(group, memberId));
         group.Remove(memberId);
@@ -130,7 +135,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
 
         if (group.PendingMembers.Count >= table.Limits.PendingMembersMax)
         {
-            Refuse(join, "", KafkaError.CoordinatorNotAvailable,
+            Refuse(join, memberId: "", KafkaError.CoordinatorNotAvailable,
                 $"group {group.Id} has groups.max-pending-members = {table.Limits.PendingMembersMax} members that have yet to join");
             return;
         }
@@ -193,7 +198,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         if (group.State == GroupState.PreparingRebalance && group.PreviousState == GroupState.Empty) group.NewMemberAdded = true;
         group.Add(member);
 
-        // The member cannot send heartbeats while it waits, and its client may be gone. A live client joins again.
+        // The member cannot send heartbeats while it waits, so a timeout removes it in case its client is gone. A live client joins again.
         table.Timers.Set(GroupTimerKey.SessionOf(group, memberId), table.Now + table.Limits.NewMemberJoinTimeoutMs);
         rebalances.RebalanceOrComplete(group);
     }
@@ -221,7 +226,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         {
             case GroupState.Stable when group.SelectProtocol() == group.ProtocolName:
                 int generation = group.Generation;
-                group.Write(null, error => FinishReplacement(group, generation, old, member, leaderBefore, error));
+                group.Write(assignments: null, error => FinishReplacement(group, generation, old, member, leaderBefore, error));
                 break;
 
             // The leader may already be assigning partitions to the old id, so the new one would get none.
@@ -235,6 +240,9 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         }
     }
 
+    /// <summary>
+    /// Answers the join of a static member that has returned, once the write of its new member id has succeeded or failed.
+    /// </summary>
     private void FinishReplacement(
         ClassicMembership group, int generation, GroupMember old, GroupMember member, string? leaderBefore, KafkaError error)
     {
@@ -257,6 +265,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             return;
         }
 
+        // The write has failed, so the old member gets its place back.
         table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
         GroupMember restored = group.ReplaceStatic(member.InstanceId!, member.Id, old.Id, old.ClientId, old.ClientHost);
         group.Update(restored, old.Protocols, old.SessionTimeoutMs, old.RebalanceTimeoutMs);

@@ -30,7 +30,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
             return;
         }
 
-        // The client has given up on an older request, but its connection still waits for the answer.
+        // If an older SyncGroup of this member still waits, the client has given up on it. Its connection needs an answer anyway.
         rebalances.ReplySync(member, new SyncGroupResponse { ErrorCode = (short)KafkaError.RebalanceInProgress });
         member.Sync = call;
         if (group.IsLeader(member.Id)) StoreAssignments(group, request);
@@ -54,13 +54,13 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
     {
         long bytes = 0;
         foreach (SyncGroupRequest.SyncGroupRequestAssignment assignment in request.Assignments) bytes += assignment.Assignment.Length;
-        KafkaError refused = table.Limits.Memory.Refuse(group, bytes, out string? refusal);
-        if (refused != KafkaError.None)
+        KafkaError memoryError = table.Limits.Memory.Refuse(group, bytes, out string? refusal);
+        if (memoryError != KafkaError.None)
         {
             // Kafka returns this error when the group's record is too large for its log.
-            if (refused == KafkaError.GroupMaxSizeReached) refused = KafkaError.UnknownServerError;
-            rebalances.ReplySync(group.Members[request.MemberId], new SyncGroupResponse { ErrorCode = (short)refused }, refusal);
-            FinishSync(group, group.Generation, [], refused);
+            if (memoryError == KafkaError.GroupMaxSizeReached) memoryError = KafkaError.UnknownServerError;
+            rebalances.ReplySync(group.Members[request.MemberId], new SyncGroupResponse { ErrorCode = (short)memoryError }, refusal);
+            FinishSync(group, group.Generation, assignments: [], memoryError);
             return;
         }
 
@@ -78,7 +78,8 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
     {
         if (group.Group.Membership != group) return; // It has become a consumer group during the write.
 
-        // Either a member joined or left during the write, and the waiting members were answered, or the leader sent two assignments.
+        // The write is outdated in two cases: a member joined or left meanwhile, and the new rebalance has answered the waiting members; or
+        // the leader sent two assignments, and the first has made the group stable.
         if (group.State != GroupState.CompletingRebalance || group.Generation != generation) return;
         if (error != KafkaError.None)
         {
@@ -150,9 +151,10 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
             Report(response, version, memberId, instanceId, error);
         }
 
-        long before = table.LastWrite;
+        // OnMemberLeft writes to the log only if the group becomes empty. A change of LastWrite shows that it has written.
+        long lastWriteBefore = table.LastWrite;
         if (group is not null && anyoneLeft) rebalances.OnMemberLeft(group);
-        if (table.LastWrite == before)
+        if (table.LastWrite == lastWriteBefore)
         {
             table.Reply(token, response);
             if (group is not null) table.DropIfUnused(group.Group);

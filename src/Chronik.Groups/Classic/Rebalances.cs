@@ -4,15 +4,22 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Runs rebalances: waits for joins, starts the next generation, and removes members that did not join.</summary>
+/// <remarks>
+/// A member's <c>Join</c> and <c>Sync</c> are its JoinGroup and SyncGroup requests that wait for an answer; null if there is none. The
+/// rebalance of a group that was empty begins with the initial delay, in which more members may arrive.
+/// </remarks>
 internal sealed class Rebalances(GroupTable table)
 {
-    /// <summary>Continues with a group from the log.</summary>
+    private const int StaticMemberWaitMinMs = 1_000;
+    private const short FirstVersionWithNullProtocol = 7;
+
+    /// <summary>Starts the members' sessions in a group that was loaded from the log.</summary>
     public void Resume(ClassicMembership group)
     {
         group.LearnSubscriptions();
         foreach (GroupMember member in group.Members.Values) group.RestartSession(member);
 
-        // The limit was lowered. A rebalance lets all members commit, and keeps the first to join.
+        // A group is too large if group.max.size was lowered. A rebalance lets all members commit, and keeps those that join first.
         if (group.Members.Count > table.Limits.GroupSizeMax) PrepareRebalance(group);
     }
 
@@ -34,7 +41,7 @@ internal sealed class Rebalances(GroupTable table)
 
     public void PrepareRebalance(ClassicMembership group)
     {
-        bool isFirst = group.State == GroupState.Empty;
+        bool wasEmpty = group.State == GroupState.Empty;
         if (group.State == GroupState.CompletingRebalance)
         {
             foreach (GroupMember member in group.Members.Values)
@@ -48,14 +55,14 @@ internal sealed class Rebalances(GroupTable table)
         group.PendingSync.Clear();
         table.Timers.Cancel(GroupTimerKey.SyncOf(group));
         group.TransitionTo(GroupState.PreparingRebalance, table.Now);
-        if (isFirst && table.Limits.InitialRebalanceDelayMs > 0)
+        if (wasEmpty && table.Limits.InitialRebalanceDelayMs > 0)
         {
             // Members of a new group arrive one by one: wait for more, at most for the rebalance timeout in total.
             group.NewMemberAdded = false;
             group.InitialDelayLeftMs = Math.Max(group.RebalanceTimeoutMs - table.Limits.InitialRebalanceDelayMs, 0);
             table.Timers.Set(GroupTimerKey.JoinOf(group), table.Now + table.Limits.InitialRebalanceDelayMs);
         }
-        else if (group.HasAllMembersJoined || isFirst)
+        else if (group.HasAllMembersJoined || wasEmpty)
         {
             CompleteJoin(group);
         }
@@ -109,7 +116,7 @@ internal sealed class Rebalances(GroupTable table)
             if (leader is null)
             {
                 // Only static members are left, and none has joined: wait for one of them, or for the end of their sessions.
-                table.Timers.Set(GroupTimerKey.JoinOf(group), table.Now + Math.Max(group.RebalanceTimeoutMs, 1_000));
+                table.Timers.Set(GroupTimerKey.JoinOf(group), table.Now + Math.Max(group.RebalanceTimeoutMs, StaticMemberWaitMinMs));
                 return;
             }
 
@@ -142,7 +149,7 @@ internal sealed class Rebalances(GroupTable table)
         group.PendingSync.Clear();
 
         // If this write is lost, a restart restores the previous generation, and its members time out.
-        group.Write(null, _ => { });
+        group.Write(assignments: null, settled: _ => { });
     }
 
     private void ExpireSync(ClassicMembership group)
@@ -211,7 +218,7 @@ internal sealed class Rebalances(GroupTable table)
         {
             GenerationId = group.Generation,
             ProtocolType = group.ProtocolType,
-            ProtocolName = group.ProtocolName ?? (version < 7 ? "" : null),
+            ProtocolName = group.ProtocolName ?? (version < FirstVersionWithNullProtocol ? "" : null),
             Leader = group.LeaderId ?? "",
             MemberId = member.Id,
         };
