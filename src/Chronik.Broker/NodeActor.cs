@@ -41,7 +41,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaEnded));
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
-        // Before /partitions ends a take-over, because the worker must know of it.
+        // The worker must see that a take-over is under way. So it is created before /partitions, which ends the take-over.
         _objectStore = new ObjectStoreWorker(setup.Backup.Backups, setup.Backup.Replicas, Context.System);
         IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
         IActorRef groups = Context.ActorOf(
@@ -60,11 +60,11 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(Props.Create(() => new RpcActor(receivers)), RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
-        if (setup.Bootstrap is { } how)
+        if (setup.Bootstrap is { } bootstrapSetup)
         {
-            IActorRef bootstrap = Context.ActorOf(Props.Create(() => new BootstrapActor(how, partitions)), BootstrapActor.Name);
-            if (how.HasMembership)
-                membership = Context.ActorOf(Props.Create(() => new MembershipActor(bootstrap, how)), MembershipActor.Name);
+            IActorRef bootstrap = Context.ActorOf(Props.Create(() => new BootstrapActor(bootstrapSetup, partitions)), BootstrapActor.Name);
+            if (bootstrapSetup.HasMembership)
+                membership = Context.ActorOf(Props.Create(() => new MembershipActor(bootstrap, bootstrapSetup)), MembershipActor.Name);
         }
 
         Context.Watch(partitions);

@@ -25,7 +25,7 @@ namespace Chronik.Broker;
 /// <summary>The parts of a node that are not actors.</summary>
 internal sealed class NodeParts : IDisposable
 {
-    private const int ElectionsMissed = 6; // An election may take several rounds.
+    private const int TimeoutsUntilControllerIsMissing = 6; // An election may take several rounds.
 
     private readonly TaskCompletionSource<NodeActors> _actors = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,10 +73,10 @@ internal sealed class NodeParts : IDisposable
             Authorizer = options.Authorizer,
         };
         peers.Clock?.IsAlone = () => Node.IsOnlyLiveBroker;
-        if (Node.ObjectStore is { } shared)
+        if (Node.ObjectStore is { } objectStore)
         {
             ILoggingAdapter logger = Logging.GetLogger(system, typeof(RemoteReader));
-            RemoteReader = new RemoteReader(shared.Options, shared.Store, shared.Status, time, logger);
+            RemoteReader = new RemoteReader(objectStore.Options, objectStore.Store, objectStore.Status, time, logger);
         }
 
         _registration = new RegisterBroker(identity.NodeId, EndpointsOf(system, options), options.Rack)
@@ -86,7 +86,7 @@ internal sealed class NodeParts : IDisposable
             Protocol = new ProtocolVersions(FeatureLevel.Oldest, options.NewestLevel),
             DataCenter = options.DataCenter,
         };
-        Watch = new ControllerMonitor(time, ElectionsMissed * options.ElectionTimeout);
+        Watch = new ControllerMonitor(time, TimeoutsUntilControllerIsMissing * options.ElectionTimeout);
         _controller = new ControllerSetup(
             Node, Partitions, _registration, options.Settings, options.MetadataLogRecords, _others, Published, Readiness.Fail)
         {
@@ -191,8 +191,10 @@ internal sealed class NodeParts : IDisposable
 
     public Task<NodeActors> Actors => _actors.Task;
 
+    /// <summary>Completes with the reason when this node may not be in the cluster.</summary>
     public Task<string> Refused => _refused.Task;
 
+    /// <summary>Completes when this node has left the cluster.</summary>
     public Task Left => _left.Task;
 
     public StorageStatus Storage => new(_dataDirectory, _storage.TotalBytes, _storage.FreeBytes, _storage.Failure?.Message);

@@ -15,22 +15,25 @@ internal sealed class NodeReadiness(
     private readonly NodeId _self = storage.Identity.NodeId;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _readyLock = new();
-    private HashSet<PartitionId>? _missing; // Replicas that readiness waits for; null until the metadata is known.
+    private HashSet<PartitionId>? _awaitedReplicas; // Replicas that readiness waits for; null until the metadata is known.
     private bool _awaitsFounders = !storage.Identity.IsFormed; // True in a new cluster, until its first nodes have registered.
-    private bool _isTimed; // The time limit for that has started.
-    private long _allLedAt = -1; // The number of changes when each replica's leader was last found in the leader table.
+    private bool _isFounderTimerStarted;
+    private long _changesWhenAllLed = -1; // See Progress; -1 until the leader table has listed all replicas.
 
     public Task Ready => _ready.Task;
 
     public string? Failure { get; private set; }
 
+    /// <summary>How many of this node's replicas have a leader, and how many replicas there are.</summary>
     public (int Led, int All) Progress
     {
         get
         {
             // Other nodes ask every few seconds, so an idle node must not look at thousands of replicas each time.
+            // Only an added replica or a removed leader can leave a replica without a leader. Both counters only grow, so an unchanged sum
+            // means that neither has happened.
             long changes = partitions.Additions + peers.Leaders.Removals;
-            if (changes == Volatile.Read(ref _allLedAt))
+            if (changes == Volatile.Read(ref _changesWhenAllLed))
             {
                 int count = partitions.Count;
                 return (count, count);
@@ -38,7 +41,7 @@ internal sealed class NodeReadiness(
 
             ICollection<Partition> all = partitions.All;
             List<Partition> unlisted = [.. all.Where(partition => peers.Leaders.Locate(partition.Id) is null)];
-            if (unlisted.Count == 0) Volatile.Write(ref _allLedAt, changes);
+            if (unlisted.Count == 0) Volatile.Write(ref _changesWhenAllLed, changes);
             return (all.Count - unlisted.Count(partition => !IsLed(partition.Id)), all.Count);
         }
     }
@@ -48,9 +51,9 @@ internal sealed class NodeReadiness(
     {
         lock (_readyLock)
         {
-            if (_missing is not null || !image.Brokers.ContainsKey(_self) || AwaitsFounders(image)) return;
-            _missing = [.. image.TopicsById.Values.SelectMany(HostedHere).Where(partitionId => !IsSettled(partitionId))];
-            if (_missing.Count == 0) _ready.TrySetResult();
+            if (_awaitedReplicas is not null || !image.Brokers.ContainsKey(_self) || AwaitsFounders(image)) return;
+            _awaitedReplicas = [.. image.TopicsById.Values.SelectMany(HostedHere).Where(partitionId => !IsSettled(partitionId))];
+            if (_awaitedReplicas.Count == 0) _ready.TrySetResult();
             else if (isCluster)
                 _ = Task.Delay(LeadersTimeout, time).ContinueWith(_ => _ready.TrySetResult(), TaskScheduler.Default);
         }
@@ -67,9 +70,9 @@ internal sealed class NodeReadiness(
 
         lock (_readyLock)
         {
-            if (_missing is null || !IsSettled(partitionId)) return;
-            bool wasMissing = _missing.Remove(partitionId);
-            if (wasMissing && _missing.Count == 0) _ready.TrySetResult();
+            if (_awaitedReplicas is null || !IsSettled(partitionId)) return;
+            bool wasAwaited = _awaitedReplicas.Remove(partitionId);
+            if (wasAwaited && _awaitedReplicas.Count == 0) _ready.TrySetResult();
         }
     }
 
@@ -79,13 +82,13 @@ internal sealed class NodeReadiness(
         _ready.TrySetException(failure);
     }
 
-    /// <summary>True while a node that created the cluster has not registered, for 10 s at most.</summary>
+    /// <summary>True while a node that created the cluster has not registered, for 10 s at most. Starts that timer.</summary>
     private bool AwaitsFounders(MetadataImage image)
     {
         _awaitsFounders = _awaitsFounders && storage.Identity.MetadataVoters.Any(
             founder => !image.Brokers.ContainsKey(founder.Id) && !image.Unregistered.Contains(founder.Id));
-        if (!_awaitsFounders || _isTimed) return _awaitsFounders;
-        _isTimed = true;
+        if (!_awaitsFounders || _isFounderTimerStarted) return _awaitsFounders;
+        _isFounderTimerStarted = true;
         _ = Task.Delay(LeadersTimeout, time).ContinueWith(
             _ =>
             {

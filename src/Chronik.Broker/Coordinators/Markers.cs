@@ -27,7 +27,8 @@ internal sealed record MarkerRequest(
     public long DecidedAtMs { get; init; } = -1;
 
     /// <summary>
-    /// The leader's epoch that the marker is valid for, because another leader does not know the earlier decisions. -1 for any.
+    /// Only the partition's leader of this epoch may append the marker; -1 for any leader. Another leader does not know the numbers of
+    /// earlier decisions, so it could not detect a repeated marker.
     /// </summary>
     public int LeaderEpoch { get; init; } = -1;
 
@@ -69,7 +70,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     {
         AwaitedAppend sink = new();
         BufferSlice batch = node.Buffers.Copy(marker.Build(node.NowMs));
-        partition.Append(marker.ToAppend(batch, sink, 0));
+        partition.Append(marker.ToAppend(batch, sink, slot: 0));
         batch.Release();
         return (await sink.Result.ConfigureAwait(false)).Error;
     }

@@ -21,7 +21,7 @@ internal static class ShareRetries
         long began = time.GetTimestamp();
         ShareAnswer[] answers = [.. await send(request).ConfigureAwait(false)];
 
-        // The coordinator repeats this request itself, and meanwhile assigns the other partitions.
+        // The coordinator repeats a Begin request itself, and meanwhile assigns the other partitions.
         if (request.Kind == ShareOrderKind.Begin) return answers;
         while (time.GetElapsedTime(began) < RetryTimeout)
         {

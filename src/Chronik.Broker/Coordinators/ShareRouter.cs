@@ -70,32 +70,39 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
     private async Task<ShareStateResult> ApplyAsync(ShareStateRequest request, ShareStatePartition target)
     {
         if (partitions.Find(new PartitionId(new TopicId(target.Topic), target.Partition)) is not { View.IsLeader: true } partition)
-            return new ShareStateResult(KafkaError.NotLeaderOrFollower, -1, 0, -1);
+            return new ShareStateResult(KafkaError.NotLeaderOrFollower, Start: -1, Epoch: 0, Open: -1);
         KafkaError error = KafkaError.None;
         if (request.Kind != ShareOrderKind.Describe)
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            KafkaOffset begin = StartOf(target, partition.View);
-            partition.Share(new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), begin, answer.SetResult));
+            KafkaOffset wantedStart = StartOf(target, partition.View);
+            partition.Share(
+                new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), wantedStart, answer.SetResult));
             error = await answer.Task.ConfigureAwait(false);
         }
 
         PartitionView view = partition.View;
-        if (view.Shares.Find(request.GroupId) is not { } state) return new ShareStateResult(error, -1, view.Epoch.Value, -1);
+        if (view.Shares.Find(request.GroupId) is not { } state)
+            return new ShareStateResult(error, Start: -1, view.Epoch.Value, Open: -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
-        KafkaOffset end = view.ShownEnd();
-        bool startsInHiddenJump = node.Metadata.Image.HidesJumps() && start > end && start <= view.HighWatermark;
-        if (startsInHiddenJump) start = end;
-        long open = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(end, view.HighWatermark);
-        return new ShareStateResult(error, start.Value, view.Epoch.Value, open);
+        // If the log ends with a jump, consumers may be shown an end before the jump. The hidden offsets, from that end to the high
+        // watermark, have no records, so they do not count as unfinished.
+        KafkaOffset shownEnd = view.ShownEnd();
+        bool startsInHiddenJump = node.Metadata.Image.HidesJumps() && start > shownEnd && start <= view.HighWatermark;
+        if (startsInHiddenJump) start = shownEnd;
+        long unfinishedRecords = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(shownEnd, view.HighWatermark);
+        return new ShareStateResult(error, start.Value, view.Epoch.Value, unfinishedRecords);
     }
 
-    /// <summary>Records that are only in the object store are found by object: some may be older than wanted.</summary>
+    /// <summary>
+    /// The offset at which the group is to begin; unknown for the end of the log. In the object store, a search by time finds only the
+    /// first offset of an object, so the group may also get records that are older than it wanted.
+    /// </summary>
     private static KafkaOffset StartOf(ShareStatePartition target, PartitionView view)
     {
         if (target.Offset >= 0) return new KafkaOffset(target.Offset);
         if (target.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;
-        if (target.SinceMs < 0) return view.LogStartOffset;
+        if (target.SinceMs < 0) return view.LogStartOffset; // SharePlace.Earliest.
         foreach (RemoteRange range in view.Remote.Ranges.TakeWhile(range => range.First < view.Log.LogStartOffset))
             if (range.MaxTimestamp >= target.SinceMs) return range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
         return view.Log.FindByTimestamp(target.SinceMs, view.HighWatermark)?.Offset ?? KafkaOffset.Unknown;

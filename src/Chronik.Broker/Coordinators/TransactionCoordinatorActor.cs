@@ -16,10 +16,12 @@ namespace Chronik.Broker.Coordinators;
 ///   markers - MarkersAnswered ----->|             |-- MarkerRequest -----> the leaders of a transaction's partitions
 ///   backup -- HoldRequest --------->|             |
 /// </code>
+/// A hold stops the commits for a moment, so that a restore point can record where all partitions end. <c>cutBytes</c> is the size at
+/// which the log is checked for outdated records. <c>Log.WhenFree</c> delays an input while the log accepts no writes.
 /// </remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {
-    private static readonly TimeSpan PauseBeforeProducerIds = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AllocationRetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly TransactionCalls _calls;
     private readonly TransactionCoordinator _core;
@@ -72,7 +74,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                     failure: _ => AllocateLater.Instance);
                 break;
             case AllocateLater:
-                Timers.StartSingleTimer(nameof(Allocate), Allocate.Instance, PauseBeforeProducerIds);
+                Timers.StartSingleTimer(nameof(Allocate), Allocate.Instance, AllocationRetryDelay);
                 break;
             default:
                 base.OnReceive(message);

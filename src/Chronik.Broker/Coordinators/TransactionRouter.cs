@@ -63,6 +63,7 @@ internal sealed class TransactionRouter(
     public async Task<TransactionJoined> JoinHereAsync(JoinTransaction join)
     {
         if (FindHere(join.TransactionalId) is not { } coordinator) return new([.. join.Partitions.Select(_ => KafkaError.NotCoordinator)]);
+        // Each partition gets a topic entry of its own, so each topic in the answer has exactly one result.
         AddPartitionsToTxnRequest request = new()
         {
             Transactions =
@@ -80,6 +81,7 @@ internal sealed class TransactionRouter(
                 },
             ],
         };
+        // RaisesSince is the request's version: the first in which the end of a transaction raises the producer's epoch (KIP-890).
         AddPartitionsToTxnResponse answer = await coordinator.Ask<AddPartitionsToTxnResponse>(
             new TransactionRequest(request, TransactionCoordinator.RaisesSince), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         return new([
@@ -87,25 +89,26 @@ internal sealed class TransactionRouter(
         ]);
     }
 
+    /// <summary>Sends the marker to its partitions, with one request for each leader. Returns one error for each partition.</summary>
     private async Task<IReadOnlyList<KafkaError>> WriteMarkersAsync(TransactionMarker marker, LeaderEpoch coordinatorEpoch)
     {
         KafkaError[] errors = new KafkaError[marker.Partitions.Count];
-        Dictionary<NodeId, List<(int Slot, MarkerRequest Marker)>> byLeader = [];
-        bool isFresh = false;
+        Dictionary<NodeId, List<(int ErrorIndex, MarkerRequest Marker)>> byLeader = [];
+        bool hasFreshMetadata = false;
         for (int i = 0; i < errors.Length; i++)
         {
             TopicPartition name = marker.Partitions[i];
             PartitionLocation? location = Locate(name);
-            if (location is null && !isFresh)
+            if (location is null && !hasFreshMetadata)
             {
                 // The partition is deleted, or this node's metadata is old.
-                isFresh = await RefreshAsync().ConfigureAwait(false);
+                hasFreshMetadata = await RefreshMetadataAsync().ConfigureAwait(false);
                 location = Locate(name);
             }
 
             if (location is not { Leader.IsSome: true })
             {
-                errors[i] = location is null && isFresh ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
+                errors[i] = location is null && hasFreshMetadata ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
                 continue;
             }
 
@@ -134,7 +137,7 @@ internal sealed class TransactionRouter(
             MarkersWritten? written = answer as MarkersWritten;
             for (int i = 0; i < leader.Value.Count; i++)
             {
-                errors[leader.Value[i].Slot] =
+                errors[leader.Value[i].ErrorIndex] =
                     written is not null && i < written.Errors.Count ? written.Errors[i] : KafkaError.RequestTimedOut;
             }
         })).ConfigureAwait(false);
@@ -148,7 +151,10 @@ internal sealed class TransactionRouter(
     /// <summary>
     /// Waits until this node has applied all changes that the controller had decided before the call. False after a timeout.
     /// </summary>
-    private async Task<bool> RefreshAsync() => await AllocateProducerIdsAsync(1).ConfigureAwait(false) is not null;
+    /// <remarks>
+    /// The producer id is thrown away. Its allocation serves as a write that follows all earlier changes in the metadata's log.
+    /// </remarks>
+    private async Task<bool> RefreshMetadataAsync() => await AllocateProducerIdsAsync(1).ConfigureAwait(false) is not null;
 
     private Task<(long First, int Count)?> AllocateProducerIdsAsync() => AllocateProducerIdsAsync(ProducerIdsAtOnce);
 

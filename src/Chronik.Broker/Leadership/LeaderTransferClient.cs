@@ -10,9 +10,12 @@ namespace Chronik.Broker.Leadership;
 internal sealed class LeaderTransferClient(
     NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, NodeRpcClient rpc, Task<IActorRef> leaderships)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1); // Extra time for an answer that is sent just at the timeout.
 
+    /// <summary>
+    /// Asks the leaders in rounds, until each transfer has a result. A null in the results marks a transfer for the next round.
+    /// </summary>
     public async Task<IReadOnlyList<ItemResult>> TransferAsync(IReadOnlyList<LeaderMove> transfers, TimeSpan timeout)
     {
         long began = TimeProvider.System.GetTimestamp();
@@ -25,33 +28,34 @@ internal sealed class LeaderTransferClient(
                 results[i] ??= Refusal(transfers[i]);
                 if (results[i] is not null) continue;
                 NodeId leader = LeaderOf(transfers[i]);
-                if (!byLeader.TryGetValue(leader, out List<int>? items))
+                if (!byLeader.TryGetValue(leader, out List<int>? indexes))
                 {
-                    items = [];
-                    byLeader.Add(leader, items);
+                    indexes = [];
+                    byLeader.Add(leader, indexes);
                 }
 
-                items.Add(i);
+                indexes.Add(i);
             }
 
             if (byLeader.Count == 0) break;
             IEnumerable<Task> answers = byLeader.Select(led => AskAsync(led.Key, led.Value, transfers, results, TimeLeft()));
             await Task.WhenAll(answers).ConfigureAwait(false);
             if (Array.TrueForAll(results, result => result is not null)) break;
-            if (TimeLeft() <= Pause)
+            if (TimeLeft() <= PollInterval)
             {
-                ItemResult late = new(KafkaError.RequestTimedOut, "its leader changed meanwhile");
-                for (int i = 0; i < results.Length; i++) results[i] ??= late;
+                ItemResult timedOut = new(KafkaError.RequestTimedOut, "its leader changed meanwhile");
+                for (int i = 0; i < results.Length; i++) results[i] ??= timedOut;
                 break;
             }
 
-            await Task.Delay(Pause).ConfigureAwait(false);
+            await Task.Delay(PollInterval).ConfigureAwait(false);
         }
 
         for (int i = 0; i < transfers.Count; i++)
         {
-            while (results[i]!.Error == KafkaError.None && !KnowsNewLeader(transfers[i]) && TimeLeft() > Pause)
-                await Task.Delay(Pause).ConfigureAwait(false);
+            // After a successful transfer, wait until this node also knows the new leader.
+            while (results[i]!.Error == KafkaError.None && !KnowsNewLeader(transfers[i]) && TimeLeft() > PollInterval)
+                await Task.Delay(PollInterval).ConfigureAwait(false);
         }
 
         return results!;
@@ -88,11 +92,14 @@ internal sealed class LeaderTransferClient(
         return location.Leader.IsSome ? null : new ItemResult(KafkaError.LeaderNotAvailable, "it has no leader at the moment");
     }
 
-    /// <summary>Asks one node. Partitions that it does not lead are left for the next round.</summary>
+    /// <summary>
+    /// Asks one node for the transfers at <paramref name="indexes"/>, and writes the answers into <paramref name="results"/>. The result
+    /// stays null if the node is unknown, or does not lead the partition.
+    /// </summary>
     private async Task AskAsync(
-        NodeId leader, List<int> items, IReadOnlyList<LeaderMove> transfers, ItemResult?[] results, TimeSpan timeout)
+        NodeId leader, List<int> indexes, IReadOnlyList<LeaderMove> transfers, ItemResult?[] results, TimeSpan timeout)
     {
-        TransferLeaders request = new([.. items.Select(item => transfers[item])], timeout);
+        TransferLeaders request = new([.. indexes.Select(index => transfers[index])], timeout);
         LeadersTransferred answer;
         try
         {
@@ -104,8 +111,8 @@ internal sealed class LeaderTransferClient(
             else if (rpc.IsTooOld(leader, LeadershipsActor.Level))
             {
                 string why = $"node {leader}, which leads it, runs an older version that cannot transfer leaderships";
-                ItemResult old = new(KafkaError.UnsupportedVersion, why);
-                foreach (int item in items) results[item] = old;
+                ItemResult unsupported = new(KafkaError.UnsupportedVersion, why);
+                foreach (int index in indexes) results[index] = unsupported;
                 return;
             }
             else if (rpc.IsKnown(leader))
@@ -119,12 +126,12 @@ internal sealed class LeaderTransferClient(
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException or TaskCanceledException)
         {
-            ItemResult silent = new(KafkaError.RequestTimedOut, $"node {leader}, which leads it, did not answer");
-            foreach (int item in items) results[item] = silent;
+            ItemResult unanswered = new(KafkaError.RequestTimedOut, $"node {leader}, which leads it, did not answer");
+            foreach (int index in indexes) results[index] = unanswered;
             return;
         }
 
-        for (int i = 0; i < items.Count; i++)
-            if (answer.Results[i].Error != KafkaError.NotLeaderOrFollower) results[items[i]] = answer.Results[i];
+        for (int i = 0; i < indexes.Count; i++)
+            if (answer.Results[i].Error != KafkaError.NotLeaderOrFollower) results[indexes[i]] = answer.Results[i];
     }
 }

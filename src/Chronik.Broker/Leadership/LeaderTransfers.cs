@@ -42,7 +42,7 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
         partition.Replica.Tell(new TransferLeadership(transfer.To) { Avoid = NodesToAvoid() }, self);
     }
 
-    /// <summary>Takes a replica's answer to the request for a transfer.</summary>
+    /// <summary>Ends a transfer that the replica has refused. An answer without an error only says that the transfer has started.</summary>
     public void Answered(TransferAnswer answer)
     {
         if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingTransfer? transfer)) return;
@@ -75,15 +75,17 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
         if (!view.IsLeader || view.Epoch != transfer.Epoch)
         {
             NodeId leader = setup.Locator.LeaderOf(transfer.Group);
-            bool isGone = !ReferenceEquals(setup.Partitions.Find(transfer.Group), transfer.Partition);
+            bool isReplicaGone = !ReferenceEquals(setup.Partitions.Find(transfer.Group), transfer.Partition);
             bool hasOtherLeader = leader.IsSome && leader != setup.Node.Self;
-            if (!isGone && !hasOtherLeader && !HasWaited(setup.ElectionTimeout * 4)) return;
+            // This node's term is over. Wait for the name of the new leader, one election timeout longer than for the transfer below.
+            if (!isReplicaGone && !hasOtherLeader && !HasWaited(setup.ElectionTimeout * 4)) return;
             _inFlight.Remove(transfer.Group);
             if (hasOtherLeader && (leader == transfer.To || !transfer.To.IsSome)) transfer.Ended(KafkaError.None, null);
             else transfer.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
             return;
         }
 
+        // This node still leads in the same term.
         if (!HasWaited(setup.ElectionTimeout * 3)) return; // Raft's own time limit between distant nodes, plus a margin.
         _inFlight.Remove(transfer.Group);
         string who = transfer.To.IsSome ? $"node {transfer.To}" : "its successor";
@@ -93,6 +95,7 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
     }
 }
 
+/// <summary>A transfer that has not ended yet. <c>ended</c> gets its result: an error code and a reason.</summary>
 internal sealed class PendingTransfer(PartitionId partitionId, NodeId to, Action<KafkaError, string?> ended)
 {
     public PartitionId Group => partitionId;

@@ -25,7 +25,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 {
     public const string Name = "leaderships";
 
-    /// <summary>Older nodes do not know these messages.</summary>
+    /// <summary>The first feature level at which a node knows the messages for leadership transfers.</summary>
     public const int Level = 2;
 
     private readonly LeadershipsSetup _setup;
@@ -35,7 +35,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private readonly ShutdownTransfer _shutdown;
     private readonly PreferredLeaders _preferred;
     private readonly SlowDiskTransfer _slowDisk;
-    private readonly List<Batch> _batches = [];
+    private readonly List<PendingRequest> _pendingRequests = [];
 
     public LeadershipsActor(LeadershipsSetup setup)
     {
@@ -64,7 +64,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         _node.Peers.LivenessChanged -= OnLivenessChanged;
-        foreach (Batch batch in _batches) batch.Expire();
+        foreach (PendingRequest pending in _pendingRequests) pending.Expire();
     }
 
     private void OnLivenessChanged(NodeId node, bool isAlive) => _self.Tell(new PeerSeen(node, isAlive), ActorRefs.NoSender);
@@ -90,41 +90,43 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
     private void Begin(TransferLeaders request)
     {
-        Batch batch = new(request, Sender, _node.Time.GetTimestamp());
-        _batches.Add(batch);
+        PendingRequest pending = new(request, Sender, _node.Time.GetTimestamp());
+        _pendingRequests.Add(pending);
         for (int i = 0; i < request.Moves.Count; i++)
         {
             int item = i;
             LeaderMove transfer = request.Moves[i];
             PartitionId partitionId = new(transfer.Topic, transfer.Partition);
-            batch.Waiting.Enqueue(
-                new PendingTransfer(partitionId, transfer.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
+            pending.Waiting.Enqueue(
+                new PendingTransfer(
+                    partitionId, transfer.To, (error, message) => pending.Results[item] ??= new ItemResult(error, message)));
         }
 
         Continue();
         if (!IsIdle) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
     }
 
-    private bool IsIdle => _transfers.Count == 0 && _batches.Count == 0 && !_shutdown.IsInProgress;
+    private bool IsIdle => _transfers.Count == 0 && _pendingRequests.Count == 0 && !_shutdown.IsInProgress;
 
     /// <summary>Ends finished transfers, and starts waiting ones.</summary>
     private void Continue()
     {
         _transfers.Examine();
-        for (int i = _batches.Count - 1; i >= 0; i--)
+        for (int i = _pendingRequests.Count - 1; i >= 0; i--)
         {
-            Batch batch = _batches[i];
-            for (int left = batch.Waiting.Count; left > 0 && _transfers.Count < _setup.AtOnce; left--)
+            PendingRequest pending = _pendingRequests[i];
+            // Look at each waiting transfer once. If its partition is already being transferred, it returns to the queue.
+            for (int left = pending.Waiting.Count; left > 0 && _transfers.Count < _setup.AtOnce; left--)
             {
-                PendingTransfer transfer = batch.Waiting.Dequeue();
-                if (_transfers.Contains(transfer.Group)) batch.Waiting.Enqueue(transfer);
+                PendingTransfer transfer = pending.Waiting.Dequeue();
+                if (_transfers.Contains(transfer.Group)) pending.Waiting.Enqueue(transfer);
                 else _transfers.Begin(transfer);
             }
 
-            if (_node.Time.GetElapsedTime(batch.BeganAt) >= batch.Request.Timeout) batch.Expire();
-            if (!batch.IsDone) continue;
-            batch.Asker.Tell(new LeadersTransferred([.. batch.Results!]), _self);
-            _batches.RemoveAt(i);
+            if (_node.Time.GetElapsedTime(pending.BeganAt) >= pending.Request.Timeout) pending.Expire();
+            if (!pending.IsDone) continue;
+            pending.Asker.Tell(new LeadersTransferred([.. pending.Results!]), _self);
+            _pendingRequests.RemoveAt(i);
         }
 
         _shutdown.Continue();
@@ -133,7 +135,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 
-    private sealed class Batch(TransferLeaders request, IActorRef asker, long beganAt)
+    private sealed class PendingRequest(TransferLeaders request, IActorRef asker, long beganAt)
     {
         public TransferLeaders Request => request;
 

@@ -18,9 +18,12 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     // Partitions that this node leads, with the time since when the preferred leader could lead them.
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
-    private readonly HashSet<NodeId> _slow = []; // The nodes whose disks were slow at the last check.
-    private int _returning;
-    private (long Metadata, long Announcements)? _balancedVersions; // At these, no partition had a reachable, better leader.
+    private readonly HashSet<NodeId> _slowNodes = []; // The nodes whose disks were slow at the last check.
+    private int _runningTransfers;
+
+    // The versions of the metadata and of the leaders' announcements at which this node led no partition in place of a reachable preferred
+    // leader. The search is skipped while both versions stay the same. Null forces the next search.
+    private (long Metadata, long Announcements)? _balancedVersions;
 
     public void Seen(NodeId node, bool isAlive)
     {
@@ -54,17 +57,17 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     /// <summary>Starts the next transfers.</summary>
     public void Continue()
     {
-        while (_returning < setup.ReturningAtOnce && _toReturn.TryDequeue(out (PartitionId Group, NodeId To) next))
+        while (_runningTransfers < setup.ReturningAtOnce && _toReturn.TryDequeue(out (PartitionId Group, NodeId To) next))
         {
             if (transfers.Contains(next.Group) || !_readySince.ContainsKey(next.Group)) continue;
-            _returning++;
+            _runningTransfers++;
             transfers.Begin(new PendingTransfer(next.Group, next.To, (error, message) =>
             {
-                _returning--;
+                _runningTransfers--;
                 if (error is KafkaError.None or KafkaError.NotLeaderOrFollower) return;
                 logger.Info("{0} could not return to its preferred leader, node {1}: {2}", next.Group, next.To, message);
                 foreach ((PartitionId partitionId, (NodeId to, _)) in _readySince)
-                    if (to == next.To) _readySince.Remove(partitionId); // The node must prove itself again.
+                    if (to == next.To) _readySince.Remove(partitionId); // All returns to that node wait for InSyncTime again.
             }));
         }
     }
@@ -75,7 +78,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
         foreach (PeerEntry peer in setup.Others.All)
         {
             bool isSlow = setup.Node.Disks.IsSlow(peer.Id);
-            bool hasChanged = isSlow ? _slow.Add(peer.Id) : _slow.Remove(peer.Id);
+            bool hasChanged = isSlow ? _slowNodes.Add(peer.Id) : _slowNodes.Remove(peer.Id);
             if (hasChanged) _backoff.Seen(peer.Id, isAlive: !isSlow);
         }
     }
@@ -87,7 +90,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
         MetadataImage image = setup.Published.Image;
         (long, long) versions = (image.Version, setup.Node.Peers.Announcements.LastChange);
         if (versions == _balancedVersions) return wanted;
-        _balancedVersions = versions;
+        _balancedVersions = versions; // The loop takes this back if it finds a reachable preferred leader.
         foreach (Partition partition in setup.Partitions.All)
         {
             if (setup.Node.Peers.Leaders.Locate(partition.Id)?.Leader != setup.Node.Self) continue;
@@ -105,6 +108,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     }
 
     private bool MayLead(NodeId node) =>
-        !setup.Node.Peers.IsStopping(node) && !_slow.Contains(node)
+        !setup.Node.Peers.IsStopping(node) && !_slowNodes.Contains(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
 }

@@ -11,71 +11,71 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnnounceInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan ProgressPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
-    private Stop? _stop;
+    private Shutdown? _shutdown;
 
-    public bool HasBegun => _stop is not null;
+    public bool HasBegun => _shutdown is not null;
 
-    public bool IsInProgress => _stop is { IsOver: false };
+    public bool IsInProgress => _shutdown is { IsOver: false };
 
     public void Begin(TransferAll request, IActorRef asker)
     {
-        if (_stop is null)
+        if (_shutdown is null)
         {
             long now = setup.Node.Time.GetTimestamp();
-            _stop = new Stop(request.Progress, now) { ProgressAt = now };
+            _shutdown = new Shutdown(request.Progress, now) { ProgressAt = now };
             AnnounceStop();
         }
 
-        if (_stop.Report is { } report) asker.Tell(report);
-        else _stop.Askers.Add(asker);
+        if (_shutdown.Report is { } report) asker.Tell(report);
+        else _shutdown.Askers.Add(asker);
     }
 
     /// <summary>Starts the next transfers, and reports when all have ended.</summary>
     public void Continue()
     {
-        if (_stop is not { IsOver: false } stop) return;
+        if (_shutdown is not { IsOver: false } shutdown) return;
         long now = setup.Node.Time.GetTimestamp();
-        TimeSpan elapsed = setup.Node.Time.GetElapsedTime(stop.BeganAt, now);
-        if (setup.Node.Time.GetElapsedTime(stop.AnnouncedAt, now) >= AnnounceInterval) AnnounceStop();
-        int left = 0;
-        bool metadataLed = false;
+        TimeSpan elapsed = setup.Node.Time.GetElapsedTime(shutdown.BeganAt, now);
+        if (setup.Node.Time.GetElapsedTime(shutdown.AnnouncedAt, now) >= AnnounceInterval) AnnounceStop();
+        int stillLed = 0;
+        bool leadsMetadata = false;
         foreach (Partition partition in setup.Partitions.All)
         {
             if (!CanBeLedElsewhere(partition)) continue;
             if (partition.Id == PartitionId.Metadata)
             {
-                metadataLed = true;
+                leadsMetadata = true;
                 continue;
             }
 
-            left++;
-            TransferUnlessBusy(stop, partition, elapsed);
+            stillLed++;
+            TransferUnlessBusy(shutdown, partition, elapsed);
         }
 
-        // Last, so that the other nodes find a controller that records their changes.
-        if (left == 0 && metadataLed)
+        // The metadata's leadership goes last, so that the other nodes find a controller that records their changes.
+        if (stillLed == 0 && leadsMetadata)
         {
-            left++;
-            TransferUnlessBusy(stop, setup.Partitions.Find(PartitionId.Metadata)!, elapsed);
+            stillLed++;
+            TransferUnlessBusy(shutdown, setup.Partitions.Find(PartitionId.Metadata)!, elapsed);
         }
 
-        bool isOver = elapsed >= setup.TransferTime && (transfers.Count == 0 || elapsed >= setup.TransferTime + setup.TransferGrace);
-        if ((left == 0 && transfers.Count == 0) || isOver)
+        bool isTimeUp = elapsed >= setup.TransferTime && (transfers.Count == 0 || elapsed >= setup.TransferTime + setup.TransferGrace);
+        if ((stillLed == 0 && transfers.Count == 0) || isTimeUp)
         {
-            End(stop, elapsed);
+            End(shutdown, elapsed);
             return;
         }
 
-        if (setup.Node.Time.GetElapsedTime(stop.ProgressAt, now) < ProgressPause) return;
-        stop.ProgressAt = now;
-        stop.Progress(left, left + stop.Transferred);
+        if (setup.Node.Time.GetElapsedTime(shutdown.ProgressAt, now) < ProgressInterval) return;
+        shutdown.ProgressAt = now;
+        shutdown.Progress(stillLed, stillLed + shutdown.Transferred);
     }
 
     private void AnnounceStop()
     {
-        _stop!.AnnouncedAt = setup.Node.Time.GetTimestamp();
+        _shutdown!.AnnouncedAt = setup.Node.Time.GetTimestamp();
         foreach (PeerEntry other in setup.Others.All)
         {
             if (!setup.Rpc.Supports(other.Id, LeadershipsActor.Level)) continue;
@@ -83,20 +83,20 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
         }
     }
 
-    private void TransferUnlessBusy(Stop stop, Partition partition, TimeSpan elapsed)
+    private void TransferUnlessBusy(Shutdown shutdown, Partition partition, TimeSpan elapsed)
     {
         if (elapsed >= setup.TransferTime || transfers.Count >= setup.AtOnce || transfers.Contains(partition.Id)) return;
-        if (stop.RetryAt.TryGetValue(partition.Id, out TimeSpan at) && elapsed < at) return;
+        if (shutdown.RetryAt.TryGetValue(partition.Id, out TimeSpan at) && elapsed < at) return;
         transfers.Begin(new PendingTransfer(partition.Id, NodeId.None, (error, message) =>
         {
             if (error == KafkaError.None)
             {
-                stop.Transferred++;
+                shutdown.Transferred++;
                 return;
             }
 
-            stop.Failures[partition.Id] = message ?? error.ToString();
-            stop.RetryAt[partition.Id] = setup.Node.Time.GetElapsedTime(stop.BeganAt) + RetryPause;
+            shutdown.Failures[partition.Id] = message ?? error.ToString();
+            shutdown.RetryAt[partition.Id] = setup.Node.Time.GetElapsedTime(shutdown.BeganAt) + RetryPause;
         }));
     }
 
@@ -110,7 +110,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
         return false;
     }
 
-    private void End(Stop stop, TimeSpan took)
+    private void End(Shutdown shutdown, TimeSpan took)
     {
         List<string> kept = [];
         foreach (Partition partition in setup.Partitions.All)
@@ -118,16 +118,16 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
             PartitionView view = partition.Published;
             if (!view.IsLeader || view.Replicas.Count < 2) continue;
             string why = CanBeLedElsewhere(partition)
-                ? stop.Failures.GetValueOrDefault(partition.Id, "there was no time left")
+                ? shutdown.Failures.GetValueOrDefault(partition.Id, "there was no time left")
                 : "no other running node has a replica";
             kept.Add($"{partition.Name.Topic}-{partition.Name.Partition}: {why}");
         }
 
-        stop.Report = new TransferReport(stop.Transferred, kept, took);
-        foreach (IActorRef asker in stop.Askers) asker.Tell(stop.Report);
+        shutdown.Report = new TransferReport(shutdown.Transferred, kept, took);
+        foreach (IActorRef asker in shutdown.Askers) asker.Tell(shutdown.Report);
     }
 
-    private sealed class Stop(Action<int, int> progress, long beganAt)
+    private sealed class Shutdown(Action<int, int> progress, long beganAt)
     {
         public Action<int, int> Progress => progress;
 

@@ -11,10 +11,10 @@ internal sealed record SlowDiskLimits
     /// <summary>It also needs this many times as long as the other nodes' disks. Disks of the same kind differ by less.</summary>
     public int Factor { get; init; } = 10;
 
-    /// <summary>Both must hold for this long, so that one long sync or a pause of the process does not count.</summary>
+    /// <summary>Both limits above must be reached for this long, so that one long sync or a pause of the process does not count.</summary>
     public TimeSpan SlowAfter { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Both must also hold in this many measurements in a row, because a quiet node has few.</summary>
+    /// <summary>Both limits must also be reached in this many measurements in a row, because a quiet node has few.</summary>
     public int Measurements { get; init; } = 3;
 
     /// <summary>A write that is this old counts instead of the syncs that have ended. A younger one may be a single long sync.</summary>
@@ -24,8 +24,8 @@ internal sealed record SlowDiskLimits
     public TimeSpan HealthyAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// A node without syncs forgets its time after this long. More than <see cref="SlowAfter"/>, because the last write of the other nodes
-    /// may be the one that hangs here.
+    /// A node without syncs forgets its sync time after this long. More than <see cref="SlowAfter"/>, because the last write of the other
+    /// nodes may be the one that hangs here.
     /// </summary>
     public TimeSpan ForgetAfter { get; init; } = TimeSpan.FromSeconds(15);
 }
@@ -34,13 +34,15 @@ internal sealed record SlowDiskLimits
 internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
 {
     private long _measuredAt;
-    private int _differing; // How many measurements in a row have contradicted the report.
-    private long _differsSince; // The time of the first of them.
+    private int _contradictions; // How many measurements in a row have contradicted the report.
+    private long _contradictedSince; // The time of the first of them.
 
     public DiskReport Report { get; private set; }
 
-    /// <summary>True while the disk is slow or seems so. Without clients, nothing else would show that it is healthy.</summary>
-    public bool NeedsProbe => Report.IsSlow || _differing > 0;
+    /// <summary>
+    /// True while the disk is slow or seems so. The caller must then cause a sync, because a node without clients has none to measure.
+    /// </summary>
+    public bool NeedsProbe => Report.IsSlow || _contradictions > 0;
 
     /// <summary>Takes a measurement, and updates <see cref="Report"/>.</summary>
     /// <param name="synced">The median of the syncs since the last call; null without any.</param>
@@ -52,26 +54,27 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         // A write that has just begun says nothing yet. One that hangs is the only measurement there is.
         bool isStuck = synced is null ? running >= limits.SyncTime : running >= limits.StuckAfter && running > synced;
         TimeSpan? measured = isStuck ? running : synced;
-        if (measured is not { } own)
+        if (measured is not { } ownTime)
         {
             if (Report.IsSlow || time.GetElapsedTime(_measuredAt, now) < limits.ForgetAfter) return;
             Report = default;
-            _differing = 0;
+            _contradictions = 0;
             return;
         }
 
         _measuredAt = now;
-        TimeSpan? others = MedianOf(peers) ?? Report.SlowerThan;
-        // An older version would return the leaderships at once.
-        bool seemsSlow = !peers.Contains(null) && IsFarSlower(own, others);
-        _differing = seemsSlow == Report.IsSlow ? 0 : _differing + 1;
-        if (_differing == 1) _differsSince = now;
+        TimeSpan? peersTime = MedianOf(peers) ?? Report.SlowerThan;
+        // No disk counts as slow while a peer runs an older version, because that peer would return the leaderships at once.
+        bool seemsSlow = !peers.Contains(null) && IsFarSlower(ownTime, peersTime);
+        _contradictions = seemsSlow == Report.IsSlow ? 0 : _contradictions + 1;
+        if (_contradictions == 1) _contradictedSince = now;
         TimeSpan minDuration = Report.IsSlow ? limits.HealthyAfter : limits.SlowAfter;
-        bool changes = _differing >= limits.Measurements && time.GetElapsedTime(_differsSince, now) >= minDuration;
-        if (changes) _differing = 0;
-        bool isSlow = changes ? seemsSlow : Report.IsSlow;
-        if (!isSlow) Report = new DiskReport(own);
-        else if (seemsSlow) Report = new DiskReport(own, others);
+        bool verdictFlips = _contradictions >= limits.Measurements && time.GetElapsedTime(_contradictedSince, now) >= minDuration;
+        if (verdictFlips) _contradictions = 0;
+        bool isSlow = verdictFlips ? seemsSlow : Report.IsSlow;
+        // A report with the peers' time says "slow". A slow disk that only seems healthy so far keeps its last report.
+        if (!isSlow) Report = new DiskReport(ownTime);
+        else if (seemsSlow) Report = new DiskReport(ownTime, peersTime);
     }
 
     /// <summary>The upper median: when half of the peers are slow, commits wait for a slow disk in any case.</summary>
@@ -81,9 +84,10 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         return times.Count == 0 ? null : times[times.Count / 2];
     }
 
-    private bool IsFarSlower(TimeSpan own, TimeSpan? others)
+    private bool IsFarSlower(TimeSpan ownTime, TimeSpan? peersTime)
     {
-        TimeSpan counted = Report.IsSlow ? own * 2 : own; // A disk near the limits must not go back and forth.
-        return others is { } usual && counted >= limits.SyncTime && counted / limits.Factor >= usual;
+        // A slow disk's time counts double, so the disk must fall below half of a limit. Otherwise the verdict would go back and forth.
+        TimeSpan counted = Report.IsSlow ? ownTime * 2 : ownTime;
+        return peersTime is { } usual && counted >= limits.SyncTime && counted / limits.Factor >= usual;
     }
 }

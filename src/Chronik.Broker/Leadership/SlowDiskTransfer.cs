@@ -18,7 +18,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
     private readonly NodeStorage _storage = setup.Node.Storage;
     private readonly PeerHub _peers = setup.Node.Peers;
     private readonly TransferQueue _toTransfer = new(setup.Node.Time, setup.CheckInterval, LongestBackoff);
-    private long[] _syncs = setup.Node.Storage.SyncTimes.Picture();
+    private long[] _syncHistogram = setup.Node.Storage.SyncTimes.Picture();
 
     /// <summary>Ends the transfers, because the node stops.</summary>
     public void Stop() => _toTransfer.Clear();
@@ -59,11 +59,11 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
 
     private void MeasureDisk()
     {
-        long[] before = _syncs;
-        _syncs = _storage.SyncTimes.Picture();
+        long[] previousHistogram = _syncHistogram;
+        _syncHistogram = _storage.SyncTimes.Picture();
         bool wasSlow = _detector.Report.IsSlow;
         _detector.Check(
-            DurationCounts.Percentile(before, _syncs, Median), _storage.Wal.RunningWrite,
+            DurationCounts.Percentile(previousHistogram, _syncHistogram, Median), _storage.Wal.RunningWrite,
             [.. setup.Others.All.Where(peer => _peers.IsAlive(peer.Id)).Select(peer => setup.Node.Disks[peer.Id])]);
         DiskReport report = _detector.Report;
         setup.Node.Disks[setup.Node.Self] = report;

@@ -16,11 +16,11 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     public const long ToleranceMs = 60_000;
 
     private const long JitterMs = 1_000; // The agreed time ignores smaller changes, or each late ping would set it back.
-    private const long None = long.MinValue;
+    private const long NoOrigin = long.MinValue;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, long> _peers = []; // The origins of the nodes in contact; None for older versions.
-    private long _agreedOrigin = None;
+    private readonly Dictionary<NodeId, long> _peerOrigins = []; // The origins of the nodes in contact; NoOrigin for older versions.
+    private long _agreedOrigin = NoOrigin;
 
     public TimeProvider Machine => machine;
 
@@ -33,7 +33,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     public long MachineMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True once most nodes have agreed on the time.</summary>
-    public bool IsAgreed => Volatile.Read(ref _agreedOrigin) != None;
+    public bool IsAgreed => Volatile.Read(ref _agreedOrigin) != NoOrigin;
 
     /// <summary>
     /// The time by which things expire or become due. Until most nodes agree, it is the earliest of their clocks, and 0 while this node has
@@ -46,7 +46,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
             if (IsAgreed) return GetUtcNow().ToUnixTimeMilliseconds();
             lock (_lock)
             {
-                if (_peers.Count == 0 && !IsAlone()) return 0;
+                if (_peerOrigins.Count == 0 && !IsAlone()) return 0;
                 return PeerOrigins.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
             }
         }
@@ -60,7 +60,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
             lock (_lock)
             {
                 long own = MachineMs - ElapsedMs;
-                long other = FindMajority(own) ?? MostDistantOrigin(own);
+                long other = FindMajorityOrigin(own) ?? MostDistantOrigin(own);
                 return TimeSpan.FromMilliseconds(own - other);
             }
         }
@@ -71,7 +71,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
 
     private long ElapsedMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
-    private IEnumerable<long> PeerOrigins => _peers.Values.Where(origin => origin != None);
+    private IEnumerable<long> PeerOrigins => _peerOrigins.Values.Where(origin => origin != NoOrigin);
 
     public static bool AreClose(long oneMs, long otherMs) => Math.Abs(oneMs - otherMs) <= ToleranceMs;
 
@@ -87,7 +87,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     {
         DateTimeOffset own = machine.GetUtcNow();
         long agreed = Volatile.Read(ref _agreedOrigin);
-        if (agreed == None) return own;
+        if (agreed == NoOrigin) return own;
         long agreedMs = agreed + ElapsedMs;
         return AreClose(own.ToUnixTimeMilliseconds(), agreedMs) ? own : DateTimeOffset.FromUnixTimeMilliseconds(agreedMs);
     }
@@ -95,39 +95,40 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     /// <summary>Takes the time from a peer's ping; null if its version does not tell it.</summary>
     public void Pinged(PeerContact contact, PingTimes ping, long? clockMs)
     {
-        // The ping is younger than the one that it echoes. After a pause of this process, old pings would show all peers as behind.
+        // Ignore a ping that may be old, as after a pause of this process: the peer's clock would seem to be behind.
+        // Echo is when this node sent the last ping that the peer had received (0: none), so the peer's ping is no older than that.
         if (ping.Echo == 0 || machine.GetElapsedTime(ping.Echo).Duration().TotalMilliseconds > ToleranceMs / 2) return;
         lock (_lock)
         {
             if (!contact.IsAlive) return;
-            _peers[contact.Peer] = clockMs is { } peerMs ? peerMs - ElapsedMs : None;
-            if (FindMajority(MachineMs - ElapsedMs) is not { } origin) return;
+            _peerOrigins[contact.Peer] = clockMs is { } peerMs ? peerMs - ElapsedMs : NoOrigin;
+            if (FindMajorityOrigin(MachineMs - ElapsedMs) is not { } origin) return;
             if (!IsAgreed || Math.Abs(origin - _agreedOrigin) > JitterMs) Volatile.Write(ref _agreedOrigin, origin);
         }
     }
 
     public void Lost(NodeId peer)
     {
-        lock (_lock) _peers.Remove(peer);
+        lock (_lock) _peerOrigins.Remove(peer);
     }
 
     private long MostDistantOrigin(long own) =>
         PeerOrigins.Append(IsAgreed ? _agreedOrigin : own).MaxBy(origin => Math.Abs(own - origin));
 
     /// <summary>The median of the known clocks, if most of them are close to it, and at least two.</summary>
-    private long? FindMajority(long own)
+    private long? FindMajorityOrigin(long own)
     {
-        Span<long> origins = stackalloc long[_peers.Count + 1];
+        Span<long> origins = stackalloc long[_peerOrigins.Count + 1];
         int known = 0;
         origins[known++] = own;
-        foreach (long origin in _peers.Values)
-            if (origin != None) origins[known++] = origin;
+        foreach (long origin in _peerOrigins.Values)
+            if (origin != NoOrigin) origins[known++] = origin;
         origins = origins[..known];
         origins.Sort();
         long median = origins[(known - 1) / 2];
-        int close = 0;
+        int closeClocks = 0;
         foreach (long origin in origins)
-            if (AreClose(origin, median)) close++;
-        return close > Math.Max(1, known / 2) ? median : null;
+            if (AreClose(origin, median)) closeClocks++;
+        return closeClocks > Math.Max(1, known / 2) ? median : null;
     }
 }

@@ -27,21 +27,22 @@ internal interface IFailureDetectorEffects
 ///   Add, Close, Remove: connections ------>|          |
 /// </code>
 /// It has no clock, timer or socket: each input brings the time, as a timestamp of the node's clock. The hub and the simulator step it.
+/// A contact is the state of one peer. Pings carry a contact number, which changes whenever their sender gives up the contact.
 /// </remarks>
 internal sealed class FailureDetector(LivenessOptions options, long timestampsPerSecond, IFailureDetectorEffects effects)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, long> _lostAt = [];
     private ImmutableArray<PeerContact> _contacts = [];
-    private long _roundAt;
+    private long _lastRoundAt;
 
     /// <summary>Begins to watch a peer, which is not alive until the nodes hear each other.</summary>
     /// <param name="number">The first contact number. Must differ from the numbers of earlier contacts and processes of this node.</param>
-    /// <returns>Names the peer in inputs. So a late input about a former node with this id does not count for the new one.</returns>
+    /// <returns>The contact to pass with each input. A late input for an earlier contact with this node id does not affect it.</returns>
     public PeerContact Add(NodeId peer, long number, long now)
     {
         Invariant.Require(Find(peer) is null);
-        if (_contacts.IsEmpty) Volatile.Write(ref _roundAt, now); // A node without peers has no rounds.
+        if (_contacts.IsEmpty) Volatile.Write(ref _lastRoundAt, now); // A node without peers has no rounds.
         SilenceLimit limit = new(Timestamps(options.SilenceTimeout), Timestamps(options.MaxSilenceTimeout));
         PeerContact contact = new(peer, number, limit);
         ImmutableInterlocked.Update(ref _contacts, contacts => contacts.Add(contact));
@@ -61,7 +62,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
     public void Round(long now)
     {
         // After a pause of this process, the peers' messages may still wait to be read.
-        bool hasPaused = now - Interlocked.Exchange(ref _roundAt, now) > Timestamps(options.OwnPause);
+        bool hasPaused = now - Interlocked.Exchange(ref _lastRoundAt, now) > Timestamps(options.OwnPause);
         foreach (PeerContact contact in _contacts)
         {
             if (hasPaused) contact.Excuse(now);
@@ -121,7 +122,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
             case ContactChange.Found or ContactChange.Renewed when !_contacts.Contains(contact):
                 break; // A late input about a removed peer.
             case ContactChange.Found:
-                lock (_lock) _lostAt.Remove(contact.Peer); // Or it would be the answer while the next loss is being reported.
+                lock (_lock) _lostAt.Remove(contact.Peer); // Otherwise LostSince could return this old time for the next loss.
                 effects.Ping(contact.Peer);
                 effects.PeerBack(contact.Peer);
                 break;

@@ -34,14 +34,14 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 {
     private readonly Lock _lock = new();
     private long _heardAt; // 0: nothing has arrived on this connection.
-    private bool _hears;
-    private bool _isHeard;
+    private bool _hearsPeer;
+    private bool _isHeardByPeer;
     private bool _isAlive;
-    private long _number = number;
+    private long _ownNumber = number;
     private long _theirNumber;
     private long _theirNumberSince; // When that number first arrived.
-    private long _latestPing; // When the peer sent it, by the peer's clock.
-    private long _latestPingAt; // When it arrived here.
+    private long _latestPingSentAt; // When the peer sent it, by the peer's clock.
+    private long _latestPingArrivedAt; // When it arrived here.
     private long _confirmedAt; // When this node sent the latest ping that the peer confirmed.
 
     public NodeId Peer => peer;
@@ -56,18 +56,18 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 
     public PingTimes NextPing(long now)
     {
-        lock (_lock) return new PingTimes(now, _latestPing, _hears ? _number : 0);
+        lock (_lock) return new PingTimes(now, _latestPingSentAt, _hearsPeer ? _ownNumber : 0);
     }
 
     /// <summary>Records that something has arrived from the peer. Returns true if that ends a silence.</summary>
     public bool Hear(long now)
     {
         NoteSignOfLife(now);
-        if (Volatile.Read(ref _hears)) return false;
+        if (Volatile.Read(ref _hearsPeer)) return false;
         lock (_lock)
         {
-            bool isNew = !_hears;
-            _hears = true;
+            bool isNew = !_hearsPeer;
+            _hearsPeer = true;
             return isNew;
         }
     }
@@ -78,7 +78,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         if (IsAlive) return ContactChange.None;
         lock (_lock)
         {
-            _isHeard = true;
+            _isHeardByPeer = true;
             return UpdateIsAlive();
         }
     }
@@ -88,22 +88,23 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         (long sentAt, long echo, long number) = ping;
         lock (_lock)
         {
-            if (sentAt < _latestPing) return ContactChange.None; // An older ping that was delayed.
-            _latestPing = sentAt;
-            _latestPingAt = now;
+            if (sentAt < _latestPingSentAt) return ContactChange.None; // An older ping that was delayed.
+            _latestPingSentAt = sentAt;
+            _latestPingArrivedAt = now;
             if (echo > _confirmedAt && echo <= now) _confirmedAt = echo;
 
-            // The ping that ends the leases of sleeping leaders must also be the one that wakes them.
+            // A new number ends the leases of this node's sleeping leaders. So this ping must also report a change, which wakes them.
             bool hasNewNumber = number != _theirNumber && _theirNumber != 0;
             if (number != _theirNumber) _theirNumberSince = now;
             _theirNumber = number;
-            _isHeard = number != 0;
+            _isHeardByPeer = number != 0;
             ContactChange change = UpdateIsAlive();
             return change == ContactChange.None && hasNewNumber && _isAlive ? ContactChange.Renewed : change;
         }
     }
 
     /// <inheritdoc cref="FailureDetector.Answers"/>
+    /// <remarks>The limit is PauseFactor times the peer's recent pause, so the division gives the length of that pause.</remarks>
     public bool Answers(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
 
     /// <summary>Ends the contact if the peer has been silent for too long.</summary>
@@ -112,7 +113,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         long cutoff = now - limit.At(now);
         lock (_lock)
         {
-            if (_latestPingAt <= cutoff) _latestPing = 0; // After a restart of its machine, the peer's clock may start lower.
+            if (_latestPingArrivedAt <= cutoff) _latestPingSentAt = 0; // After a restart of its machine, the peer's clock may start lower.
             return _heardAt > cutoff ? ContactChange.None : Forget();
         }
     }
@@ -133,7 +134,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     /// <summary>Starts a new contact number, so that earlier pings no longer support the peer's lease.</summary>
     public void Break()
     {
-        lock (_lock) _number++;
+        lock (_lock) _ownNumber++;
     }
 
     private void NoteSignOfLife(long now)
@@ -144,18 +145,18 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 
     private ContactChange Forget()
     {
-        _hears = false;
-        _isHeard = false;
-        _latestPing = 0;
+        _hearsPeer = false;
+        _isHeardByPeer = false;
+        _latestPingSentAt = 0;
         return UpdateIsAlive();
     }
 
     private ContactChange UpdateIsAlive()
     {
-        bool isAlive = _hears && _isHeard;
+        bool isAlive = _hearsPeer && _isHeardByPeer;
         if (isAlive == _isAlive) return ContactChange.None;
         Volatile.Write(ref _isAlive, isAlive);
-        if (!isAlive) _number++;
+        if (!isAlive) _ownNumber++;
         return isAlive ? ContactChange.Found : ContactChange.Lost;
     }
 }

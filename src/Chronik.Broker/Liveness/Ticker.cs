@@ -74,7 +74,8 @@ internal sealed class Ticker : IDisposable
         foreach ((IActorRef group, Tick tick) in awake)
             if (tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
 
-        // The wait counts from the last tick that was sent, because this process may have paused in between.
+        // The earliest time advances by one interval for each tick, and lies at least half an interval after this tick.
+        // The clock is read again, because this process may have paused while it sent the ticks.
         lock (_gate)
         {
             _notBefore = Math.Max(_notBefore + interval, _time.GetTimestamp() + (interval / 2));

@@ -4,6 +4,7 @@ namespace Chronik.Broker.ObjectStore;
 internal readonly record struct BackupLag
 {
     /// <summary>A partition whose leader has not compared it with the store yet.</summary>
+    /// <remarks>It counts as 1 byte, because 0 would say that the store has everything.</remarks>
     public static readonly BackupLag Unknown = new() { Bytes = 1, HasUnknownAge = true, UnknownPartitions = 1 };
 
     /// <summary>0 only if the store has everything.</summary>

@@ -17,9 +17,10 @@ internal sealed class CachedPart
 
     public (PartitionId Partition, RemoteRange Range) Key { get; }
 
-    /// <summary>Until the part is read, it holds only the offset that was asked for.</summary>
+    /// <summary>The part's first offset. Until the part is read, it covers only the offset that was asked for.</summary>
     public KafkaOffset First { get; set; }
 
+    /// <summary>The offset after the part's records.</summary>
     public KafkaOffset Next { get; set; }
 
     public int WantedBytes { get; }
@@ -30,7 +31,7 @@ internal sealed class CachedPart
     /// <summary>When a client last asked for it: as a timestamp, and as the bytes that the cache had taken in by then.</summary>
     public (long Timestamp, long Loaded) LastUse { get; set; }
 
-    /// <summary>Is in no list while the part is being read.</summary>
+    /// <summary>The part's link in the cache's lists for eviction. It is in no list while the part is being read.</summary>
     public LinkedListNode<CachedPart> Node { get; }
 
     public TaskCompletionSource<RangeRead> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -13,16 +13,16 @@ internal sealed class PartCache(long capacity, TimeProvider time)
     /// <summary>What consumers fetch of one partition by default.</summary>
     public const int LeastPartBytes = 1 << 20;
 
-    private const int EntryBytes = 500; // The objects around a part's bytes.
+    private const int OverheadBytes = 500; // The .NET objects that manage one part.
 
-    private static readonly TimeSpan MostIdle = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxIdleTime = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<(PartitionId, RemoteRange), List<CachedPart>> _parts = [];
     private readonly LinkedList<CachedPart> _awaited = []; // In both lists, the most recently used is last.
     private readonly LinkedList<CachedPart> _spare = [];
-    private int _underWay;
+    private int _downloadingParts;
     private long _spareBytes;
-    private long _loaded;
+    private long _totalLoadedBytes;
 
     public long Bytes { get; private set; }
 
@@ -40,9 +40,12 @@ internal sealed class PartCache(long capacity, TimeProvider time)
     public int? SizeFor(RemoteRange range, int mostBytes, bool isEarly)
     {
         ReleaseAbandoned();
+        // Spare parts count as free memory. An eighth of the capacity stays in reserve, or a quarter if no client waits yet.
         long room = capacity - (Bytes - _spareBytes) - (capacity / (isEarly ? 4 : 8));
-        long share = capacity / (3 * (_underWay + _awaited.Count + 1));
-        int bytes = (int)Math.Max(LeastPartBytes, Math.Min(mostBytes, Math.Min(share, room / 2)));
+        // A third of the capacity is divided among the needed parts, including the new one. Only a part of the least size may take more
+        // than its fraction, or more than half of the room.
+        long fairBytes = capacity / (3 * (_downloadingParts + _awaited.Count + 1));
+        int bytes = (int)Math.Max(LeastPartBytes, Math.Min(mostBytes, Math.Min(fairBytes, room / 2)));
         return RangePartReader.MemoryFor(range, bytes) <= room ? bytes : null;
     }
 
@@ -56,7 +59,7 @@ internal sealed class PartCache(long capacity, TimeProvider time)
         }
 
         parts.Add(part);
-        _underWay++;
+        _downloadingParts++;
         Resize(part, RangePartReader.MemoryFor(part.Key.Range, part.WantedBytes));
     }
 
@@ -66,9 +69,9 @@ internal sealed class PartCache(long capacity, TimeProvider time)
     /// <param name="found">Null if the read failed.</param>
     public void Finish(CachedPart part, RangePart? found)
     {
-        _underWay--;
-        long bytes = EntryBytes + (found?.Content.HeldBytes ?? 0);
-        _loaded += bytes;
+        _downloadingParts--;
+        long bytes = OverheadBytes + (found?.Content.HeldBytes ?? 0);
+        _totalLoadedBytes += bytes;
         Bytes += bytes - part.Bytes;
         part.Bytes = bytes;
         part.First = found?.First ?? part.First;
@@ -77,7 +80,7 @@ internal sealed class PartCache(long capacity, TimeProvider time)
         MakeRoom();
     }
 
-    /// <summary>Notes that a client needs a part.</summary>
+    /// <summary>Makes a part awaited. A part that is still being downloaded is in no list, and stays so.</summary>
     public void Use(CachedPart part)
     {
         if (part.Node.List is not null) Relink(_awaited, part);
@@ -117,7 +120,7 @@ internal sealed class PartCache(long capacity, TimeProvider time)
         while (_awaited.First?.Value is { } part && IsAbandoned(part)) Relink(_spare, part);
 
         bool IsAbandoned(CachedPart part) =>
-            _loaded - part.LastUse.Loaded > capacity || time.GetElapsedTime(part.LastUse.Timestamp) > MostIdle;
+            _totalLoadedBytes - part.LastUse.Loaded > capacity || time.GetElapsedTime(part.LastUse.Timestamp) > MaxIdleTime;
     }
 
     private void Relink(LinkedList<CachedPart> list, CachedPart part)
@@ -125,7 +128,7 @@ internal sealed class PartCache(long capacity, TimeProvider time)
         Unlink(part);
         list.AddLast(part.Node);
         if (list == _spare) _spareBytes += part.Bytes;
-        part.LastUse = (time.GetTimestamp(), _loaded);
+        part.LastUse = (time.GetTimestamp(), _totalLoadedBytes);
     }
 
     private void Unlink(CachedPart part)

@@ -3,13 +3,13 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.ObjectStore;
 
 /// <summary>The controller's report on restore points, for all nodes.</summary>
-/// <param name="Id">Of the newest point in the store.</param>
-/// <param name="Time">Of that point; null without one.</param>
+/// <param name="Id">The id of the newest restore point in the store.</param>
+/// <param name="Time">The time of that point; null without one.</param>
 internal sealed record PointNews(PointId Id, DateTimeOffset? Time)
 {
     public static readonly PointNews None = new(default, null);
 
-    /// <summary>For how long that point has held commits, at most.</summary>
+    /// <summary>The longest time for which commits of transactions had to wait for the newest point.</summary>
     public TimeSpan Pause { get; init; }
 
     /// <summary>Null unless the next point waits for a partition.</summary>
@@ -18,7 +18,7 @@ internal sealed record PointNews(PointId Id, DateTimeOffset? Time)
     /// <summary>For how long the next point has been due.</summary>
     public TimeSpan Overdue { get; init; }
 
-    /// <summary>Of the newest point; without one, the same as <see cref="Overdue"/>.</summary>
+    /// <summary>The age of the newest point; without one, the same as <see cref="Overdue"/>.</summary>
     public TimeSpan Age { get; init; }
 }
 

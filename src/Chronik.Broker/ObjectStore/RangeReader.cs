@@ -9,14 +9,14 @@ namespace Chronik.Broker.ObjectStore;
 /// <summary>Reads an object with records from the store, within a time limit, and logs why that fails. Thread-safe.</summary>
 internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store, TimeProvider time, ILoggingAdapter logger) : IDisposable
 {
-    private const int MostReported = 100;
+    private const int MaxRememberedProblems = 100;
 
     // The same problem is logged at most once in this time.
-    private static readonly TimeSpan ReportPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, long> _reported = []; // Logged problems, with the time.
+    private readonly Dictionary<string, long> _loggedAt = []; // Logged problems, with the time.
 
     /// <summary>Reads the whole object. Blocks. Never fails.</summary>
     /// <param name="name">The partition, for the log.</param>
@@ -25,7 +25,7 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
         Read(name, partitionId, range, isDeleted, token =>
             store.Read(StoreKeys.Range(partitionId, range), token) is { } bytes ? RangeObject.Open(bytes, partitionId, range) : null);
 
-    /// <summary>Reads in the caller's way, which returns null if the object does not exist. Blocks. Never fails.</summary>
+    /// <summary>Reads with the function <c>read</c>, which returns null if the object does not exist. Blocks. Never fails.</summary>
     public RangeRead Read(
         string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted, Func<CancellationToken, RangeContent?> read)
     {
@@ -34,9 +34,9 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
         deadline.CancelAfter(options.ReadDeadline);
         try
         {
-            if (read(deadline.Token) is { } content) return new RangeRead(content, null, 0);
+            if (read(deadline.Token) is { } content) return new RangeRead(content, Trouble: null, At: 0);
             return isDeleted()
-                ? new RangeRead(null, null, time.GetTimestamp())
+                ? new RangeRead(Content: null, Trouble: null, time.GetTimestamp())
                 : Fail($"{name} lacks the records {range.First} to {range.Next}: {key} is not in {store.Name}. Put it back.");
         }
         catch (InvalidDataException damage)
@@ -58,15 +58,15 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
     private RangeRead Fail(string trouble)
     {
         long now = time.GetTimestamp();
-        bool isNews;
+        bool shouldLog;
         lock (_lock)
         {
-            isNews = !_reported.TryGetValue(trouble, out long at) || time.GetElapsedTime(at, now) >= ReportPause;
-            if (_reported.Count >= MostReported) _reported.Clear();
-            if (isNews) _reported[trouble] = now;
+            shouldLog = !_loggedAt.TryGetValue(trouble, out long at) || time.GetElapsedTime(at, now) >= LogInterval;
+            if (_loggedAt.Count >= MaxRememberedProblems) _loggedAt.Clear();
+            if (shouldLog) _loggedAt[trouble] = now;
         }
 
-        if (isNews && !_stop.IsCancellationRequested) logger.Warning("{0}", trouble);
+        if (shouldLog && !_stop.IsCancellationRequested) logger.Warning("{0}", trouble);
         return new RangeRead(null, trouble, now);
     }
 }

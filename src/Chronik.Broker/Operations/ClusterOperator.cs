@@ -17,7 +17,7 @@ public sealed class ClusterOperator
     private const int TroublesShown = 100;
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
-    // For one node. The status then omits the facts that only this node knows.
+    // How long to wait for one node. Without its answer, the status omits the facts that no other node knows.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ControllerSetup _setup;
@@ -62,7 +62,7 @@ public sealed class ClusterOperator
             ? census
             : new Census(image, image.Topics.Values.Where(candidate => candidate.Name == topic), _locator, _setup, lost);
         ILookup<NodeId, StuckReplica> stuck = image.Brokers.Values.Any(broker => broker.IsDraining)
-            ? Balancer.Plan(image, LocalInput()).Stuck.ToLookup(replica => replica.Broker)
+            ? Balancer.Plan(image, LocalBalancerInput()).Stuck.ToLookup(replica => replica.Broker)
             : Array.Empty<StuckReplica>().ToLookup(replica => replica.Broker);
         List<RestoreStatus> restores = RestoreStatus.ByTopic(facts.Values.SelectMany(known => known?.Restores ?? []));
         return new ClusterStatus
@@ -117,11 +117,11 @@ public sealed class ClusterOperator
             .. from topic in Image.Topics.Values
                from partition in topic.Partitions.Select((partition, i) => (Image: partition, Number: i))
                where partition.Image.Removing.Contains(node)
-               select new Reassignment(topic.Name, partition.Number, null),
+               select new Reassignment(topic.Name, partition.Number, Target: null), // A null target cancels the move.
         ];
         if (leaving.Count == 0) return result;
-        CommandDone taken = await _router.SubmitAsync(new AlterReassignments(leaving), CommandTimeout).ConfigureAwait(false);
-        return CancellationResult(node, leaving, taken.Results);
+        CommandDone cancellation = await _router.SubmitAsync(new AlterReassignments(leaving), CommandTimeout).ConfigureAwait(false);
+        return CancellationResult(node, leaving, cancellation.Results);
     }
 
     /// <summary>The result of cancelling moves. Moves that have ended, or whose topic is deleted, count as cancelled.</summary>
@@ -151,7 +151,7 @@ public sealed class ClusterOperator
     /// <summary>The balancer's plan, and the reason if it does not carry it out.</summary>
     public async Task<PlannedBalance> PlanAsync()
     {
-        BalancerPlan plan = Balancer.Plan(Image, LocalInput());
+        BalancerPlan plan = Balancer.Plan(Image, LocalBalancerInput());
         BalancerAnswer? balance = await AskBalancerAsync(BalancerCommand.Describe).ConfigureAwait(false);
         return new PlannedBalance(plan, balance?.Status.Reason);
     }
@@ -193,7 +193,7 @@ public sealed class ClusterOperator
         if (_setup.Watch.Problem is { } problem) throw new TimeoutException(problem);
     }
 
-    private BalancerInput LocalInput() => new()
+    private BalancerInput LocalBalancerInput() => new()
     {
         Down = Image.Brokers.Keys.Where(node => !_setup.Node.Peers.IsAlive(node)).ToDictionary(node => node, _ => TimeSpan.Zero),
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
@@ -324,14 +324,19 @@ public sealed class ClusterOperator
                     PartitionHealth health = PartitionHealth.Of(
                         where, partition, () => TopicConfigs.Parse(image, topic, setup.Node.Self, setup.Settings).MinInsyncReplicas,
                         setup.Node.Peers.IsAlive);
-                    bool isShort = partition.Target.Length < topic.WantedFactor;
-                    if (health.OutOfSync.Count > 0 || isShort) underReplicated++;
-                    if (partition.IsMoving) _moves.Add(new MoveStatus(topic.Name, i, partition.Origin, partition.Target, null, -1, null));
+                    bool lacksReplicas = partition.Target.Length < topic.WantedFactor;
+                    if (health.OutOfSync.Count > 0 || lacksReplicas) underReplicated++;
+                    if (partition.IsMoving)
+                    {
+                        _moves.Add(new MoveStatus(
+                            topic.Name, i, partition.Origin, partition.Target, Fraction: null, RecordsLeft: -1, SecondsLeft: null));
+                    }
+
                     string? why = health.Problem switch
                     {
                         PartitionProblem.Leaderless => lost.Explain(new PartitionId(topic.Id, i), partition.Origin) ?? health.Why,
                         >= PartitionProblem.UnderReplicated => health.Why,
-                        _ => isShort ? $"it returns to {topic.WantedFactor} replicas when there are enough brokers" : null,
+                        _ => lacksReplicas ? $"it returns to {topic.WantedFactor} replicas when there are enough brokers" : null,
                     };
                     if (why is not null) _troubles.Add(new PartitionTrouble(topic.Name, i, where.Leader, where.Replicas, where.Isr, why));
                 }

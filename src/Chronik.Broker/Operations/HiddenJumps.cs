@@ -17,7 +17,7 @@ internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, Lo
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1); // One slow leader must not hold up a whole group.
 
-    /// <summary>A partition is missing if it was never recovered, or if its leader does not answer.</summary>
+    /// <summary>Omits a partition that has had no recovery (a restore or a take-over), or whose leader does not answer.</summary>
     public async Task<Dictionary<TopicPartition, HiddenJump>> FindAsync(IEnumerable<TopicPartition> names)
     {
         MetadataImage image = node.Metadata.Image;

@@ -29,18 +29,20 @@ internal sealed class StandbyProgress(StandbyCopy? last)
         long missing = 0;
         foreach ((PartitionId partitionId, KafkaOffset end) in held)
         {
-            // A new partition had no records before.
+            // A new partition had no records at the last comparison, so it starts as complete as the whole standby was then.
             if (!_partitions.TryGetValue(partitionId, out PartitionProgress? progress))
                 progress = new PartitionProgress { CompleteAt = _result.CompleteAt };
             partitions.Add(partitionId, progress);
-            if (ends.TryGetValue(partitionId, out KafkaOffset leaderEnd)) progress.Latest = (leaderEnd, askedAt);
-            missing += progress.Take(end);
+            if (ends.TryGetValue(partitionId, out KafkaOffset leaderEnd)) progress.LatestAnswer = (leaderEnd, askedAt);
+            missing += progress.Advance(end);
+            // The standby is complete as of the earliest time of all partitions. One unknown time makes the result unknown.
             if (completeAt is not null && (progress.CompleteAt is null || progress.CompleteAt < completeAt))
                 completeAt = progress.CompleteAt;
         }
 
         _partitions = partitions;
-        bool hasAnswers = partitions.Values.Any(progress => progress.Latest is not null); // True after the first answer to this process.
+        // Until a leader has answered this process, the stored number of missing records stays.
+        bool hasAnswers = partitions.Values.Any(progress => progress.LatestAnswer is not null);
         _result = new StandbyCopy(completeAt, ends.Count > 0 ? askedAt : _result.HeardAt, hasAnswers ? missing : _result.MissingRecords);
         return _result;
     }
@@ -51,12 +53,16 @@ internal sealed class StandbyProgress(StandbyCopy? last)
 
         public DateTimeOffset? CompleteAt { get; set; }
 
-        public (KafkaOffset End, DateTimeOffset At)? Latest { get; set; }
+        public (KafkaOffset End, DateTimeOffset At)? LatestAnswer { get; set; }
 
+        /// <summary>
+        /// Moves <see cref="CompleteAt"/> forward if the replica's end, <paramref name="held"/>, has reached an answer of the leader. A
+        /// busy replica may never reach the latest answer, so an earlier answer stays the goal until it is reached.
+        /// </summary>
         /// <returns>The number of missing records.</returns>
-        public long Take(KafkaOffset held)
+        public long Advance(KafkaOffset held)
         {
-            if (Latest is not { } latest) return 0;
+            if (LatestAnswer is not { } latest) return 0;
             _goal ??= latest;
             if (held >= _goal.Value.End)
             {

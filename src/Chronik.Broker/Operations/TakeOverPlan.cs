@@ -44,7 +44,10 @@ internal sealed class TakeOverPlan
     /// <summary>The node has these partitions, but was no in-sync replica. A standby never is one, and knows its own lag.</summary>
     public List<PartitionId> Behind { get; } = [];
 
-    /// <summary>This recovery and all earlier ones.</summary>
+    /// <summary>
+    /// The number of recoveries (restores and take-overs), including this one. Each recovery skips a fixed number of producer ids, so the
+    /// next producer id tells how many there were.
+    /// </summary>
     private int Recoveries => RecoveryGaps.CountBefore(Image.NextProducerId) + 1;
 
     /// <summary>Changes nothing in the directory.</summary>
@@ -66,8 +69,8 @@ internal sealed class TakeOverPlan
     }
 
     /// <summary>
-    /// How many gaps of offsets a partition must skip. A replica that was being filled may end before the gaps of earlier recoveries, so
-    /// these count again.
+    /// How many gaps a partition must skip. A gap is the fixed number of offsets by which one recovery jumps. A replica that was being
+    /// filled may end before the gaps of earlier recoveries, so these count again. A topic's restore from the object store adds one.
     /// </summary>
     public int GapsOf(PartitionId partitionId)
     {
@@ -76,14 +79,17 @@ internal sealed class TakeOverPlan
     }
 
     /// <summary>The checkpoints with which the missing partitions start.</summary>
+    /// <remarks>
+    /// Nobody knows where a lost log ended. So the new log starts far above any offset and epoch that clients may have seen.
+    /// </remarks>
     public IEnumerable<(PartitionId Group, Checkpoint Checkpoint)> EmptyLogs()
     {
         KafkaOffset start = new(Recoveries * RecoveryGaps.OffsetsOfLostLog);
         foreach (PartitionId missing in Missing)
         {
             TopicImage topic = Image.TopicsById[missing.Topic];
-            int known = Math.Max(topic.RestoredEpoch, topic.Partitions[missing.Partition].IsrEpoch.Value);
-            Term term = new(Math.Max(known + RecoveryGaps.EpochsOfLostLog, Recoveries * RecoveryGaps.EpochsOfLostLog));
+            int lastKnownEpoch = Math.Max(topic.RestoredEpoch, topic.Partitions[missing.Partition].IsrEpoch.Value);
+            Term term = new(Math.Max(lastKnownEpoch + RecoveryGaps.EpochsOfLostLog, Recoveries * RecoveryGaps.EpochsOfLostLog));
             yield return (missing, TakeOver.EmptyLog(_self, start, term, wasRestored: missing.Partition < topic.RestoredPartitions));
         }
     }

@@ -20,8 +20,8 @@ namespace Chronik.Broker.Partitions;
 /// </remarks>
 internal sealed class Compactor : IDisposable
 {
-    private const int ChecksPerErasure = 50; // Within key.erase.ms. A round takes about six of them.
-    private const int ChecksBeforePass = 10;
+    private const int ChecksPerErasure = 50; // Checks within key.erase.ms. One round of an erasure takes about six checks.
+    private const int ChecksBeforeCompaction = 10;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(5);
 
@@ -35,10 +35,10 @@ internal sealed class Compactor : IDisposable
     private readonly SetAsideErasures _setAside;
     private readonly CancellationTokenSource _stop;
     private readonly Dictionary<PartitionId, long> _failedAt = [];
-    private readonly HashSet<PartitionId> _tried = []; // Since the current round began.
-    private readonly SemaphoreSlim _changed = new(0);
+    private readonly HashSet<PartitionId> _tried = []; // The logs that were tried in the current iteration of Run.
+    private readonly SemaphoreSlim _eraseTimeShortened = new(0);
     private HashSet<Partition> _overdue = [];
-    private long _eraseMs = long.MaxValue;
+    private long _shortestEraseMs = long.MaxValue; // MaxValue while no topic has key.erase.ms.
 
     public Compactor(NodeContext node, LocalPartitions partitions, ActorSystem system)
     {
@@ -59,8 +59,8 @@ internal sealed class Compactor : IDisposable
     public void EraseWithin(long? ms)
     {
         long newMs = ms ?? long.MaxValue;
-        long formerMs = Interlocked.Exchange(ref _eraseMs, newMs);
-        if (newMs < formerMs) _changed.Release();
+        long formerMs = Interlocked.Exchange(ref _shortestEraseMs, newMs);
+        if (newMs < formerMs) _eraseTimeShortened.Release();
     }
 
     private void Run()
@@ -71,8 +71,9 @@ internal sealed class Compactor : IDisposable
         {
             try
             {
-                double leftMs = (interval - Stopwatch.GetElapsedTime(compactedAt)).TotalMilliseconds;
-                _changed.Wait((int)Math.Clamp(leftMs + 1, 1, Volatile.Read(ref _eraseMs) / ChecksPerErasure), _stop.Token);
+                double untilCompactionMs = (interval - Stopwatch.GetElapsedTime(compactedAt)).TotalMilliseconds;
+                long untilErasureCheckMs = Volatile.Read(ref _shortestEraseMs) / ChecksPerErasure;
+                _eraseTimeShortened.Wait((int)Math.Clamp(untilCompactionMs + 1, 1, untilErasureCheckMs), _stop.Token);
                 bool isDue = Stopwatch.GetElapsedTime(compactedAt) >= interval;
                 if (isDue) compactedAt = Stopwatch.GetTimestamp();
                 _tried.Clear();
@@ -99,20 +100,21 @@ internal sealed class Compactor : IDisposable
     /// <summary>Lets running erasures finish first. Otherwise each of their steps would wait for a long compaction.</summary>
     private void FinishErasures()
     {
-        for (int check = 0; check < ChecksBeforePass && _node.Compaction.Erasing.Any(replica => replica.Erasure.IsCleaning); check++)
+        for (int check = 0; check < ChecksBeforeCompaction && _node.Compaction.Erasing.Any(replica => replica.Erasure.IsCleaning); check++)
         {
             Pause(CheckpointPause);
             Erase();
         }
     }
 
+    /// <summary>Does the next step of each erasure, and publishes which erasures are overdue.</summary>
     private void Erase()
     {
-        bool hasErasingTopics = Volatile.Read(ref _eraseMs) != long.MaxValue;
+        bool hasErasingTopics = Volatile.Read(ref _shortestEraseMs) != long.MaxValue;
         Partition[] erasing = hasErasingTopics ? [.. _partitions.All.Where(replica => replica.Published.Config.EraseMs is not null)] : [];
         _node.Compaction.Erasing = erasing;
         foreach (Partition partition in erasing.Where(replica => !HasJustFailed(replica))) Try(partition, () => Erase(partition));
-        _purges.Step(Volatile.Read(ref _eraseMs));
+        _purges.Step(Volatile.Read(ref _shortestEraseMs));
         HashSet<Partition> overdue = [.. erasing.Where(replica => replica.Erasure.IsOverdue(_node.Time, replica.Published))];
         foreach (Partition partition in overdue.Except(_overdue)) LogOverdue(partition);
         _overdue = overdue;
@@ -142,10 +144,11 @@ internal sealed class Compactor : IDisposable
         }
     }
 
+    /// <summary>The log to compact next; null if none is due. Also publishes the dirty bytes of all logs for the metrics.</summary>
     private Partition? FindDirtiest()
     {
         Partition? found = null;
-        double highest = -1;
+        double highestDirtyRatio = -1;
         long bytes = 0;
         int logs = 0;
         foreach (Partition partition in _partitions.All)
@@ -164,8 +167,8 @@ internal sealed class Compactor : IDisposable
             if (need.DirtyBytes > 0) logs++;
             bool isOld = need.DirtyBytes > 0 && nowMs - need.OldestDirtyMs > config.MaxCompactionLagMs;
             bool isDue = need.Ratio > config.MinCleanableDirtyRatio || isOld || need.HasTombstones;
-            if (!isDue || need.Ratio <= highest || _tried.Contains(partition.Id) || HasJustFailed(partition)) continue;
-            highest = need.Ratio;
+            if (!isDue || need.Ratio <= highestDirtyRatio || _tried.Contains(partition.Id) || HasJustFailed(partition)) continue;
+            highestDirtyRatio = need.Ratio;
             found = partition;
         }
 
@@ -208,6 +211,7 @@ internal sealed class Compactor : IDisposable
         if (Ask<CompactionAllowed>(partition, MayCompact.Instance).Terms is not { } terms) return; // The replica does not allow it now.
         terms = terms with { MemoryBytes = _node.Limits.CompactionMemory, Pace = Pace, MinLagMs = isErasure ? 0 : terms.MinLagMs };
         using CleaningPass pass = partition.Published.Log.Clean(terms);
+        // From here on, the answer CompactionAllowed only says that the replica has handled the message.
         foreach (RewrittenSegments rewritten in pass.Run())
             using (rewritten) Ask<CompactionAllowed>(partition, new ReplaceSegments(rewritten));
         if (pass.Result is not { } result) return;
@@ -238,6 +242,7 @@ internal sealed class Compactor : IDisposable
     private void Pace(int bytes)
     {
         _rate.Charge(bytes);
+        // Taking 0 bytes only asks how long to wait until the rate limit allows more.
         for (TimeSpan wait = _rate.Take(0); wait > TimeSpan.Zero; wait = _rate.Take(0)) Pause(wait);
         _stop.Token.ThrowIfCancellationRequested();
     }

@@ -26,10 +26,11 @@ internal interface IReplicaRepairs
 /// <summary>Decides which damaged replicas start again empty and which keep their files.</summary>
 internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas, ILoggingAdapter logger, IReplicaRepairs repairs)
 {
-    private readonly HashSet<PartitionId> _damaged = [];
+    private readonly HashSet<PartitionId> _toDropWhenEnded = [];
     private readonly HashSet<PartitionId> _suspected = []; // Damaged replicas that had to stay; the damage is logged once.
 
-    // Replicas that were damaged or not started before the node knew the metadata, and so which other nodes have the records.
+    // Replicas whose fate waits for the metadata, which say whether other nodes have the records.
+    // The value is the report of the damage, or null for a replica that was lost with a disk and has not started.
     private readonly Dictionary<PartitionId, ReplicaDamaged?> _undecided = [];
     private bool _isReconciled; // True once the metadata have confirmed which replicas belong on this node.
 
@@ -60,11 +61,11 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         ReplicaAssigned lost = damaged.Group == PartitionId.Metadata
             ? ReplicaAssigned.Newcomer(assigned.Group, assigned.Name)
             : assigned.LostBy(node.Self);
-        _damaged.Add(damaged.Group);
+        _toDropWhenEnded.Add(damaged.Group);
         repairs.Remember(lost, () =>
         {
             // The actor may have ended already.
-            if (replicas.ActorOf(damaged.Group) is null && _damaged.Remove(damaged.Group)) repairs.Drop(damaged.Group);
+            if (replicas.ActorOf(damaged.Group) is null && _toDropWhenEnded.Remove(damaged.Group)) repairs.Drop(damaged.Group);
         });
     }
 
@@ -76,35 +77,38 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     {
         if (replicas.ActorOf(suspect.Group) is not { } replica) return;
         if (!replicas.Assigned.TryGetValue(suspect.Group, out ReplicaAssigned? assigned)) return;
-        bool canGo = !suspect.MustStay && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
-        TimeSpan wait = RepairSchedule.Wait(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
-        if (canGo && wait == TimeSpan.Zero)
+        bool mayBeDropped =
+            !suspect.MustStay && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
+        // The voters take turns by the clock in which they may drop a replica, so that two of them never do it together.
+        TimeSpan untilTurn = RepairSchedule.Wait(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
+        if (mayBeDropped && untilTurn == TimeSpan.Zero)
         {
             replica.Tell(new DiscardLog(suspect.Reason));
             return;
         }
 
-        if (!canGo && _suspected.Add(suspect.Group))
+        if (!mayBeDropped && _suspected.Add(suspect.Group))
         {
             string outcome = "its other replicas, if any, are not all in sync, so it stays, and serves what can be read";
             logger.Error("{0} is damaged ({1}): {2}", assigned.Name, suspect.Reason, outcome);
         }
 
         // Asks the replica again when its turn in the repair schedule comes; other replicas may be back by then.
-        TimeSpan again = wait > TimeSpan.Zero ? wait : RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;
-        repairs.RetryLater(suspect.Group, suspect.Reason, again);
+        // During the turn, it asks eight times.
+        TimeSpan retryDelay = untilTurn > TimeSpan.Zero ? untilTurn : RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;
+        repairs.RetryLater(suspect.Group, suspect.Reason, retryDelay);
     }
 
     /// <summary>Notes that a replica's actor has ended. Returns true when its files must be deleted because they are damaged.</summary>
     public bool End(PartitionId partitionId)
     {
         _suspected.Remove(partitionId); // The next replica of this partition may log its damage again.
-        return _damaged.Remove(partitionId);
+        return _toDropWhenEnded.Remove(partitionId);
     }
 
     /// <summary>
     /// Returns whether other nodes can fill a replica that was lost with a disk. If they cannot, or if the metadata are not known yet, the
-    /// replica does not start.
+    /// replica does not start. This method then logs the loss, or keeps the replica for <see cref="Decide"/>.
     /// </summary>
     public bool CanBeFilled(ReplicaAssigned lost)
     {

@@ -22,7 +22,7 @@ internal sealed class DeliveryRouter(NodeContext node, LocalPartitions partition
 
     private static readonly DeliveryAppended NoLeader = new(KafkaError.NotLeaderOrFollower, "no leader answers");
 
-    /// <summary>The size of the call that carries a batch.</summary>
+    /// <summary>The size of the call that carries a batch. Base64 turns 3 bytes into 4.</summary>
     public static int CallBytes(int batchBytes) => (batchBytes / 3 * 4) + EnvelopeBytes;
 
     public async Task<DeliverySent> SendAsync(Delivery delivery)
@@ -51,7 +51,10 @@ internal sealed class DeliveryRouter(NodeContext node, LocalPartitions partition
         return await IsGoneAsync(target) ? new(KafkaError.UnknownTopicOrPartition, "the topic has no such partition") : NoLeader;
     }
 
-    /// <summary>True if the current metadata lack the partition. Old metadata may lack a new one that already has the batch.</summary>
+    /// <summary>
+    /// True if the topic lacks the partition in metadata that are confirmed as current. Outdated metadata would prove nothing: they may
+    /// lack a new partition that has already received the batch.
+    /// </summary>
     private async Task<bool> IsGoneAsync(TopicPartition target)
     {
         if (partitions.Find(PartitionId.Metadata) is not { } log || !await log.ConfirmReadAsync()) return false;

@@ -20,6 +20,7 @@ namespace Chronik.Broker.Partitions;
 /// commands, one after the other. It repeats a failed change until the metadata have it, the partition's leader reports another one, or
 /// this node no longer leads the partition. While the cluster's feature level has no such records, the reporter sends and keeps nothing.
 /// After a restart it checks every partition that this node leads.
+/// A claim is an update whose leader epoch must be recorded even if the in-sync replicas have not changed.
 /// </remarks>
 internal sealed class IsrReporter : ReceiveActor, IWithTimers
 {
@@ -28,7 +29,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     /// <summary>Limits a command to some tens of kilobytes and a few milliseconds of the controller's time.</summary>
     private const int PartitionsPerCommand = 500;
 
-    // A dead node leaves the in-sync replicas of all its partitions within one check.
+    // A dead node drops out of the in-sync replicas of all its partitions at nearly the same time, so a short delay is enough.
     private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
@@ -49,14 +50,14 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         _node = node;
         _partitions = partitions;
         _submit = submit;
-        Receive<IsrUpdate>(Note);
+        Receive<IsrUpdate>(UpdatePending);
         Receive<IsrEnded>(ended =>
         {
             if (_pending.TryGetValue(ended.Group, out IsrUpdate? pending) && pending.Epoch == ended.Epoch) _pending.Remove(ended.Group);
         });
-        Receive<MetadataIsrChanged>(Compare);
+        Receive<MetadataIsrChanged>(CompareWithMetadata);
         Receive<Send>(_ => SendSome());
-        Receive<Sent>(Settle);
+        Receive<Sent>(OnCommandEnded);
         Context.System.EventStream.Subscribe(_self, typeof(IsrUpdate));
         Context.System.EventStream.Subscribe(_self, typeof(IsrEnded));
         Context.System.EventStream.Subscribe(_self, typeof(MetadataIsrChanged));
@@ -65,7 +66,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void Note(IsrUpdate update)
+    private void UpdatePending(IsrUpdate update)
     {
         IsrUpdate? old = _pending.GetValueOrDefault(update.Group);
         if (old is { IsClaim: true } && old.Epoch == update.Epoch) update = update with { IsClaim = true };
@@ -87,18 +88,19 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     /// Reports partitions whose leader is here and whose in-sync replicas differ in the metadata. That happens when an earlier leader's
     /// report came late, or when the metadata log was read again from the start.
     /// </summary>
-    private void Compare(MetadataIsrChanged changed)
+    private void CompareWithMetadata(MetadataIsrChanged changed)
     {
         IEnumerable<Partition?> partitions = changed.Groups.IsDefault ? _partitions.All : changed.Groups.Select(_partitions.Find);
         foreach (Partition? partition in partitions)
         {
             if (partition?.Published is not { IsLeader: true, Failure: null } view) continue;
             IsrUpdate update = new(partition.Id, view.Epoch, [.. view.Isr]);
-            if (!_pending.TryGetValue(update.Group, out IsrUpdate? pending) || pending.Epoch.Value < update.Epoch.Value) Note(update);
+            if (!_pending.TryGetValue(update.Group, out IsrUpdate? pending) || pending.Epoch.Value < update.Epoch.Value)
+                UpdatePending(update);
         }
     }
 
-    /// <summary>Returns whether the metadata can record it and do not have it yet.</summary>
+    /// <summary>Returns whether the metadata can record the update and do not have it yet.</summary>
     private bool NeedsRecording(IsrUpdate update)
     {
         if (_node.Level < FeatureLevel.Operable || _node.Metadata.Image.Find(update.Group) is not { } partition) return false;
@@ -130,7 +132,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
             TaskScheduler.Default);
     }
 
-    private void Settle(Sent sent)
+    private void OnCommandEnded(Sent sent)
     {
         _isSending = false;
         if (sent.Failure is { } failure && !_hasFailed)
@@ -142,7 +144,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
             IsrUpdate update = sent.Updates[i];
             if (sent.Results[i].Error != KafkaError.None) _logger.Debug("{0}: {1}", update.Group, sent.Results[i].Message);
 
-            // The controller refuses a partition that was deleted or has a new leader.
+            // A refused update is not repeated either: its partition was deleted or has a new leader. A newer update stays pending.
             if (_pending.TryGetValue(update.Group, out IsrUpdate? pending) && ReferenceEquals(pending, update))
                 _pending.Remove(update.Group);
         }

@@ -171,6 +171,7 @@ public sealed class Partition
     internal void NoteStop() => _stopped.SetResult();
 
     /// <summary>Returns the view as clients may see it now: without the leader's role once the lease has expired.</summary>
+    /// <remarks>If the lease of a sleeping leader has ended, this also wakes the replica to renew it.</remarks>
     internal PartitionView Shown(PartitionView view)
     {
         if (!view.IsLeader || Lease is null or { IsValid: true }) return view;

@@ -23,20 +23,21 @@ internal enum ErasureStep
 /// </code>
 /// A mark is a record that erases earlier records of its key. In a compacted log, every record counts as one. A round covers the marks
 /// before an offset, and at most one begins in each quarter of key.erase.ms. The offsets keep this order:
-/// <see cref="CleanedTo"/> ≤ <see cref="_begunTo"/>, which is the end of the last round.
+/// <see cref="CleanedTo"/> ≤ <see cref="_lastRoundEnd"/>.
 /// </remarks>
 internal sealed class PartitionErasure
 {
     private const long Never = long.MaxValue;
-    private const int RoundsMax = 8;
+    private const int RoundsMax = 8; // With so many unfinished rounds, new marks extend the last round.
+    private const long LongestQuarterMs = 1L << 40; // About 35 years; keeps a TimeSpan from overflowing.
 
     private readonly List<Round> _rounds = []; // The unfinished ones, oldest first.
     private MarkSearch? _search;
-    private KafkaOffset _begunTo;
-    private long _period = -1; // The quarter of key.erase.ms in which the last round began.
-    private long _waitingSince = Never; // For the marks after the last round.
+    private KafkaOffset _lastRoundEnd;
+    private long _lastRoundQuarter = -1; // The quarter of key.erase.ms in which the last round began.
+    private long _waitingSince = Never; // Since when the marks that no round covers yet have waited.
     private long? _searchedAt; // A new mark may be as old as the last search, which a long compaction may have delayed.
-    private long _oldestSince = Never;
+    private long _oldestMarkSince = Never;
     private long _deletionDueAt = Never;
     private long _cleanedTo;
 
@@ -44,7 +45,7 @@ internal sealed class PartitionErasure
     public KafkaOffset CleanedTo => new(Volatile.Read(ref _cleanedTo));
 
     /// <summary>True while a file or a listed object may have erased records.</summary>
-    public bool IsPending => Volatile.Read(ref _oldestSince) != Never;
+    public bool IsPending => Volatile.Read(ref _oldestMarkSince) != Never;
 
     /// <summary>True while a round is under way.</summary>
     public bool IsCleaning => _rounds.Count > 0;
@@ -57,7 +58,7 @@ internal sealed class PartitionErasure
 
     /// <inheritdoc cref="QuarterOf(TopicConfig)"/>
     public static TimeSpan QuarterOf(long? eraseMs) =>
-        eraseMs is { } ms ? TimeSpan.FromMilliseconds(Math.Min(ms / 4, 1L << 40)) : TimeSpan.MaxValue;
+        eraseMs is { } ms ? TimeSpan.FromMilliseconds(Math.Min(ms / 4, LongestQuarterMs)) : TimeSpan.MaxValue;
 
     /// <summary>True if the copy may have records that the marks before an offset erase.</summary>
     public static bool IsInCopy(PartitionView view, KafkaOffset markedTo) =>
@@ -70,12 +71,15 @@ internal sealed class PartitionErasure
         return Leftovers.Where(leftover => leftover.First.Value < cleanedTo).Select(leftover => leftover.Key);
     }
 
-    /// <summary>Thread-safe.</summary>
+    /// <summary>
+    /// True if a leftover may have erased records, a mark has waited for all four quarters of key.erase.ms, or the deletion of an object is
+    /// more than one quarter late. Thread-safe.
+    /// </summary>
     public bool IsOverdue(TimeProvider time, PartitionView view)
     {
         if (LeftoversWithErased(view).Any()) return true;
         TimeSpan quarter = QuarterOf(view.Config);
-        return AgeOf(Volatile.Read(ref _oldestSince)) / 4 > quarter || AgeOf(Volatile.Read(ref _deletionDueAt)) > quarter;
+        return AgeOf(Volatile.Read(ref _oldestMarkSince)) / 4 > quarter || AgeOf(Volatile.Read(ref _deletionDueAt)) > quarter;
 
         TimeSpan AgeOf(long since) => since == Never ? TimeSpan.Zero : time.GetElapsedTime(since);
     }
@@ -88,12 +92,16 @@ internal sealed class PartitionErasure
     public void Deleted(TimeProvider time, TimeSpan? wait) => Volatile.Write(
         ref _deletionDueAt, wait is { } left ? time.GetTimestamp() + (long)(left.TotalSeconds * time.TimestampFrequency) : Never);
 
-    /// <summary>Call this regularly, and do the step. Afterwards, call <see cref="WalPurges.Step"/>.</summary>
+    /// <summary>
+    /// Ends, begins and advances rounds, and returns the step that the caller must do. Call this regularly, and
+    /// <see cref="WalPurges.Step"/> afterwards.
+    /// </summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public ErasureStep Next(NodeContext node, PartitionView view)
     {
         if (!view.IsLeader)
         {
+            // Only the leader looks after the object store.
             Deleted(node.Time, wait: null);
             Leftovers = [];
         }
@@ -101,11 +109,11 @@ internal sealed class PartitionErasure
         KafkaOffset purgedTo = RemoveFinishedRounds(node, view);
         try
         {
-            if (!view.IsRestoring) FindMarks(node.Time, view);
+            if (!view.IsRestoring) BeginRoundIfDue(node.Time, view);
         }
         finally
         {
-            Volatile.Write(ref _oldestSince, _rounds is [var oldest, ..] ? oldest.Since : _waitingSince);
+            Volatile.Write(ref _oldestMarkSince, _rounds is [var oldest, ..] ? oldest.Since : _waitingSince);
         }
 
         // New segments and a new file of the WAL must not use up the disk's reserve.
@@ -116,6 +124,7 @@ internal sealed class PartitionErasure
             Segment[] segments = view.Log.Segments;
             bool isDeleted = segments.Length == 0 || segments[0].BaseOffset >= round.To.Value;
             if (!isDeleted && view.Log.Cleaning.CleanedTo < round.To) return StepToClean(view, segments, round.To) ?? step;
+            // The round's segments are cleaned or deleted. Once a checkpoint has recorded that, the WAL can be purged.
             Volatile.Write(ref _cleanedTo, Math.Max(_cleanedTo, round.To.Value));
             long durableTo = isDeleted ? view.Log.DurableTo : view.Log.Compaction.DurablyCleanedTo.Value;
             if (durableTo < round.To.Value) step = ErasureStep.Checkpoint;
@@ -135,7 +144,9 @@ internal sealed class PartitionErasure
         return purgedTo;
     }
 
-    /// <summary>Null while the object store lacks the marks.</summary>
+    /// <summary>
+    /// The next step towards cleaning the log before an offset. Null while cleaning must wait, as for the marks to reach the object store.
+    /// </summary>
     private static ErasureStep? StepToClean(PartitionView view, Segment[] segments, KafkaOffset to)
     {
         if (Array.Find(segments, segment => segment.BaseOffset >= to.Value) is not { } next) return ErasureStep.CloseSegment;
@@ -143,20 +154,20 @@ internal sealed class PartitionErasure
         return view.CompactionLimit.Value < next.BaseOffset ? null : ErasureStep.Clean;
     }
 
-    private void FindMarks(TimeProvider time, PartitionView view)
+    private void BeginRoundIfDue(TimeProvider time, PartitionView view)
     {
         long now = time.GetTimestamp();
         _waitingSince = Math.Min(_waitingSince, _searchedAt ?? now); // First, so that a log that cannot be read becomes overdue.
         _searchedAt = now;
         KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : SearchMarks(view.Log);
-        if (markedTo > _begunTo)
+        if (markedTo > _lastRoundEnd)
         {
-            long period = time.GetElapsedTime(0, now).Ticks / QuarterOf(view.Config).Ticks;
-            if (period == _period) return;
+            long quarterNumber = time.GetElapsedTime(0, now).Ticks / QuarterOf(view.Config).Ticks;
+            if (quarterNumber == _lastRoundQuarter) return;
             if (_rounds.Count < RoundsMax) _rounds.Add(new Round(markedTo, _waitingSince));
             else _rounds[^1] = new Round(markedTo, _rounds[^1].Since);
-            _begunTo = markedTo;
-            _period = period;
+            _lastRoundEnd = markedTo;
+            _lastRoundQuarter = quarterNumber;
         }
 
         _waitingSince = Never;

@@ -40,14 +40,14 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
         IReadOnlyList<NodeId> replicas = location.Replicas;
         IReadOnlyList<NodeId> behind =
             [.. replicas.Where(node => !location.Isr.Contains(node) && !image.Adding.Contains(node))];
-        string stopped = failure is null ? "" : $"; this node's replica has stopped: {failure}";
+        string failureSuffix = failure is null ? "" : $"; this node's replica has stopped: {failure}";
         if (!location.Leader.IsSome)
         {
             List<NodeId> missing = [.. replicas.Where(node => !isThere(node))];
             int majority = (replicas.Count / 2) + 1;
             return new(PartitionProblem.Leaderless, behind, replicas.Count - missing.Count < majority
-                ? WithoutMajority(missing, replicas.Count, majority) + stopped
-                : NoLeader + stopped);
+                ? WithoutMajority(missing, replicas.Count, majority) + failureSuffix
+                : NoLeader + failureSuffix);
         }
 
         if (behind.Count > 0)
@@ -57,13 +57,13 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
             return location.Isr.Count < needed
                 ? new(
                     PartitionProblem.UnderMinIsr, behind,
-                    $"acks=all is refused: {location.Isr.Count} in sync, {needed} needed; {why}{stopped}")
-                : new(PartitionProblem.UnderReplicated, behind, why + stopped);
+                    $"acks=all is refused: {location.Isr.Count} in sync, {needed} needed; {why}{failureSuffix}")
+                : new(PartitionProblem.UnderReplicated, behind, why + failureSuffix);
         }
 
         return image.IsMoving
-            ? new(PartitionProblem.Moving, behind, $"moves from {Nodes(image.Origin)} to {Nodes(image.Target)}{stopped}")
-            : new(PartitionProblem.None, behind, failure is null ? null : stopped[2..]);
+            ? new(PartitionProblem.Moving, behind, $"moves from {Nodes(image.Origin)} to {Nodes(image.Target)}{failureSuffix}")
+            : new(PartitionProblem.None, behind, failure is null ? null : failureSuffix[2..]); // Without the leading "; ".
     }
 
     private static string WithoutMajority(List<NodeId> missing, int replicas, int majority) => replicas == 1

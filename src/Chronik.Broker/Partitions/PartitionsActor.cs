@@ -41,7 +41,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private readonly DeletionLog _deletions;
     private readonly ReplicaRemoval _removal;
     private readonly Dictionary<TopicId, TopicConfig> _configs = [];
-    private readonly HashSet<PartitionId> _leaving = [];
+    private readonly HashSet<PartitionId> _leaving = []; // Unassigned replicas whose actors have not ended yet.
     private readonly HashSet<PartitionId> _dropping = []; // Their files are being deleted.
 
     private Compactor? _compactor;
@@ -70,7 +70,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Command<UnassignReplicas>(unassign => Unassign(unassign.Groups, unassign.AreElsewhere));
         Command<PartitionsMoved>(moved =>
         {
-            foreach ((PartitionId partitionId, PartitionImage image) in moved.Partitions) Follow(partitionId, image);
+            foreach ((PartitionId partitionId, PartitionImage image) in moved.Partitions) ApplyPartitionImage(partitionId, image);
         });
         Command<ReconcileReplicas>(Reconcile);
         Command<MetadataFollowed>(followed => _node.Peers.Followed = followed.End);
@@ -89,13 +89,13 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Command<RecordsReplaced>(_removal.Log);
         Command<ReplicaDamaged>(damaged =>
         {
-            if (damaged.MayBeOnlyCopy) KeepRecords(damaged.Group);
+            if (damaged.MayBeOnlyCopy) SetAsideOnRemoval(damaged.Group);
             _damage.Replace(damaged);
         });
         Command<ReplicaSuspect>(_damage.DropIfRedundant);
         Command<RetryRepair>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
         Command<ReplicaRecovered>(recovered => MarkRecovered(recovered.Group));
-        Command<ReplicaDropped>(dropped => StartDropped(dropped));
+        Command<ReplicaDropped>(dropped => RestartIfAssigned(dropped));
         Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
         Command<SaveSnapshotFailure>(
             failed => _logger.Warning("the list of replicas could not be saved as a snapshot: {0}", failed.Cause.Message));
@@ -123,13 +123,14 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private void TakeOverReplicas()
     {
         List<ReplicaAssigned> kept = [.. _replicas.Assigned.Values.Select(replica => replica.FoundBy(_node.Self, _node.Peers.Directory))];
-        int left = kept.Count; // Never 0: the metadata's replica is here.
+        int unsaved = kept.Count; // Never 0: the metadata's replica is here.
         PersistAll(kept, replica =>
         {
             _replicas.Assigned[replica.Group] = replica;
-            left--;
-            if (left > 0) return;
-            _node.Storage.SetAside.DemandReview(); // This node may lack the last metadata.
+            unsaved--;
+            if (unsaved > 0) return;
+            // This node may lack the last metadata. So replicas that the metadata do not list must be set aside, not deleted.
+            _node.Storage.SetAside.DemandReview();
             _node.Storage.Owner.EndTakeOver();
             StartAll();
         });
@@ -192,13 +193,14 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     /// Tells the replica which members the metadata want, in case it leads. When no move is under way, it also saves the voters, because
     /// the next start needs them before the metadata are known.
     /// </summary>
-    private void Follow(PartitionId partitionId, PartitionImage image)
+    private void ApplyPartitionImage(PartitionId partitionId, PartitionImage image)
     {
         if (!_replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned)) return;
         _replicas.Images[partitionId] = image;
         _replicas.ActorOf(partitionId)?.Tell(image.ToWanted(_replicas.Standbys));
         if (!image.Replicas.Contains(_node.Self)) return; // This is a standby's replica; it learns the members from its leader.
         if (image.IsMoving || assigned.Voters.SequenceEqual(image.Replicas)) return;
+        // The new list of directories must not change whether this node's replica counts as lost.
         bool isLost = assigned.IsLostBy(_node.Self, _node.Peers.Directory);
         ReplicaAssigned updated = assigned with { Voters = image.Replicas, Directories = image.Directories };
         updated = isLost ? updated.LostBy(_node.Self) : updated.FoundBy(_node.Self, _node.Peers.Directory);
@@ -213,13 +215,15 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(partitionId =>
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
-        _removal.Review([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(KeepRecords);
+        // If the cluster may have lost metadata, the files of unlisted replicas go to the folder set-aside instead of being deleted.
+        _removal.Review([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(SetAsideOnRemoval);
         HashSet<TopicId> topics = [.. loaded.Configs.Select(config => config.Key)];
+        // First the replicas of deleted topics. The unwanted replicas that remain after that have moved to other nodes.
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId))], areElsewhere: true);
         _replicas.Standbys = loaded.Standbys;
         Assign(loaded.Replicas);
-        foreach ((PartitionId partitionId, PartitionImage image) in loaded.Partitions) Follow(partitionId, image);
+        foreach ((PartitionId partitionId, PartitionImage image) in loaded.Partitions) ApplyPartitionImage(partitionId, image);
         _damage.Decide();
         foreach (PartitionId orphan in orphans)
         {
@@ -228,7 +232,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         }
     }
 
-    private void KeepRecords(PartitionId id) => _removal.Keep(id, _replicas.Assigned.GetValueOrDefault(id)?.Name);
+    private void SetAsideOnRemoval(PartitionId id) => _removal.Keep(id, _replicas.Assigned.GetValueOrDefault(id)?.Name);
 
     private void Configure(ConfigureTopic configure)
     {
@@ -309,7 +313,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         _removal.Remove(partitionId, failure => self.Tell(new ReplicaDropped(partitionId, failure), ActorRefs.NoSender));
     }
 
-    private void StartDropped(ReplicaDropped dropped)
+    private void RestartIfAssigned(ReplicaDropped dropped)
     {
         _dropping.Remove(dropped.Group);
         if (!_replicas.Assigned.TryGetValue(dropped.Group, out ReplicaAssigned? assigned)) return;

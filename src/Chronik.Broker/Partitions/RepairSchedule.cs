@@ -11,7 +11,7 @@ namespace Chronik.Broker.Partitions;
 /// </summary>
 internal static class RepairSchedule
 {
-    private const int Parts = 4; // Of each voter's time: one part for its turn, the others for the pause.
+    private const int TurnLengthsPerVoter = 4; // One for the voter's turn, and three for the pause after it.
 
     /// <summary>
     /// Returns the length of a turn: long enough for a leader to transfer its leadership, and for the next leader to know the in-sync
@@ -25,10 +25,11 @@ internal static class RepairSchedule
     public static TimeSpan Wait(long nowMs, ImmutableArray<NodeId> voters, NodeId self, TimeSpan lagMax)
     {
         if (!voters.Contains(self)) return TimeSpan.Zero;
-        long turn = (long)Length(lagMax).TotalMilliseconds;
-        long begins = voters.Count(node => node.Value < self.Value) * Parts * turn;
-        long round = voters.Length * Parts * turn;
-        long into = (nowMs - begins) % round;
-        return into < turn ? TimeSpan.Zero : TimeSpan.FromMilliseconds(round - into);
+        long turnMs = (long)Length(lagMax).TotalMilliseconds;
+        // The voters take their turns in the order of their ids, in a cycle that repeats.
+        long ownTurnStartMs = voters.Count(node => node.Value < self.Value) * TurnLengthsPerVoter * turnMs;
+        long cycleMs = voters.Length * TurnLengthsPerVoter * turnMs;
+        long sinceOwnTurnMs = (nowMs - ownTurnStartMs) % cycleMs;
+        return sinceOwnTurnMs < turnMs ? TimeSpan.Zero : TimeSpan.FromMilliseconds(cycleMs - sinceOwnTurnMs);
     }
 }

@@ -58,6 +58,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         RaftOptions raft = node.Ticker.Options.Raft with { Self = node.Self, Seed = (ulong)Random.Shared.NextInt64() };
         ReplicaOptions options = new(spec.Name, spec.Group, [.. spec.Voters], spec.Config, raft)
         {
+            // A random number tells this run of a recovering replica from all its earlier runs.
             RecoveringLife = spec.IsRecovering ? Random.Shared.NextInt64() : null,
         };
         _effects = new ReplicaEffects(node, spec, Context, this);
@@ -140,8 +141,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case PeerSnapshot snapshot:
                 _replica.Receive(snapshot.Message);
                 break;
-            case SnapshotEvent news:
-                _replica.Receive(news.Event);
+            case SnapshotEvent snapshotEvent:
+                _replica.Receive(snapshotEvent.Event);
                 break;
             case StartCheckpoint:
                 _replica.StartCheckpoint();
@@ -155,8 +156,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case DeleteRecords delete:
                 Delete(delete, Sender);
                 break;
-            case ShareRequest shared:
-                _replica.Share(shared.Input);
+            case ShareRequest shareRequest:
+                _replica.Share(shareRequest.Input);
                 break;
             case DeliverySent sent:
                 _replica.DeliverySent(sent.Move, sent.Error, sent.Message);
@@ -214,8 +215,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ReportDamage suspect:
                 _replica.ReportDamage(suspect.Reason);
                 break;
-            case DiscardLog given:
-                _replica.DiscardLog(given.Reason);
+            case DiscardLog discard:
+                _replica.DiscardLog(discard.Reason);
                 break;
             case ConfirmRead read:
                 _effects.ConfirmRead(read);
@@ -251,6 +252,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _stopError = KafkaError.KafkaStorageError;
         Context.GetLogger().Error(failure, "{0} stops: {1}", _spec.Name, failure.Message);
         ReplicaDamaged damaged = new(_spec.Group, failure.Message, _replica.Core.Membership.Voters);
+        // InvalidDataException means that the files are intact but contradict the leader, so they may have records that no other node has.
         if (_replica.IsDamage(failure)) Context.Parent.Tell(damaged with { MayBeOnlyCopy = failure is InvalidDataException }, _self);
         Context.Stop(_self);
     }

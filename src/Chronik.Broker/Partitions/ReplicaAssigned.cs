@@ -7,8 +7,8 @@ namespace Chronik.Broker.Partitions;
 /// <param name="Voters">The group's first voters; empty for a replica that learns its members from the leader.</param>
 internal sealed record ReplicaAssigned(PartitionId Group, TopicPartition Name, IReadOnlyList<NodeId> Voters)
 {
-    /// <summary>Marks a replica as lost although the node keeps its directory.</summary>
-    private static readonly Guid Lost = new("ffffffff-ffff-ffff-ffff-ffffffffffff");
+    /// <summary>A directory id that no node has. It marks a replica as lost although the node keeps its directory.</summary>
+    private static readonly Guid LostDirectory = new("ffffffff-ffff-ffff-ffff-ffffffffffff");
 
     /// <summary>
     /// The directory of each voter at the time of the assignment; empty where it was unknown (KIP-858). A replica whose node now has
@@ -21,11 +21,12 @@ internal sealed record ReplicaAssigned(PartitionId Group, TopicPartition Name, I
     /// has no vote until the leader has seen that it has all records.
     /// </summary>
     public static ReplicaAssigned Newcomer(PartitionId partitionId, TopicPartition name) =>
-        new(partitionId, name, []) { Directories = [Lost] };
+        new(partitionId, name, []) { Directories = [LostDirectory] };
 
     /// <summary>
-    /// The voters before the log's first entry. No entry names the founders of the metadata's group, so a founder that is filled again
-    /// takes them from its identity. Any other node has joined by an entry, as have the companions of a single founder.
+    /// The voters before the log's first entry. The metadata's group is special: no entry names its founders, the nodes that created the
+    /// cluster. So a founder whose replica is filled again takes them from its identity. The result is empty for a node that joined later,
+    /// and in a cluster with a single founder: there, entries of the log have added the voters.
     /// </summary>
     public IReadOnlyList<NodeId> FirstVoters(NodeIdentity identity)
     {
@@ -46,8 +47,8 @@ internal sealed record ReplicaAssigned(PartitionId Group, TopicPartition Name, I
     /// <summary>Returns a copy that marks the node's replica as lost, even in its present directory.</summary>
     public ReplicaAssigned LostBy(NodeId node) =>
         Voters.Count == 0
-            ? this with { Directories = [Lost] }
-            : this with { Directories = [.. Voters.Select((voter, i) => voter == node ? Lost : Directories.ElementAtOrDefault(i))] };
+            ? this with { Directories = [LostDirectory] }
+            : this with { Directories = [.. Voters.Select((id, i) => id == node ? LostDirectory : Directories.ElementAtOrDefault(i))] };
 
     /// <summary>Returns a copy that marks the node's replica as complete in the node's present directory.</summary>
     public ReplicaAssigned FoundBy(NodeId node, Guid directory) =>

@@ -17,11 +17,11 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     private static readonly ImmutableArray<TaskDue> Tasks = [.. Enum.GetValues<ReplicaTask>().Select(task => new TaskDue(task))];
 
     private readonly IActorRef _self = context.Self;
-    private IActorRef? _isr; // Runs from the first change of the in-sync replicas until the replica stops leading.
-    private IsrUpdate? _inSync; // The latest in-sync replicas.
-    private IActorRef? _reads; // Runs while there are reads to confirm.
-    private int _snapshots;
-    private int _readIndexes;
+    private IActorRef? _isrActor; // Runs from the first change of the in-sync replicas until the replica stops leading.
+    private IsrUpdate? _latestIsrUpdate;
+    private IActorRef? _readIndexActor; // Runs while there are reads to confirm.
+    private int _snapshotActorCount;
+    private int _readIndexCount;
 
     /// <summary>Set as soon as the replica has been created.</summary>
     public Partition? Partition { get; set; }
@@ -31,27 +31,28 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     /// <summary>Handles the end of a child. The isr actor is started again with its last message.</summary>
     public void Ended(IActorRef child)
     {
-        if (child.Equals(_isr)) StartIsr();
-        if (child.Equals(_reads)) ForgetReads();
+        if (child.Equals(_isrActor)) StartIsrActor();
+        if (child.Equals(_readIndexActor)) ForgetReads();
     }
 
-    /// <summary>Creates read-index for the first read. Later reads go there without the replica.</summary>
+    /// <summary>Creates the read-index actor for the first read. Later reads go there without the replica.</summary>
     public void ConfirmRead(ConfirmRead read)
     {
-        if (_reads is null)
+        if (_readIndexActor is null)
         {
             Props props = Props.Create(() => new ReadIndexActor(node.Limits, node.Time, node.Meters, ReadIndexActor.IdleTime));
-            _reads = context.Watch(context.ActorOf(props.WithDispatcher(context.Props.Dispatcher), $"read-index-{++_readIndexes}"));
-            Partition!.ReadIndex = _reads;
+            _readIndexActor = context.Watch(
+                context.ActorOf(props.WithDispatcher(context.Props.Dispatcher), $"read-index-{++_readIndexCount}"));
+            Partition!.ReadIndex = _readIndexActor;
         }
 
-        _reads.Tell(read, ActorRefs.NoSender);
+        _readIndexActor.Tell(read, ActorRefs.NoSender);
     }
 
-    /// <summary>Ends read-index after every read that was sent there. The next read creates another one.</summary>
+    /// <summary>Stops the read-index actor once it has handled the reads in its mailbox. The next read creates another one.</summary>
     public void EndReads(IActorRef idle)
     {
-        if (idle.Equals(_reads)) ForgetReads();
+        if (idle.Equals(_readIndexActor)) ForgetReads();
         idle.Tell(PoisonPill.Instance, ActorRefs.NoSender);
     }
 
@@ -91,26 +92,26 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
-        AnnounceInSync(epoch, inSync);
-        context.System.EventStream.Publish(_inSync);
+        AnnounceAndRememberIsr(epoch, inSync);
+        context.System.EventStream.Publish(_latestIsrUpdate);
         context.System.EventStream.Publish(new LeadershipChanged(Partition!, true, epoch));
     }
 
     void IReplicaEffects.InSyncChanged(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
-        AnnounceInSync(epoch, inSync);
-        if (_isr is null) StartIsr();
-        else _isr.Tell(_inSync, _self);
+        AnnounceAndRememberIsr(epoch, inSync);
+        if (_isrActor is null) StartIsrActor();
+        else _isrActor.Tell(_latestIsrUpdate, _self);
     }
 
     void IReplicaEffects.LeadershipEnded(LeaderEpoch epoch)
     {
-        if (_isr is null) context.System.EventStream.Publish(new IsrEnded(spec.Group, _inSync!.Epoch));
+        if (_isrActor is null) context.System.EventStream.Publish(new IsrEnded(spec.Group, _latestIsrUpdate!.Epoch));
         else
         {
-            context.Unwatch(_isr);
-            context.Stop(_isr);
-            _isr = null;
+            context.Unwatch(_isrActor);
+            context.Stop(_isrActor);
+            _isrActor = null;
         }
 
         node.Peers.Renounce(spec.Group);
@@ -142,25 +143,25 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     private ISnapshotTransfer StartSnapshot(Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {
         Props props = Props.Create(() => new SnapshotActor(node, spec.Group, throttle, make)).WithDispatcher(SnapshotActor.Dispatcher);
-        return new SnapshotChild(context.ActorOf(props, $"snapshot-{++_snapshots}"), context);
+        return new SnapshotChild(context.ActorOf(props, $"snapshot-{++_snapshotActorCount}"), context);
     }
 
-    private void AnnounceInSync(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
+    private void AnnounceAndRememberIsr(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
         node.Peers.Announce(spec.Group, epoch, inSync);
-        _inSync = new IsrUpdate(spec.Group, epoch, inSync);
+        _latestIsrUpdate = new IsrUpdate(spec.Group, epoch, inSync);
     }
 
     private void ForgetReads()
     {
-        _reads = null;
+        _readIndexActor = null;
         Partition!.ReadIndex = null;
     }
 
-    private void StartIsr()
+    private void StartIsrActor()
     {
-        IsrUpdate first = _inSync!;
-        _isr = context.Watch(context.ActorOf(Props.Create(() => new IsrActor(first)), $"isr-{first.Epoch}"));
+        IsrUpdate first = _latestIsrUpdate!;
+        _isrActor = context.Watch(context.ActorOf(Props.Create(() => new IsrActor(first)), $"isr-{first.Epoch}"));
     }
 
     private sealed class SnapshotChild(IActorRef actor, IActorContext context) : ISnapshotTransfer

@@ -18,28 +18,32 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 {
     public const string Dispatcher = "chronik.replica-dispatcher";
 
-    public override ExecutorService Produce(string id) => new Turns(id);
+    public override ExecutorService Produce(string id) => new TwoQueueExecutor(id);
 
-    private sealed class Turns(string id) : ExecutorService(id), IThreadPoolWorkItem
+    /// <summary>
+    /// A run lets one replica handle messages from its mailbox. A worker is one entry of this object in the queue of the actor threads: it
+    /// does a few runs, and queues itself again while work is left.
+    /// </summary>
+    private sealed class TwoQueueExecutor(string id) : ExecutorService(id), IThreadPoolWorkItem
     {
         private const int RunsAtOnce = 16; // Runs of replicas before other actors get their turn.
 
-        private const int OthersFirstEvery = 4; // Of so many runs, one prefers the replicas without clients.
+        private const int ClientlessFirstEvery = 4; // Of so many runs, one prefers the replicas without clients.
 
         // More than the processors, because some workers wait for the disk.
         private static readonly int MaxWorkers = 2 * Environment.ProcessorCount;
 
-        private readonly ConcurrentQueue<IRunnable> _serving = new();
-        private readonly ConcurrentQueue<IRunnable> _others = new();
+        private readonly ConcurrentQueue<IRunnable> _withClients = new();
+        private readonly ConcurrentQueue<IRunnable> _withoutClients = new();
         private int _workers;
 
-        private bool HasWork => !_serving.IsEmpty || !_others.IsEmpty;
+        private bool HasWork => !_withClients.IsEmpty || !_withoutClients.IsEmpty;
 
         public override void Execute(IRunnable run)
         {
             bool servesClients = run is Mailbox { MessageQueue: ReplicaMailbox.Queue { ServesClients: true } };
-            if (servesClients) _serving.Enqueue(run);
-            else _others.Enqueue(run);
+            if (servesClients) _withClients.Enqueue(run);
+            else _withoutClients.Enqueue(run);
             AddWorker();
         }
 
@@ -52,7 +56,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
         {
             for (int left = RunsAtOnce; left > 0; left--)
             {
-                if (Next(prefersOthers: left % OthersFirstEvery == 1) is not { } run) break;
+                if (Next(prefersClientless: left % ClientlessFirstEvery == 1) is not { } run) break;
                 run.Run();
             }
 
@@ -66,11 +70,11 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
             if (HasWork) AddWorker(); // A run may have been queued before the worker's count went down.
         }
 
-        private IRunnable? Next(bool prefersOthers)
+        private IRunnable? Next(bool prefersClientless)
         {
-            if (prefersOthers && _others.TryDequeue(out IRunnable? run)) return run;
-            if (_serving.TryDequeue(out run)) return run;
-            return _others.TryDequeue(out run) ? run : null;
+            if (prefersClientless && _withoutClients.TryDequeue(out IRunnable? run)) return run;
+            if (_withClients.TryDequeue(out run)) return run;
+            return _withoutClients.TryDequeue(out run) ? run : null;
         }
 
         private void AddWorker()

@@ -91,7 +91,8 @@ internal sealed class MayCompact : IDeadLetterSuppression
 }
 
 /// <summary>
-/// From a replica: the limits of the compaction; null when it is not allowed now. Also the answer to the next two messages.
+/// From a replica: the limits of the compaction; null when it is not allowed now. <see cref="Taken"/> acknowledges
+/// <see cref="ReplaceSegments"/> and <see cref="CompactionEnded"/>.
 /// </summary>
 internal sealed record CompactionAllowed(CleaningTerms? Terms)
 {

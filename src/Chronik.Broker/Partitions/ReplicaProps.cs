@@ -8,10 +8,10 @@ namespace Chronik.Broker.Partitions;
 /// find the constructor by reflection, and WithDispatcher would parse HOCON.
 /// </summary>
 internal sealed class ReplicaProps(NodeContext node, ReplicaSpec spec)
-    : Props(TopicNames.IsInternal(spec.Name.Topic) ? Internal : InTurns, typeof(ReplicaActor), [node, spec])
+    : Props(TopicNames.IsInternal(spec.Name.Topic) ? OnDefaultDispatcher : OnReplicaDispatcher, typeof(ReplicaActor), [node, spec])
 {
-    private static readonly Deploy Internal = new();
-    private static readonly Deploy InTurns = Internal.WithDispatcher(ReplicaExecutor.Dispatcher);
+    private static readonly Deploy OnDefaultDispatcher = new();
+    private static readonly Deploy OnReplicaDispatcher = OnDefaultDispatcher.WithDispatcher(ReplicaExecutor.Dispatcher);
 
 #pragma warning disable AK1000 // ActorOf calls this method.
     public override ActorBase NewActor() => new ReplicaActor(node, spec);

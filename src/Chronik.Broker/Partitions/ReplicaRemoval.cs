@@ -8,13 +8,17 @@ namespace Chronik.Broker.Partitions;
 /// <summary>Deletes the files of replicas, or sets them aside if all other nodes may lack their committed records.</summary>
 internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger)
 {
-    private readonly Dictionary<PartitionId, string> _kept = []; // With their names for the log.
+    private readonly Dictionary<PartitionId, string> _toSetAside = []; // With their names for the log.
     private bool _isFirstReview = true;
 
     /// <summary>
     /// Takes the replicas that the metadata do not list, and returns those to set aside: all of them if the cluster may have lost metadata,
-    /// otherwise none. The review ends only with a start that finds no unlisted replica, so that a crash cannot end it early.
+    /// otherwise none.
     /// </summary>
+    /// <remarks>
+    /// The storage remembers such a possible loss as a pending review. This method ends the review if its first call after the node's start
+    /// finds no unlisted replica. A later call must not end it, because a crash could still interrupt the setting aside.
+    /// </remarks>
     public List<PartitionId> Review(List<PartitionId> unlisted)
     {
         bool isFirst = _isFirstReview;
@@ -25,11 +29,12 @@ internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger
     }
 
     /// <summary>Makes the next removal of a replica set its records aside.</summary>
-    public void Keep(PartitionId partitionId, TopicPartition? name) => _kept[partitionId] = name?.ToString() ?? partitionId.ToString();
+    public void Keep(PartitionId partitionId, TopicPartition? name) =>
+        _toSetAside[partitionId] = name?.ToString() ?? partitionId.ToString();
 
     public void Remove(PartitionId partitionId, Action<Exception?>? done = null)
     {
-        if (!_kept.Remove(partitionId, out string? name))
+        if (!_toSetAside.Remove(partitionId, out string? name))
         {
             storage.DeleteGroup(partitionId, done);
             return;

@@ -25,7 +25,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     private readonly LocalPartitions _partitions;
     private readonly TokenBucket _rate;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
-    private readonly Queue<Partition> _left = new();
+    private readonly Queue<Partition> _unchecked = new();
     private Partition? _partition;
     private LogScan? _scan;
     private long _beganAt;
@@ -42,21 +42,21 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     public static Props Props(NodeContext node, LocalPartitions partitions) =>
         Akka.Actor.Props.Create(() => new ScrubberActor(node, partitions)).WithDispatcher(SnapshotActor.Dispatcher);
 
-    protected override void PreStart() => Wait(_node.Limits.ScrubInterval / 100); // A starting node has more urgent work.
+    protected override void PreStart() => ContinueAfter(_node.Limits.ScrubInterval / 100); // A starting node has more urgent work.
 
     protected override void PostStop() => _scan?.Dispose();
 
     protected override void OnReceive(object message)
     {
-        if (_partition is null && _left.Count == 0) BeginPass();
-        while (_partition is not null || _left.TryDequeue(out _partition))
+        if (_partition is null && _unchecked.Count == 0) BeginPass();
+        while (_partition is not null || _unchecked.TryDequeue(out _partition))
         {
             int bytes = CheckNextChunk(_partition);
             if (bytes > 0)
             {
-                // The token bucket lends one piece; the next piece waits until the debt is paid.
+                // The chunk may overdraw the token bucket. Taking 0 bytes then tells how long the next chunk must wait.
                 _rate.Take(bytes);
-                Wait(_rate.Take(0));
+                ContinueAfter(_rate.Take(0));
                 return;
             }
 
@@ -66,10 +66,10 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
         }
 
         TimeSpan rest = _node.Limits.ScrubInterval - _node.Time.GetElapsedTime(_beganAt);
-        Wait(rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
+        ContinueAfter(rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
     }
 
-    private void Wait(TimeSpan time)
+    private void ContinueAfter(TimeSpan time)
     {
         if (time == TimeSpan.Zero) Self.Tell(Continue.Instance);
         else Timers.StartSingleTimer(Continue.Instance, Continue.Instance, time);
@@ -79,11 +79,11 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     {
         _beganAt = _node.Time.GetTimestamp();
         foreach (Partition partition in _partitions.All)
-            if (partition.Id != PartitionId.Metadata) _left.Enqueue(partition); // Every start reads the metadata completely.
+            if (partition.Id != PartitionId.Metadata) _unchecked.Enqueue(partition); // Every start reads the metadata completely.
     }
 
     /// <summary>
-    /// Reads a piece and returns its size; 0 at the end of the log, and when the next piece is damaged or cannot be read.
+    /// Reads a chunk and returns its size; 0 at the end of the log, and when the next chunk is damaged or cannot be read.
     /// </summary>
     private int CheckNextChunk(Partition partition)
     {

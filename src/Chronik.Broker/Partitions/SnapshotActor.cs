@@ -13,7 +13,7 @@ namespace Chronik.Broker.Partitions;
 /// <remarks>
 /// <code>
 ///   replica - PeerSnapshot, SnapshotEnd, ... -->|          |-- PeerSnapshot ---> hub, to the other end
-///   own timers - RunTask ---------------------->| snapshot |-- SnapshotEvent --> replica
+///   own timers - TaskDue ---------------------->| snapshot |-- SnapshotEvent --> replica
 /// </code>
 /// </remarks>
 internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffects

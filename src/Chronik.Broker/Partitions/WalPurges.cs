@@ -3,6 +3,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Partitions;
 
 /// <summary>Spaces out the purges of a node's WAL, because each costs a checkpoint of all busy partitions. One thread.</summary>
+/// <remarks>A purge deletes all present files of the WAL, so that no erased record stays in them.</remarks>
 internal sealed class WalPurges(NodeStorage storage, TimeProvider time)
 {
     private const int PurgesPerErasure = 16;

@@ -5,10 +5,10 @@ using Chronik.Replication;
 namespace Chronik.Broker.Restarts;
 
 /// <summary>Finds the partitions that would stop with a node. In doubt, a partition counts as one of them. Pure.</summary>
-/// <param name="answers">Of the other nodes.</param>
+/// <param name="answers">What each other node has said about its replicas.</param>
 internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, SyncDescribed> answers, TopicRisks risks)
 {
-    private readonly HashSet<(NodeId, PartitionId)> _late =
+    private readonly HashSet<(NodeId, PartitionId)> _notCaughtUp =
     [
         .. from answer in answers
            from id in answer.Value.Behind.Concat(answer.Value.Leaderless)
@@ -18,8 +18,10 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     /// <param name="quorum">This node's replica of the metadata.</param>
     public IEnumerable<StopObstacle> OfMetadata(PartitionView quorum)
     {
-        string? reason = quorum.AreReplicasSettled ? WhyNeeded(PartitionId.Metadata, quorum.Replicas, 1) : "its voters are changing";
-        if (reason is not null) yield return new StopObstacle(TopicNames.ClusterMetadata, 1, reason);
+        string? reason = quorum.AreReplicasSettled
+            ? WhyNeeded(PartitionId.Metadata, quorum.Replicas, minInSync: 1)
+            : "its voters are changing";
+        if (reason is not null) yield return new StopObstacle(TopicNames.ClusterMetadata, Partitions: 1, reason);
     }
 
     /// <param name="asked">The metadata when the nodes were asked. Their answers do not cover replicas that were placed later.</param>
@@ -52,27 +54,27 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     private string? WhyNeeded(PartitionId id, IReadOnlyList<NodeId> voters, int minInSync)
     {
         if (!voters.Contains(stopping)) return null;
-        List<NodeId> able = [];
+        List<NodeId> usableVoters = [];
         List<string> problems = [];
         foreach (NodeId node in voters.Where(node => node != stopping))
         {
-            if (ProblemOf(node, id, able) is { } problem) problems.Add($"node {node} {problem}");
-            else able.Add(node);
+            if (ProblemOf(node, id, usableVoters) is { } problem) problems.Add($"node {node} {problem}");
+            else usableVoters.Add(node);
         }
 
         int needed = TopicRisks.Needed(voters.Count, minInSync);
-        if (able.Count >= needed) return null;
+        if (usableVoters.Count >= needed) return null;
         return problems.Count > 0 ? string.Join(", ", problems) : $"it has only {voters.Count} replica(s) with a vote";
     }
 
-    /// <param name="able">The replicas that count so far. They must reach each other, because any of them may become leader.</param>
-    private string? ProblemOf(NodeId node, PartitionId id, List<NodeId> able)
+    /// <param name="usableVoters">Those found so far. They must reach each other, because any of them may become leader.</param>
+    private string? ProblemOf(NodeId node, PartitionId id, List<NodeId> usableVoters)
     {
         if (!answers.TryGetValue(node, out SyncDescribed? answer)) return "has not registered";
         if (answer.Problem is { } problem) return problem;
-        bool knowsItsReplicas = !_late.Contains((node, PartitionId.Metadata));
-        if (!knowsItsReplicas || _late.Contains((node, id))) return "is behind";
-        foreach (NodeId other in able)
+        bool knowsItsReplicas = !_notCaughtUp.Contains((node, PartitionId.Metadata));
+        if (!knowsItsReplicas || _notCaughtUp.Contains((node, id))) return "is behind";
+        foreach (NodeId other in usableVoters)
             if (answer.Unreachable.Contains(other) || answers[other].Unreachable.Contains(node)) return $"does not reach node {other}";
         return null;
     }

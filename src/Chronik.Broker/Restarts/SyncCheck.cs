@@ -13,7 +13,7 @@ internal sealed class DescribeSync : IRpcMessage
     public static readonly DescribeSync Instance = new();
 }
 
-/// <param name="Behind">Replicas that lack records or have failed, or whose leader has not said how many there are.</param>
+/// <param name="Behind">Replicas that lack records or have failed, or whose leader has not said where its log ends.</param>
 /// <param name="Leaderless">Replicas that cannot catch up, because their partition has no leader.</param>
 internal sealed record SyncDescribed(IReadOnlyList<PartitionId> Behind, IReadOnlyList<PartitionId> Leaderless) : IRpcMessage
 {
@@ -51,7 +51,10 @@ internal sealed record RestartSetup(
 /// </remarks>
 internal sealed class SyncCheck(RestartSetup setup)
 {
-    /// <summary>A replica has caught up if it needs no longer for the rest. Producers wait that long if another node stops then.</summary>
+    /// <summary>
+    /// A replica counts as caught up if it reaches its leader's end within this time. If another node then stops, producers wait no longer
+    /// than this for the replica.
+    /// </summary>
     public static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(1);
 
     public static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
