@@ -30,15 +30,20 @@ internal sealed class Group
     /// <summary>Writes for this group that are neither committed nor failed.</summary>
     public int WritesInFlight { get; set; }
 
+    /// <summary>The number of the last write for this group; 0 before the first.</summary>
     public long LastWrite { get; set; }
 
-    /// <summary>True after a client has deleted offsets. As in Kafka, the group then outlives its last one, until the next sweep.</summary>
+    /// <summary>
+    /// True after a client has deleted offsets. As in Kafka, the group then stays even without offsets, until the next periodic search for
+    /// expired offsets and groups (the sweep).
+    /// </summary>
     public bool AwaitsSweep { get; set; }
 
     /// <summary>Changes the group's type. Offsets stay; members stay only if the caller gives them to the next membership.</summary>
     public T Become<T>(T next)
         where T : Membership
     {
+        // The first write of the new membership also deletes the records of the old one.
         next.Outdated = Membership.IsUnused ? [] : [.. Membership.Tombstones()];
         Membership.Unload();
         Membership = next;

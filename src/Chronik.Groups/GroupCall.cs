@@ -13,4 +13,6 @@ public readonly record struct RequestOrigin(string ClientId, string ClientHost)
 }
 
 /// <summary>A request that the coordinator has yet to answer.</summary>
+/// <param name="Token">The caller's handle for the request. It comes back with the answer.</param>
+/// <param name="ConfirmedAt">Only for TxnOffsetCommit: see <c>CoordinatorTransaction.ConfirmedAt</c>.</param>
 internal sealed record GroupCall(object Token, short Version, RequestOrigin Origin, KafkaOffset? ConfirmedAt);

@@ -35,7 +35,7 @@ public sealed class GroupCoordinator : Coordinator
     private readonly Rebalances _rebalances;
     private readonly GroupJoins _joins;
     private readonly GroupSessions _sessions;
-    private readonly MixedGroups _mixed;
+    private readonly MixedGroups _mixed; // Serves the classic members of consumer groups.
     private readonly ConsumerHeartbeats _consumers;
     private readonly ConsumerDescriptions _consumerDescriptions;
     private readonly ShareHeartbeats _shares;
@@ -92,7 +92,7 @@ public sealed class GroupCoordinator : Coordinator
     /// <summary>Takes one record of the log.</summary>
     /// <param name="key">The record's key.</param>
     /// <param name="value">
-    /// The record's value. Null or empty is a tombstone: no value is shorter than its version, and a null array easily becomes an empty
+    /// The record's value. Null or empty is a tombstone: a real value is never empty, and C# converts a null array to an empty
     /// slice.
     /// </param>
     /// <param name="transaction">The transaction of the record's batch.</param>
@@ -113,7 +113,7 @@ public sealed class GroupCoordinator : Coordinator
     public void Ask(object token, IRequestMessage message, short version, RequestOrigin origin, KafkaOffset? confirmedAt = null) =>
         Step(() => Serve(new GroupCall(token, version, origin, confirmedAt), message));
 
-    /// <summary>The log has a marker: the offsets of the producer's transaction hold from now on, or never will.</summary>
+    /// <summary>Call when the log has a transaction's marker. The transaction's offsets take effect, or are dropped.</summary>
     public void EndTransaction(long producerId, bool isCommit) => Step(() => _transactions.EndTransaction(producerId, isCommit));
 
     /// <summary>
@@ -132,22 +132,22 @@ public sealed class GroupCoordinator : Coordinator
     /// <param name="answers">One for each partition.</param>
     public void SharesOrdered(long id, IReadOnlyList<ShareAnswer> answers) => Step(() => _table.Shares.Answered(id, answers));
 
-    /// <summary>Takes the result of a search that the coordinator has asked for.</summary>
+    /// <summary>Takes the topics that match a group's regular expressions. The coordinator has asked for this search.</summary>
     public void Found(TopicSearch search) => Step(() =>
     {
         if (_table.TryFind(search.GroupId, out ConsumerMembership? membership) && !membership.Group.IsDead)
-            membership.Take(new GroupInput(null, null, default, search));
+            membership.Take(new GroupInput(Call: null, Request: null, TimerKey: default, Result: search));
     });
 
-    /// <summary>Takes the result of a check that the coordinator has asked for.</summary>
+    /// <summary>Takes the result of validating a regular expression. The coordinator has asked for this check.</summary>
     public void Checked(ExpressionCheck check) => Step(() => _consumers.Checked(check));
 
     /// <summary>Deletes the offsets of a deleted topic. Offsets that belong to another topic of that name stay.</summary>
     public void DeleteTopicOffsets(string topic, TopicId topicId) => Step(() => _deletions.DeleteTopicOffsets(topic, topicId));
 
     /// <summary>
-    /// Deletes the loaded offsets of topics that do not exist: the coordinator before this one may have missed the deletion. The caller
-    /// read the metadata after the log.
+    /// Deletes the loaded offsets of topics that do not exist: the previous coordinator may have missed the deletion. The caller must read
+    /// the metadata after loading the log, so that a new topic does not look deleted.
     /// </summary>
     /// <param name="exists">Whether there is a topic with a name and an id; the id may be unknown.</param>
     public void DeleteOffsetsWithoutTopic(Func<string, TopicId, bool> exists) => Step(() => _deletions.DeleteOffsetsWithoutTopic(exists));

@@ -5,12 +5,13 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Deletes groups and offsets: for administrators, with their topic, or when they expire.</summary>
+/// <remarks>An offset is in flight while its write is not committed, and pending while its transaction is open.</remarks>
 internal sealed class GroupDeletions(GroupTable table)
 {
     public void DeleteGroups(GroupCall call, DeleteGroupsRequest request)
     {
         DeleteGroupsResponse response = new();
-        int unfinished = 1; // This loop, and the groups that are being deleted.
+        int unfinished = 1; // Counts the running deletions, plus 1 for this loop, so that no reply is sent before the loop ends.
         foreach (string groupId in request.GroupsNames)
         {
             DeleteGroupsResponse.DeletableGroupResult result = new() { GroupId = groupId };
@@ -21,6 +22,8 @@ internal sealed class GroupDeletions(GroupTable table)
             else
             {
                 unfinished++;
+
+                // A share group must first delete its state at the partitions' leaders. Other groups call back at once.
                 group.Membership.Leave(error =>
                 {
                     if (error != KafkaError.None || group.IsDead) Finish(result, error);
@@ -29,7 +32,7 @@ internal sealed class GroupDeletions(GroupTable table)
             }
         }
 
-        Finish(null, KafkaError.None);
+        Finish(result: null, KafkaError.None); // The loop has ended.
 
         void Finish(DeleteGroupsResponse.DeletableGroupResult? result, KafkaError error)
         {
@@ -96,7 +99,7 @@ internal sealed class GroupDeletions(GroupTable table)
         group!.AwaitsSweep |= toDelete.Count > 0;
         if (toDelete.Count == 0) table.Reply(token, response);
         else
-            AppendTombstones(group, toDelete, [], failure =>
+            AppendTombstones(group, toDelete, trailing: [], failure =>
                 table.Reply(token, failure == KafkaError.None ? response : new OffsetDeleteResponse { ErrorCode = (short)failure }));
     }
 
@@ -118,7 +121,7 @@ internal sealed class GroupDeletions(GroupTable table)
 
             toDelete.AddRange(group.Offsets.InFlight.Where(partition => partition.Topic == topic));
             toDelete.AddRange(group.Pending.Of(topic).Where(partition => !toDelete.Contains(partition)));
-            if (toDelete.Count > 0) AppendTombstones(group, toDelete, [], _ => { });
+            if (toDelete.Count > 0) AppendTombstones(group, toDelete, trailing: [], _ => { });
         }
     }
 
@@ -142,7 +145,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 }
             }
 
-            if (toDelete.Count > 0) AppendTombstones(group, toDelete, [], _ => { });
+            if (toDelete.Count > 0) AppendTombstones(group, toDelete, trailing: [], _ => { });
         }
     }
 
@@ -154,18 +157,18 @@ internal sealed class GroupDeletions(GroupTable table)
         {
             if (table.WritesAreFull) return;
             if (group.IsDead) continue;
-            List<TopicPartition> expired = Expired(group);
+            List<TopicPartition> expired = ExpiredOffsetsOf(group);
             bool isUnused = group.Membership is { IsEmpty: true, Expires: true };
-            bool isDone = isUnused && group.WritesInFlight == 0 && group.Pending.Count == 0 && expired.Count == group.Offsets.Count;
-            if (isDone) Delete(group, _ => { });
-            else if (expired.Count > 0) AppendTombstones(group, expired, [], _ => { });
+            bool mayDelete = isUnused && group.WritesInFlight == 0 && group.Pending.Count == 0 && expired.Count == group.Offsets.Count;
+            if (mayDelete) Delete(group, _ => { });
+            else if (expired.Count > 0) AppendTombstones(group, expired, trailing: [], _ => { });
         }
     }
 
-    private List<TopicPartition> Expired(Group group)
+    private List<TopicPartition> ExpiredOffsetsOf(Group group)
     {
         List<TopicPartition> expired = [];
-        long nowMs = Math.Min(table.Now, table.ExpiryLimit());
+        long nowMs = Math.Min(table.Now, table.ExpiryLimit()); // The limit keeps a clock that is ahead from expiring offsets.
         foreach ((string topic, Dictionary<int, CommittedOffset> offsets) in group.Offsets.ByTopic)
         {
             if (group.Membership.IsSubscribedTo(topic)) continue;
@@ -182,11 +185,11 @@ internal sealed class GroupDeletions(GroupTable table)
     }
 
     /// <summary>
-    /// Deletes offsets, in the log first, in writes of limited size. The last write also contains <paramref name="last"/>. When all are
+    /// Deletes offsets, in the log first, in writes of limited size. The last write also contains <paramref name="trailing"/>. When all are
     /// committed or failed, <paramref name="settled"/> runs with the first error, if any.
     /// </summary>
     private void AppendTombstones(
-        Group group, IReadOnlyCollection<TopicPartition> partitions, IEnumerable<CoordinatorRecord> last, Action<KafkaError> settled)
+        Group group, IReadOnlyCollection<TopicPartition> partitions, IEnumerable<CoordinatorRecord> trailing, Action<KafkaError> settled)
     {
         KafkaError firstError = KafkaError.None;
         List<CoordinatorRecord> records = new();
@@ -205,13 +208,13 @@ internal sealed class GroupDeletions(GroupTable table)
             bytes = 0;
         }
 
-        records.AddRange(last);
+        records.AddRange(trailing);
         Flush(isLast: true);
 
         void Flush(bool isLast)
         {
             List<TopicPartition> removedByThisWrite = removed;
-            void Done(KafkaError error)
+            void OnWriteSettled(KafkaError error)
             {
                 if (firstError == KafkaError.None) firstError = error;
                 if (error == KafkaError.None)
@@ -226,8 +229,8 @@ internal sealed class GroupDeletions(GroupTable table)
                 if (isLast) settled(firstError);
             }
 
-            if (records.Count > 0) table.Append(group, records, Done);
-            else table.After(group.LastWrite, Done);
+            if (records.Count > 0) table.Append(group, records, OnWriteSettled);
+            else table.After(group.LastWrite, OnWriteSettled);
         }
     }
 }

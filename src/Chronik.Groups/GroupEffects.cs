@@ -13,8 +13,8 @@ namespace Chronik.Groups;
 public sealed record ShareOrder(long Id, string GroupId, ShareOrderKind Kind, IReadOnlyList<SharePlace> Partitions);
 
 /// <summary>A partition, and where a share group is to begin there.</summary>
-/// <param name="Offset">The first record; -1 if the time decides.</param>
-/// <param name="SinceMs">The first record that is not older; -1 for the end of the log, -2 for its start.</param>
+/// <param name="Offset">The offset of the first record to read; -1 to use <c>SinceMs</c> instead.</param>
+/// <param name="SinceMs">Reading begins at this timestamp; -1 for the end of the log, -2 for its start.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SharePlace(PartitionId Partition, long Offset = -1, long SinceMs = SharePlace.Latest)
 {
@@ -23,7 +23,7 @@ public readonly record struct SharePlace(PartitionId Partition, long Offset = -1
 }
 
 /// <summary>The answer of a partition's leader.</summary>
-/// <param name="Start">Every record before it is finished; -1 if the group does not read the partition.</param>
+/// <param name="Start">The group has finished all records before this offset; -1 if the group does not read the partition.</param>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Open">How many records are not finished yet; -1 if that is not known.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

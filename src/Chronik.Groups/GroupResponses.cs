@@ -66,7 +66,7 @@ public static class GroupResponses
     };
 
     internal static JoinGroupResponse JoinError(string memberId, short version, KafkaError error) =>
-        new() { ErrorCode = (short)error, MemberId = memberId, ProtocolName = version < 7 ? "" : null };
+        new() { ErrorCode = (short)error, MemberId = memberId, ProtocolName = version < 7 ? "" : null }; // Nullable since version 7.
 
     internal static OffsetCommitResponse CommitError(OffsetCommitRequest request, KafkaError error)
     {
@@ -110,6 +110,8 @@ public static class GroupResponses
     private static OffsetFetchResponse FetchError(OffsetFetchRequest request, short version, KafkaError error)
     {
         OffsetFetchResponse response = new();
+
+        // Since version 8, a request names several groups, and each group has its own error.
         if (version >= 8)
         {
             foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in request.Groups)

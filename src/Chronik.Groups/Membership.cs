@@ -9,9 +9,8 @@ namespace Chronik.Groups;
 /// here.
 /// </summary>
 /// <remarks>
-/// Each type has a folder with a subclass, and with the classes that serve its requests. The folder Mixed is for consumer groups with
-/// classic members. <see cref="GroupCoordinator"/> passes them their
-/// requests and timers, and <see cref="GroupLog"/> their records.
+/// Each type of group has a folder with a subclass, and with the classes that serve its requests. The folder Mixed is for consumer groups
+/// with classic members. <c>GroupCoordinator</c> routes requests and timers to these classes; <c>GroupLog</c> loads the records.
 /// </remarks>
 internal abstract class Membership(Group group, GroupTable table)
 {
@@ -42,7 +41,10 @@ internal abstract class Membership(Group group, GroupTable table)
 
     protected GroupTable Table { get; } = table;
 
-    /// <summary>True if the group may be deleted once it has no members and no offsets. Used memory means that a join is pending.</summary>
+    /// <summary>
+    /// True if the group may be deleted once it has no members and no offsets. A group without members that still uses memory waits for a
+    /// member to join, and must stay.
+    /// </summary>
     public virtual bool Expires => Bytes == 0;
 
     /// <summary>True when members read the topic, so that its offsets must stay.</summary>
@@ -78,6 +80,7 @@ internal abstract class Membership(Group group, GroupTable table)
     /// <summary>Cancels all timers and gives back the memory: the group is deleted or changes its type, or the coordinator ends.</summary>
     public virtual void Unload() => Charge(-Bytes);
 
+    /// <summary>Counts memory for this group and for the node. A negative number gives memory back.</summary>
     protected void Charge(long bytes)
     {
         Bytes += bytes;

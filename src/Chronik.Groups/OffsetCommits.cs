@@ -83,7 +83,9 @@ internal sealed class OffsetCommits(GroupTable table)
             {
                 group.Offsets.RemoveInFlight(partition);
                 if (error != KafkaError.None) continue;
-                group.Pending.Remove(partition); // This offset is later in the log, so it wins even if the transaction commits later.
+
+                // Drops the partition's offsets in open transactions. This offset is later in the log, so it wins even if they commit.
+                group.Pending.Remove(partition);
                 if (group.Offsets.Put(partition, offset)) table.OffsetCount++;
             }
 
@@ -93,6 +95,10 @@ internal sealed class OffsetCommits(GroupTable table)
         });
     }
 
+    /// <summary>
+    /// Checks one offset against the limits. <c>commitsBefore</c> is the number of accepted offsets that the table does not count yet. A
+    /// partition that has an offset already needs no further room.
+    /// </summary>
     public KafkaError CheckCommit(Group group, TopicPartition partition, string metadata, int commitsBefore, ref string? refusal)
     {
         if (metadata.Length > table.Limits.OffsetMetadataMax)

@@ -3,20 +3,26 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>OffsetFetch: a request for stable offsets waits for pending writes, and gets an error for open transactions.</summary>
+/// <summary>
+/// Serves OffsetFetch. A request for stable offsets waits for the group's writes in flight. It gets an error for each partition with a
+/// pending offset, that is, one in an open transaction.
+/// </summary>
 internal sealed class OffsetFetches(GroupTable table)
 {
+    private const short ManyGroupsSince = 8;
+    private const long NoWrite = 0; // Writes are numbered from 1.
+
     public void FetchOffsets(GroupCall call, OffsetFetchRequest request)
     {
         // Stable offsets include those that are on their way to the log (KIP-447).
-        long lastWrite = request.RequireStable ? LastWriteOf(request, call.Version) : 0;
-        table.After(lastWrite, _ => table.Reply(call.Token, call.Version < 8 ? FetchOne(request) : FetchMany(request)));
+        long lastWrite = request.RequireStable ? LastWriteOf(request, call.Version) : NoWrite;
+        table.After(lastWrite, _ => table.Reply(call.Token, call.Version < ManyGroupsSince ? FetchOne(request) : FetchMany(request)));
     }
 
     private long LastWriteOf(OffsetFetchRequest request, short version)
     {
-        long last = 0;
-        IEnumerable<string> groupIds = version < 8 ? [request.GroupId] : request.Groups.Select(group => group.GroupId);
+        long last = NoWrite;
+        IEnumerable<string> groupIds = version < ManyGroupsSince ? [request.GroupId] : request.Groups.Select(group => group.GroupId);
         foreach (string groupId in groupIds)
         {
             if (!table.TryFind(groupId, out Group? group) || group.WritesInFlight == 0) continue;
@@ -122,8 +128,8 @@ internal sealed class OffsetFetches(GroupTable table)
     private static CommittedOffset? Read(GroupOffsets? offsets, string topic, Guid topicId, int partition)
     {
         if (offsets is null || !offsets.TryGet(new TopicPartition(topic, partition), out CommittedOffset offset)) return null;
-        bool isOther = topicId != Guid.Empty && offset.TopicId != TopicId.None && offset.TopicId.Value != topicId;
-        return isOther ? null : offset;
+        bool isOfOtherTopic = topicId != Guid.Empty && offset.TopicId != TopicId.None && offset.TopicId.Value != topicId;
+        return isOfOtherTopic ? null : offset;
     }
 
     private PendingOffsets? PendingOf(string groupId) => table.TryFind(groupId, out Group? group) ? group.Pending : null;

@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>
-/// A group's offsets in open transactions. For each partition and producer, the latest counts. A later commit without a transaction removes
-/// it: the order in the log decides, not the order in which transactions end.
+/// A group's offsets in open transactions: the latest offset for each partition and producer. A later commit without a transaction removes
+/// the partition's offsets here, because the order in the log decides, not the order in which transactions end.
 /// </summary>
 internal sealed class PendingOffsets
 {
@@ -31,7 +31,7 @@ internal sealed class PendingOffsets
     {
         if (!_byProducer.TryGetValue(producerId, out PendingTransaction? transaction) || transaction.Epoch != epoch)
         {
-            Take(producerId);
+            Take(producerId); // Drops the offsets of the producer's other epoch, if there are any.
             transaction = new PendingTransaction(epoch);
             _byProducer.Add(producerId, transaction);
         }

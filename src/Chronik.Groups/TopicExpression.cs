@@ -8,6 +8,11 @@ namespace Chronik.Groups;
 /// Expressions that subscribe to topics. Clients write them for RE2, the engine of Kafka's brokers; this class translates them for .NET.
 /// Like RE2's, the engine takes a time that is linear in the length of a name, but compiling can take seconds.
 /// </summary>
+/// <remarks>
+/// Each Translate method appends the translation of one element to <c>_result</c>, and returns how many characters of the source it has
+/// consumed. The source is split into alternatives at each | outside of parentheses. A part is one compiled <c>Regex</c> for some
+/// alternatives. Here, group and class mean a regular expression's (...) and [...].
+/// </remarks>
 internal sealed partial class TopicExpression
 {
     private const int BytesMax = short.MaxValue; // The key of a record holds the expression.
@@ -39,9 +44,9 @@ internal sealed partial class TopicExpression
     private readonly HashSet<string> _groupNames = [];
     private readonly List<string> _alternatives = []; // The translated parts between the bars that are in no group.
     private int _depth; // Of groups.
-    private bool _ignoresCase; // Outside of groups. No other flag matters for the names of topics.
+    private bool _ignoresCase; // Set by (?i) outside of groups, and carried into later alternatives. No other flag matters for names.
 
-    /// <summary>Returns expressions of which one matches each whole name that the text matches; or null, and the reason.</summary>
+    /// <summary>Compiles the text. A name matches if any returned part matches. Returns null and the reason for an invalid text.</summary>
     public static IReadOnlyList<Regex>? Parse(string text, out string? refusal)
     {
         refusal = WhyTooLong(text);
@@ -85,12 +90,15 @@ internal sealed partial class TopicExpression
     [GeneratedRegex(@"\G\\(x((?<hex>[0-9A-Fa-f]{2})|\{(?<hex>[0-9A-Fa-f]{1,4})\})|(?<octal>0[0-7]{0,2}|[1-7][0-7]{1,2}))")]
     private static partial Regex NumberedCharacter { get; }
 
-    /// <summary>The time to compile grows steeply with the number of different characters, so those beyond ASCII become one.</summary>
+    /// <summary>
+    /// A character as a Unicode escape. All characters beyond ASCII get the same escape, because the time to compile grows steeply with the
+    /// number of different characters.
+    /// </summary>
     private static string Character(int code) => string.Create(CultureInfo.InvariantCulture, $@"\u{Math.Min(code, NotAscii):X4}");
 
     /// <summary>
-    /// The engine takes about 2,000 characters. librdkafka joins all patterns of a subscription to one expression, which can have more. So
-    /// alternatives that are too large together are divided.
+    /// Adds the compiled alternatives to the parts. .NET's engine accepts only about 2,000 characters, but librdkafka joins all patterns of
+    /// a subscription into one expression. So a list that is too large is halved until each part fits.
     /// </summary>
     private static void Compile(string[] alternatives, List<Regex> parts)
     {
@@ -185,6 +193,8 @@ internal sealed partial class TopicExpression
         string flags = start.Groups["flags"].Value;
         bool opensGroup = !flags.EndsWith(')'); // (?i) only sets flags.
         int caseFlag = flags.LastIndexOf('i');
+
+        // A flag after a minus is switched off, as in (?-i).
         if (opensGroup) _depth++;
         else if (_depth == 0 && caseFlag >= 0) _ignoresCase = !flags.AsSpan(0, caseFlag).Contains('-');
 
@@ -225,6 +235,8 @@ internal sealed partial class TopicExpression
     {
         if (text.AsSpan(at) is ['\\', 'd' or 'D' or 's' or 'S' or 'w' or 'W', ..]) return (text.Substring(at, 2), 2);
         if (UnicodeClass.Match(text, at) is not { Success: true } unicode) return null;
+
+        // Both \P and ^ negate the class, so together they cancel out.
         bool isNegated = unicode.Groups["not"].Success != (text[at + 1] == 'P');
         string name = unicode.Groups["name"].Value;
         string characters = name switch
@@ -238,7 +250,7 @@ internal sealed partial class TopicExpression
 
     private static string CharactersOf(Func<char, bool> has, bool isNegated)
     {
-        // The last character keeps the class from being empty.
+        // NotAscii is appended because .NET refuses an empty class. It matches no topic name.
         return string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNegated).Append(NotAscii).Select(Character));
     }
 

@@ -10,7 +10,7 @@ namespace Chronik.Groups;
 /// </summary>
 internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offsetCommits)
 {
-    private readonly Dictionary<long, HashSet<string>> _open = []; // By producer: the groups with offsets in its transaction.
+    private readonly Dictionary<long, HashSet<string>> _groupsByProducer = []; // By producer: the groups with offsets in its transaction.
 
     public void CommitOffsets(GroupCall call, TxnOffsetCommitRequest request)
     {
@@ -51,8 +51,8 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
                 answered.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)error });
                 if (error != KafkaError.None) continue;
                 CommittedOffset offset = new(
-                    new KafkaOffset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), metadata, table.Now, -1,
-                    TopicId.None);
+                    new KafkaOffset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), metadata, table.Now,
+                    ExpiresAtMs: -1, TopicId.None);
                 commits.Add((at, offset));
                 records.Add(GroupRecords.Offset(group.Id, at, offset));
             }
@@ -80,10 +80,10 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     private void AddPendingOffset(Group group, CoordinatorTransaction transaction, TopicPartition partition, CommittedOffset offset)
     {
         group.Pending.Put(transaction.ProducerId, transaction.ProducerEpoch, partition, offset);
-        if (!_open.TryGetValue(transaction.ProducerId, out HashSet<string>? groups))
+        if (!_groupsByProducer.TryGetValue(transaction.ProducerId, out HashSet<string>? groups))
         {
             groups = [];
-            _open.Add(transaction.ProducerId, groups);
+            _groupsByProducer.Add(transaction.ProducerId, groups);
         }
 
         groups.Add(group.Id);
@@ -104,7 +104,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     /// <summary>Call when a marker is committed: the producer's offsets take effect, or are dropped.</summary>
     public void EndTransaction(long producerId, bool isCommit)
     {
-        if (!_open.Remove(producerId, out HashSet<string>? groups)) return;
+        if (!_groupsByProducer.Remove(producerId, out HashSet<string>? groups)) return;
         foreach (string groupId in groups)
         {
             if (!table.TryFind(groupId, out Group? group) || group.Pending.Take(producerId) is not { } transaction) continue;

@@ -10,7 +10,9 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
     public ImmutableDictionary<string, string> StaticMembers { get; init; } =
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
 
-    /// <summary>The topics that match the members' expressions. An expression that is missing has not been searched for.</summary>
+    /// <summary>
+    /// The topics that match each regular expression of the members. A new expression has no entry until its search ends.
+    /// </summary>
     public ImmutableSortedDictionary<string, ResolvedTopics> Expressions { get; init; } =
         ImmutableSortedDictionary.Create<string, ResolvedTopics>(StringComparer.Ordinal);
 
@@ -41,7 +43,10 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
         return Members.GetValueOrDefault(memberId)?.Classic is null ? KafkaError.UnknownMemberId : KafkaError.None;
     }
 
-    /// <summary>In the log of an older version, a member's instance id may change. The former one is free then.</summary>
+    /// <summary>
+    /// Adds or replaces a member, and updates <c>StaticMembers</c>. In a log that an older version wrote, a member's instance id may
+    /// change. Its old instance id then becomes free.
+    /// </summary>
     public override ConsumerGroup With(ConsumerMember member)
     {
         if (Members.GetValueOrDefault(member.Id)?.InstanceId == member.InstanceId) return base.With(member);
@@ -61,7 +66,7 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
     }
 }
 
-/// <summary>The topics that an expression matched.</summary>
+/// <summary>The topics that a regular expression matched, and the time at which the group got this result.</summary>
 internal sealed record ResolvedTopics(NameList Topics, long AtMs);
 
 /// <summary>A member of a <see cref="ConsumerGroup"/>.</summary>
@@ -71,6 +76,7 @@ internal sealed record ConsumerMember : ImageMember
     public const int StaticLeaveEpoch = -2;
 
     private const int Overhead = 768;
+    private const long BytesPerPartition = 24;
 
     /// <summary>The group.instance.id of a static member, or null.</summary>
     public string? InstanceId { get; init; }
@@ -105,7 +111,8 @@ internal sealed record ConsumerMember : ImageMember
 
     public override bool IsReconciled => Revoked.Count == 0 && Assigned.HasSamePartitions(Target);
 
+    /// <summary>Approximate memory. The instance id counts twice, because the group also has it as a key.</summary>
     public override long Bytes => Overhead + Topics.Bytes + (Classic?.Bytes ?? 0)
         + (sizeof(char) * (IdsLength + (2L * (InstanceId?.Length ?? 0)) + (Expression?.Length ?? 0)))
-        + (24L * (Assigned.Count + Revoked.Count + Target.Count));
+        + (BytesPerPartition * (Assigned.Count + Revoked.Count + Target.Count));
 }

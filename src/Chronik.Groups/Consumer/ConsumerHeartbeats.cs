@@ -4,13 +4,17 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>ConsumerGroupHeartbeat: checks a request, and passes it to its group.</summary>
+/// <remarks>
+/// Member epoch 0 means that the member joins. A heartbeat with a new regular expression waits for an <c>ExpressionCheck</c>, which
+/// compiles the expression on another thread.
+/// </remarks>
 internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Func<Guid> newId)
     : ImageHeartbeats<ConsumerGroupHeartbeatRequest>(table)
 {
     /// <summary>Since this version, clients make their own member ids.</summary>
     private const short OwnIdSince = 1;
 
-    private const int QuotedMax = 200; // The message must fit into a response.
+    private const int QuotedLengthMax = 200; // The message must fit into a response.
 
     /// <summary>Heartbeats that wait while the regular expression of the first one is compiled on another thread.</summary>
     private readonly List<(GroupCall Call, ConsumerGroupHeartbeatRequest Request)> _waiting = [];
@@ -35,12 +39,15 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
             return;
         }
 
-        if (MustWait(request)) AwaitCheck(call, request);
+        if (MustWait(request)) QueueUntilChecked(call, request);
         else if (ValidateExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
         else PassToGroup(call, request);
     }
 
-    /// <summary>A classic group takes only a joining member, and only when the coordinator knows all topics of the group.</summary>
+    /// <summary>
+    /// A heartbeat for a classic group upgrades it to a consumer group. Only a joining member may cause that, and only when the coordinator
+    /// knows all topics of the group.
+    /// </summary>
     private void PassToGroup(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
@@ -52,6 +59,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
+    /// <summary>Takes the result of a check, and handles all waiting heartbeats again. One of them may start the next check.</summary>
     public void Checked(ExpressionCheck check)
     {
         _lastCheck = check;
@@ -88,7 +96,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     }
 
     /// <summary>One check runs at a time, so that clients cannot occupy the thread pool.</summary>
-    private void AwaitCheck(GroupCall call, ConsumerGroupHeartbeatRequest request)
+    private void QueueUntilChecked(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (_waiting.Count == 0) Table.Effects.Checks.Add(new ExpressionCheck(request.SubscribedTopicRegex!));
         _waiting.Add((call, request));
@@ -100,9 +108,10 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         string? wrong = text == _lastCheck?.Expression ? _lastCheck.Refusal : TopicExpression.WhyTooLong(text);
         return wrong is null ? null : $"The expression {Cut(text)} is not valid: {Cut(wrong)}";
 
-        static string Cut(string quoted) => quoted.Length > QuotedMax ? $"{quoted[..QuotedMax]}..." : quoted;
+        static string Cut(string quoted) => quoted.Length > QuotedLengthMax ? $"{quoted[..QuotedLengthMax]}..." : quoted;
     }
 
+    /// <summary>Turns a classic group into a consumer group. Returns null if that fails, or if the group has a third type.</summary>
     protected override IImageMembership? MembershipOf(Group group, ConsumerGroupHeartbeatRequest request, ref string? refusal) =>
         group.Membership switch
         {

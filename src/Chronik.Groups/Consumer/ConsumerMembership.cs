@@ -13,8 +13,8 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private const long SearchAgainAfterMs = 600_000;
     private const long SearchPauseMs = 10_000;
 
-    private HashSet<string>? _topics; // The topics that members read; null until they are asked for.
-    private NameList _expressions = NameList.Empty; // Of all members.
+    private HashSet<string>? _subscribedTopics; // The topics that members read; null until they are asked for.
+    private NameList _expressions = NameList.Empty; // The regular expressions of all members.
     private TopicSearch? _lastSearch;
     private long _searchedAtMs;
     private bool _isDowngradeDue;
@@ -23,12 +23,13 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     public override bool IsSubscribedTo(string topic)
     {
-        _topics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)];
-        return _topics.Contains(topic);
+        _subscribedTopics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)];
+        return _subscribedTopics.Contains(topic);
     }
 
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version)
     {
+        // A negative epoch comes from a client that is no member, such as an administrator.
         if (request.GenerationIdOrMemberEpoch < 0 && Image.Members.IsEmpty) return KafkaError.None;
         if (!Image.Members.TryGetValue(request.MemberId, out ConsumerMember? member)) return KafkaError.UnknownMemberId;
         bool isClassic = member.Classic is not null;
@@ -52,7 +53,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     /// result was lost; and from time to time, because ACLs may have changed.
     /// </summary>
     /// <param name="origin">The member that sent a heartbeat. The group gets the topics that this member may see.</param>
-    private void SearchTopics(in RequestOrigin origin)
+    private void SearchTopicsIfDue(in RequestOrigin origin)
     {
         if (_expressions.Count == 0) return;
         bool hasNewExpression = _lastSearch is null || _expressions.Any(expression => !_lastSearch.Expressions.Contains(expression));
@@ -77,26 +78,30 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     protected override void OnImageChanged(ConsumerGroup before)
     {
-        _topics = null;
+        _subscribedTopics = null;
         _isDowngradeDue = Downgrade.IsDue(Image);
         _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
         base.OnImageChanged(before);
     }
 
-    protected override void Answering(GroupInput input)
+    protected override void OnAnswering(GroupInput input)
     {
-        base.Answering(input);
-        if (Image.Members.GetValueOrDefault(input.MemberId) is { Classic: null }) SearchTopics(input.Call!.Origin);
+        base.OnAnswering(input);
+        if (Image.Members.GetValueOrDefault(input.MemberId) is { Classic: null }) SearchTopicsIfDue(input.Call!.Origin);
     }
 
-    protected override void Settled()
+    /// <summary>
+    /// Makes the group classic again when only classic members are left. An earlier change of the group's type must be in the log first:
+    /// until then, <c>Outdated</c> holds the tombstones of the old type.
+    /// </summary>
+    protected override void OnSettled()
     {
         if (_isDowngradeDue && Outdated.Count == 0 && Config.Migration.HasFlag(GroupMigration.Downgrade)) Downgrade.Run(this, Table);
     }
 
     /// <summary>
-    /// A commit passes with the member's epoch, or with an older one if the member has had the partition since then: a rebalance must not
-    /// refuse the offsets of what a member keeps.
+    /// Accepts a commit with the member's epoch. Also accepts an older epoch if the member has owned each partition since that epoch, so
+    /// that a rebalance does not fail the commits for partitions that the member keeps.
     /// </summary>
     private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<TopicPartition> partitions)
     {

@@ -5,6 +5,10 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Writes and reads the log records of consumer groups. Each regular expression has a record with its matching topics.</summary>
+/// <remarks>
+/// The constants are Kafka's record types. A group has one record for its epoch (<c>GroupType</c>) and one for its assignment epoch. Each
+/// member has three: its metadata (<c>MemberType</c>), its target assignment, and its current assignment.
+/// </remarks>
 internal sealed class ConsumerRecords()
     : ImageRecords<ConsumerGroup, ConsumerMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, ExpressionType))
 {
@@ -22,7 +26,7 @@ internal sealed class ConsumerRecords()
     {
         Stable = 0,
         MustRevoke = 1,
-        Waits = 2,
+        WaitsForPartitions = 2,
     }
 
     public override ConsumerGroup? Apply(ConsumerGroup group, GroupRecordKey key, ReadOnlyMemory<byte>? value) =>
@@ -77,7 +81,7 @@ internal sealed class ConsumerRecords()
 
     protected override bool Differs(short type, ConsumerMember known, ConsumerMember member) => type switch
     {
-        MemberType => WithoutPartitions(known) != WithoutPartitions(member),
+        MemberType => MetadataOnly(known) != MetadataOnly(member),
         TargetType => !known.Target.HasSamePartitions(member.Target),
         _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
             || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked),
@@ -97,7 +101,7 @@ internal sealed class ConsumerRecords()
         _ => ReadCurrent(member, bytes),
     };
 
-    private static ConsumerMember WithoutPartitions(ConsumerMember member) => member with
+    private static ConsumerMember MetadataOnly(ConsumerMember member) => member with
     {
         Epoch = 0,
         PreviousEpoch = 0,
@@ -168,7 +172,7 @@ internal sealed class ConsumerRecords()
     private static MemberState StateOf(ConsumerMember member)
     {
         if (member.Revoked.Count > 0) return MemberState.MustRevoke;
-        return member.IsReconciled ? MemberState.Stable : MemberState.Waits;
+        return member.IsReconciled ? MemberState.Stable : MemberState.WaitsForPartitions;
     }
 
     private static ConsumerMember ReadCurrent(ConsumerMember member, ReadOnlyMemory<byte> value)
@@ -193,7 +197,7 @@ internal sealed class ConsumerRecords()
         }),
     ];
 
-    /// <summary>Older records do not have the epoch of each partition: then the member's own counts.</summary>
+    /// <summary>Older records do not say at which epoch each partition was assigned. The member's epoch is used instead.</summary>
     private static PartitionSet Read(List<ConsumerGroupCurrentMemberAssignmentValue.TopicPartitions> topics, int memberEpoch) =>
         PartitionSet.From(topics.SelectMany(topic => topic.Partitions.Select((partition, i) => new GrantedPartition(
             new PartitionId(new TopicId(topic.TopicId), partition), topic.AssignmentEpochs?[i] ?? memberEpoch))));

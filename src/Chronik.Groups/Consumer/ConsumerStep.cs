@@ -4,12 +4,16 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Computes a consumer group's next image and its responses from a batch of requests, timers and topic searches.</summary>
-/// <remarks>In a heartbeat, epoch 0 joins, and a negative epoch leaves. A classic member's JoinGroup counts as a heartbeat.</remarks>
+/// <remarks>
+/// In a heartbeat, epoch 0 joins, and a negative epoch leaves. A classic member's JoinGroup counts as a heartbeat, and has
+/// <c>input.Join</c> set. A static member is away when it has left but keeps its partitions for a successor with the same instance id. A
+/// planted fault is a bug that a test switches on.
+/// </remarks>
 internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ConsumerGroup, ConsumerMember>(before, table, timings)
 {
-    private HashSet<PartitionId>? _owned; // Of all members.
-    private ClassicSubgroup? _classic;
+    private HashSet<PartitionId>? _owned; // The partitions that any member owns. Computed when first needed.
+    private ClassicSubgroup? _classicSubgroup;
 
     protected override GroupAnswer? Admit(GroupInput input)
     {
@@ -19,6 +23,9 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         return null;
     }
 
+    /// <summary>
+    /// Applies a heartbeat to the image. Returns an answer for a refusal or a leave; null if <c>Answer</c> responds later.
+    /// </summary>
     private GroupAnswer? Admit(GroupInput input, ConsumerGroupHeartbeatRequest heartbeat)
     {
         if (input.Join is { } join && !ClassicSubgroup.Accepts(Image, join))
@@ -31,19 +38,20 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
             string? holder = Image.StaticMembers.GetValueOrDefault(instanceId);
             if (holder is not null && holder != heartbeat.MemberId)
             {
-                ConsumerMember former = Image.Members[holder];
+                ConsumerMember predecessor = Image.Members[holder];
                 if (heartbeat.MemberEpoch != 0)
                     return Refuse(input, KafkaError.FencedInstanceId, $"Instance {instanceId} is member {holder}.");
 
                 // Static members of the classic protocol do not say that they leave.
-                bool isClassicInvolved = former.Classic is not null || input.Join is not null;
-                if (!former.IsAway && !isClassicInvolved)
+                bool isClassicInvolved = predecessor.Classic is not null || input.Join is not null;
+                if (!predecessor.IsAway && !isClassicInvolved)
                     return Refuse(input, KafkaError.UnreleasedInstanceId, $"Instance {instanceId} is still member {holder}.");
                 Image = Image.Without(holder);
-                member = former with { Id = heartbeat.MemberId, Epoch = 0 };
+                member = predecessor with { Id = heartbeat.MemberId, Epoch = 0 };
             }
             else if (holder is null)
             {
+                // No member has this instance id, so the sender counts as unknown, whatever its member id.
                 member = null;
             }
         }
@@ -57,7 +65,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
         if (member is null)
         {
-            // Only a classic member can join with partitions. The group has removed it, and others may read these partitions.
+            // Only a classic member can join while it owns partitions. This one is unknown, so the group has removed it, and other members
+            // may read its partitions by now.
             if (heartbeat.TopicPartitions is { Count: > 0 })
                 return Refuse(input, KafkaError.UnknownMemberId, $"Member {heartbeat.MemberId} has lost its partitions.");
             if (RefuseIfFull(input) is { } full) return full;
@@ -75,8 +84,9 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     }
 
     /// <summary>
-    /// A client that missed a response still uses the previous epoch. It need not name its partitions: the epoch rose only after it had
-    /// given back the revoked ones. A late heartbeat of an away member is refused, because it would block the member's successor.
+    /// Also accepts the previous epoch, which a client uses after a lost response. That client need not list its partitions, because the
+    /// epoch rose only after the client had given back the revoked ones. A late heartbeat of an away member is refused: it would bring the
+    /// member back, and so block the successor.
     /// </summary>
     private static bool HasValidEpoch(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
     {
@@ -122,8 +132,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         foreach ((string memberId, string? instanceId) in GroupSessions.Leaving(request, version))
         {
             // An administrator removes a static member by its instance id.
-            bool isNamed = memberId.Length > 0 || instanceId is null;
-            string leaving = isNamed ? memberId : Image.StaticMembers.GetValueOrDefault(instanceId!, "");
+            bool usesMemberId = memberId.Length > 0 || instanceId is null;
+            string leaving = usesMemberId ? memberId : Image.StaticMembers.GetValueOrDefault(instanceId!, "");
             KafkaError error = Image.ValidateClassic(leaving, instanceId);
             if (error == KafkaError.None) Remove(leaving);
             GroupSessions.Report(response, version, memberId, instanceId, error);
@@ -151,7 +161,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
     private bool IsUsed(string expression) => Image.Members.Values.Any(member => member.Expression == expression);
 
-    protected override void CompareTopics()
+    protected override void UpdateGroupEpoch()
     {
         if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
         if (MustRebalance && !Image.Expressions.IsEmpty)
@@ -162,7 +172,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
         Image = Image with { ComparedWith = Topics };
         NameList subscribed = NameList.From(Image.Members.Values.SelectMany(Image.TopicsOf));
-        RaiseEpoch(TopicsHash.Of(ExistingTopics(subscribed)));
+        RaiseEpochIfChanged(TopicsHash.Of(ExistingTopics(subscribed)));
     }
 
     protected override void Assign()
@@ -195,8 +205,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (!Image.IsAtTarget(member))
             member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat), input.Join is null ? heartbeat.MemberEpoch : null);
         if (input.Join is null) return new GroupAnswer(HeartbeatResponseOf(member, heartbeat));
-        _classic ??= new ClassicSubgroup(Image);
-        return new GroupAnswer(_classic.JoinResponseOf(member, input.Call!.Version));
+        _classicSubgroup ??= new ClassicSubgroup(Image);
+        return new GroupAnswer(_classicSubgroup.JoinResponseOf(member, input.Call!.Version));
     }
 
     /// <summary>Answers the heartbeat of a classic member. Such a member must join again to give partitions back, or to get some.</summary>
@@ -214,9 +224,10 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         return Reconciliation.IsDue(member, Image.AssignmentEpoch, _owned) ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 
+    /// <summary>Moves a member one step towards its target assignment, and stores the member in the image.</summary>
     /// <param name="member">The member.</param>
     /// <param name="reported">What the client says that it owns; null when it did not say.</param>
-    /// <param name="usedEpoch">Null for a classic member.</param>
+    /// <param name="usedEpoch">The epoch in the heartbeat; null for a classic member.</param>
     private ConsumerMember Reconcile(ConsumerMember member, PartitionSet? reported, int? usedEpoch)
     {
         if (Limits.PlantedFault == GroupFault.TrustSilence) reported ??= PartitionSet.Empty;
@@ -227,8 +238,9 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     }
 
     /// <summary>
-    /// Names the assignment when it has changed or the client has sent everything, and then until the client acknowledges it. librdkafka
-    /// drops a response that takes longer than the heartbeat interval, and does not ask for the assignment again.
+    /// Builds the response, and stores in the image whether the client has acknowledged its assignment. The response includes the
+    /// assignment after a change or a full request, and until the client acknowledges it. The repetition is for librdkafka, which drops a
+    /// response that takes longer than the heartbeat interval, and does not ask again.
     /// </summary>
     private ConsumerGroupHeartbeatResponse HeartbeatResponseOf(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
     {

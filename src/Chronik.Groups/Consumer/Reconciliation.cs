@@ -3,8 +3,8 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Leads a member to its target. The member first gives back what is not in the target. Then it gets the target's epoch, and those
-/// partitions that no other member owns; the others follow later.
+/// Leads a member to its target assignment. The member first gives back the partitions outside the target. Then it gets the target's epoch
+/// and the target's free partitions. It gets the remaining partitions when their owners have given them back.
 /// </summary>
 internal static class Reconciliation
 {
@@ -16,7 +16,7 @@ internal static class Reconciliation
     /// <param name="member">The member.</param>
     /// <param name="epoch">The epoch of the targets.</param>
     /// <param name="reported">What the client says that it owns; null when it did not say, and so owns what it had.</param>
-    /// <param name="owned">The partitions that members own. Is updated.</param>
+    /// <param name="owned">The partitions that any member owns. This method adds and removes partitions.</param>
     public static ConsumerMember Advance(ConsumerMember member, int epoch, PartitionSet? reported, HashSet<PartitionId> owned)
     {
         if (member.Revoked.Count > 0)
@@ -28,18 +28,18 @@ internal static class Reconciliation
 
         if (member.Epoch == epoch && member.Assigned.HasSamePartitions(member.Target)) return member;
         PartitionSet kept = member.Assigned.Intersect(member.Target);
-        PartitionSet lost = member.Assigned.Except(member.Target);
-        if (lost.Count > 0)
+        PartitionSet toRevoke = member.Assigned.Except(member.Target);
+        if (toRevoke.Count > 0)
         {
-            if (reported is null || reported.Overlaps(lost))
-                return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = lost };
-            Release(lost);
+            if (reported is null || reported.Overlaps(toRevoke))
+                return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = toRevoke };
+            Release(toRevoke);
         }
 
         PartitionSet free = PartitionSet.From(
             member.Target.Except(kept).Select(partition => partition.Id).Where(partition => !owned.Contains(partition)), epoch);
         foreach (GrantedPartition partition in free) owned.Add(partition.Id);
-        if (member.Epoch == epoch && free.Count == 0 && lost.Count == 0) return member;
+        if (member.Epoch == epoch && free.Count == 0 && toRevoke.Count == 0) return member;
         return member with { PreviousEpoch = member.Epoch, Epoch = epoch, Assigned = kept.Union(free) };
 
         void Release(PartitionSet partitions)

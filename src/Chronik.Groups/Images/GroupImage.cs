@@ -5,7 +5,8 @@ namespace Chronik.Groups;
 
 /// <summary>
 /// The state of a consumer, share or streams group, as the log has it. The group epoch rises when members or topics change. The assignment
-/// epoch follows when the work is assigned again, and each member's epoch when the member has its target.
+/// epoch catches up when new target assignments are computed. A member's epoch catches up when the member has given back the work outside
+/// its target.
 /// </summary>
 internal abstract record GroupImage<TImage, TMember>
     where TImage : GroupImage<TImage, TMember>, new()
@@ -63,7 +64,7 @@ internal abstract record ImageMember
 
     public int Epoch { get; init; }
 
-    /// <summary>The epoch that the member used when it last changed. The member uses it again when it has missed the response.</summary>
+    /// <summary>The member's epoch before its last change. A client that has missed the response still sends this epoch.</summary>
     public int PreviousEpoch { get; init; }
 
     /// <summary>The partitions or tasks that the member has to give back; null for none.</summary>
@@ -75,6 +76,6 @@ internal abstract record ImageMember
     /// <summary>Approximate memory.</summary>
     public abstract long Bytes { get; }
 
-    /// <summary>The characters of the ids. The group also has <see cref="Id"/> as a key.</summary>
+    /// <summary>The number of characters in the ids. <c>Id</c> counts twice, because the group also has it as a key.</summary>
     protected long IdsLength => (2L * Id.Length) + (RackId?.Length ?? 0) + ClientId.Length + ClientHost.Length;
 }

@@ -9,7 +9,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
 {
     protected GroupTable Table => table;
 
-    /// <summary>Names an id that is empty; null if there is none.</summary>
+    /// <summary>Returns an error message if one of the ids is empty; otherwise null.</summary>
     protected static string? ValidateIds(string groupId, string memberId, string? rackId)
     {
         if (string.IsNullOrWhiteSpace(groupId)) return "GroupId must not be empty.";
@@ -57,6 +57,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
 
     private void Take(GroupCall call, TRequest request, Group group)
     {
+        // Memory.Refuse only checks the memory limits: it returns an error, and sends no answer.
         KafkaError error = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
         if (error != KafkaError.None) Refuse(call, request, error, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));

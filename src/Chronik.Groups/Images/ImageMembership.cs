@@ -10,7 +10,7 @@ internal interface IImageMembership
     /// <summary>Continues with a loaded group: starts all timers.</summary>
     void Resume();
 
-    /// <summary>Takes a timer, or a request while the topics are known.</summary>
+    /// <summary>Takes a request, an expired timer or a result. Pass requests only once the cluster's topics are known.</summary>
     void Take(GroupInput input);
 }
 
@@ -18,7 +18,10 @@ internal interface IImageMembership
 /// A membership with an immutable image as its state. At most one write is on its way. Meanwhile, inputs that change nothing are answered
 /// from the committed image. The others wait, and are then decided together: a thousand members that join at once cost a few writes.
 /// </summary>
-/// <remarks>When a write fails, the next image is dropped, and nothing has happened.</remarks>
+/// <remarks>
+/// A step computes the next image and the answers from a batch of inputs. When the write of that image fails, the image is dropped. After a
+/// change of the group's type, <c>Outdated</c> holds tombstones for the old type's records, until a write has committed them.
+/// </remarks>
 internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable table, ImageRecords<TImage, TMember> records)
     : Membership(group, table), IImageMembership
     where TImage : GroupImage<TImage, TMember>, new()
@@ -26,9 +29,9 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 {
     protected const int RetryMs = 1_000;
 
-    private const int ConfigAgeMs = 1_000;
+    private const int ConfigMaxAgeMs = 1_000;
 
-    private readonly HashSet<string> _unanswered = []; // Members with a request in the write, or waiting for the next one.
+    private readonly HashSet<string> _unansweredMembers = []; // Members with a request in the write, or waiting for the next one.
     private List<GroupInput> _waiting = [];
     private bool _isWriting;
     private GroupConfig? _config;
@@ -52,7 +55,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     {
         get
         {
-            if (_config is not null && Table.Now < _configReadAtMs + ConfigAgeMs) return _config;
+            if (_config is not null && Table.Now < _configReadAtMs + ConfigMaxAgeMs) return _config;
             _configReadAtMs = Table.Now;
             _config = Table.ConfigOf(Id);
             return _config;
@@ -93,7 +96,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     public virtual void Take(GroupInput input)
     {
         RestartSession(input.MemberId);
-        if (Table.Topics is null) return; // A timer. Resume starts it again.
+        if (Table.Topics is null) return; // No request gets here before the topics are known. Resume then restarts the timers.
         if (!_isWriting)
         {
             Decide([input]);
@@ -103,8 +106,9 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         // A write is in flight. Try the input on the committed image: if it changes nothing, it need not wait.
         GroupDecision<TImage> tentative = NewStep().Decide([input]);
 
-        // A member's earlier request may give up partitions that the committed image would grant to this one.
-        bool overtakes = input.MemberId.Length > 0 && _unanswered.Contains(input.MemberId);
+        // A request must not overtake an unanswered request of the same member. That earlier request may give up partitions, which an
+        // answer from the committed image would still grant to the member.
+        bool overtakes = input.MemberId.Length > 0 && _unansweredMembers.Contains(input.MemberId);
         bool canAnswerNow = !overtakes && Changes(Image, tentative.Image).Count == 0 && !HasUnloggedChanges(Image, tentative.Image);
         if (canAnswerNow)
         {
@@ -113,7 +117,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         }
 
         _waiting.Add(input);
-        _unanswered.Add(input.MemberId);
+        _unansweredMembers.Add(input.MemberId);
     }
 
     /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
@@ -161,12 +165,12 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     }
 
     /// <summary>Called when nothing waits, and no write is on its way.</summary>
-    protected virtual void Settled()
+    protected virtual void OnSettled()
     {
     }
 
     /// <summary>Called before a request is answered.</summary>
-    protected virtual void Answering(GroupInput input) => RestartSession(input.MemberId);
+    protected virtual void OnAnswering(GroupInput input) => RestartSession(input.MemberId);
 
     private void CancelTimers(string memberId)
     {
@@ -174,11 +178,12 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         Table.Timers.Cancel(GroupTimerKey.RevocationOf(this, memberId));
     }
 
-    /// <summary>After a change of the group's type, the first write has all of the group.</summary>
+    /// <summary>The records to write. After a change of the group's type, they hold the whole image instead of a difference.</summary>
     private List<CoordinatorRecord> Changes(TImage before, TImage after) => Outdated.Count == 0
         ? records.Changes(Id, before, after)
         : [.. records.Removals(Id, before, after), .. records.Changes(Id, GroupImage<TImage, TMember>.None, after)];
 
+    /// <summary>Computes the next image, writes it, and answers the inputs. Then continues with the inputs that have waited.</summary>
     private void Decide(IReadOnlyList<GroupInput> inputs)
     {
         GroupDecision<TImage> decision = NewStep().Decide(inputs);
@@ -187,7 +192,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         {
             Image = decision.Image;
             Answer(inputs, decision.Answers, KafkaError.None);
-            Settled();
+            OnSettled();
             return;
         }
 
@@ -198,11 +203,11 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         }
 
         _isWriting = true;
-        _unanswered.UnionWith(inputs.Select(input => input.MemberId));
+        _unansweredMembers.UnionWith(inputs.Select(input => input.MemberId));
         Table.Append(Group, [.. Outdated, .. changes], error =>
         {
             _isWriting = false;
-            _unanswered.Clear();
+            _unansweredMembers.Clear();
             if (error == KafkaError.None)
             {
                 Outdated = [];
@@ -215,7 +220,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             List<GroupInput> next = _waiting.FindAll(input => !IsRestartedTimer(input));
             _waiting = [];
             if (next.Count > 0) Decide(next);
-            else Settled();
+            else OnSettled();
         });
     }
 
@@ -229,11 +234,12 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             GroupInput input = inputs[i];
             if (input.Call is not { } call)
             {
+                // An input with neither a call nor a result is a timer. If its write has failed, the timer fires again.
                 if (error != KafkaError.None && input.Result is null) Table.Timers.Set(input.TimerKey, Table.Now + RetryMs);
                 continue;
             }
 
-            Answering(input);
+            OnAnswering(input);
             IResponseMessage response =
                 error == KafkaError.None ? answers[i].Response! : GroupResponses.Error(input.Request!, call.Version, error);
             Table.Reply(call.Token, response, answers[i].Refusal);

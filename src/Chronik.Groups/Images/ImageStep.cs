@@ -11,12 +11,12 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     where TMember : ImageMember
 {
     /// <summary>
-    /// librdkafka takes the interval as the timeout of its next heartbeat, and after a timeout closes the connection, with the commits on
-    /// it. So the shortest interval must hold a round trip and a write.
+    /// The interval for members that wait for work. It must be long enough for a round trip and a write: librdkafka uses the interval as
+    /// the timeout of its next heartbeat. After a timeout it closes the connection, which also fails its offset commits.
     /// </summary>
     private const int ShortIntervalMs = 500;
 
-    private Dictionary<NameList, CataloguedTopic[]>? _existing;
+    private Dictionary<NameList, CataloguedTopic[]>? _existingTopics;
 
     protected TImage Before { get; } = before;
 
@@ -37,7 +37,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// <summary>True when no member has work yet, so that an assignment disturbs none.</summary>
     protected virtual bool IsIdle => Image.Members.IsEmpty || Before.Members.IsEmpty;
 
-    /// <summary>The clock of the coordinator that made the assignment may be ahead of this one's.</summary>
+    /// <summary>The assignment's age. An absolute value, because the previous coordinator's clock may have been ahead.</summary>
     private long SinceAssignmentMs => Math.Abs(Now - Image.AssignedAtMs);
 
     public GroupDecision<TImage> Decide(IReadOnlyList<GroupInput> inputs)
@@ -49,7 +49,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
             if (input.Call is null)
                 ApplyEvent(input);
 
-        CompareTopics();
+        UpdateGroupEpoch();
         bool isAssignmentStale = Image.Epoch != Image.AssignmentEpoch;
         if (isAssignmentStale && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs))
         {
@@ -65,7 +65,10 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// <summary>Applies a member's heartbeat. Returns an answer on errors, and when the member leaves.</summary>
     protected abstract GroupAnswer? Admit(GroupInput input);
 
-    /// <summary>Takes an input that is no request. A timer removes its member, unless the member was in time.</summary>
+    /// <summary>
+    /// Takes an input that is no request. A session timer removes its member unless this batch has a request of the member. A revocation
+    /// timer removes its member if the member still has work to give back.
+    /// </summary>
     protected virtual void ApplyEvent(GroupInput input)
     {
         if (!Image.Members.TryGetValue(input.TimerKey.MemberId, out TMember? member)) return;
@@ -73,8 +76,8 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
         if (isLate) Remove(member.Id);
     }
 
-    /// <summary>Calls <see cref="RaiseEpoch"/> if members or topics may have changed.</summary>
-    protected abstract void CompareTopics();
+    /// <summary>Calls <see cref="RaiseEpochIfChanged"/> if members or topics may have changed.</summary>
+    protected abstract void UpdateGroupEpoch();
 
     /// <summary>Gives each member its target.</summary>
     protected abstract void Assign();
@@ -88,7 +91,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected abstract GroupAnswer Answer(GroupInput input);
 
     /// <summary>Raises the group epoch if members or topics have changed. Returns whether they have.</summary>
-    protected bool RaiseEpoch(long topicsHash)
+    protected bool RaiseEpochIfChanged(long topicsHash)
     {
         if (!MustRebalance && topicsHash == Image.TopicsHash) return false;
         Image = Image with { TopicsHash = topicsHash, Epoch = Image.Epoch + 1 };
@@ -96,12 +99,14 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     }
 
     /// <summary>
-    /// A member learns of changes only when it asks, so a member that waits for work asks soon. It asks less often the longer that takes,
-    /// and the members of a group together at most 1,000 times a second.
+    /// A member learns of changes only through heartbeats, so a member that waits for work gets a short interval. The interval grows with
+    /// the wait: it is an eighth of the assignment's age, up to the configured interval.
     /// </summary>
     protected int HeartbeatIntervalMs(bool waits)
     {
         if (!waits && Image.Epoch == Image.AssignmentEpoch) return timings.HeartbeatIntervalMs;
+
+        // 1 ms for each member limits the whole group to 1,000 heartbeats a second.
         int shortestMs = Math.Max(ShortIntervalMs, Image.Members.Count);
         long backoffMs = Math.Max(shortestMs, SinceAssignmentMs / 8);
         return (int)Math.Min(timings.HeartbeatIntervalMs, backoffMs);
@@ -113,7 +118,8 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     }
 
     /// <summary>
-    /// Stores a member's next state. A client that has missed a response may miss the next one, too, so the epoch that it used stays valid.
+    /// Stores a member's next state. If the heartbeat used the previous epoch, the client has missed a response. It may miss the next
+    /// response, too, so that epoch stays valid.
     /// </summary>
     protected TMember Advance(TMember member, TMember next, int? usedEpoch)
     {
@@ -125,17 +131,17 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected void Remove(string memberId)
     {
         Image = Image.Without(memberId);
-        MustRebalance |= Limits.PlantedFault != GroupFault.KeepTargets;
+        MustRebalance |= Limits.PlantedFault != GroupFault.KeepTargets; // Always true, unless a test plants this bug.
     }
 
     /// <summary>The topics that exist. Members with the same names get the same array.</summary>
     protected CataloguedTopic[] ExistingTopics(NameList names)
     {
-        _existing ??= [];
-        if (!_existing.TryGetValue(names, out CataloguedTopic[]? topics))
+        _existingTopics ??= [];
+        if (!_existingTopics.TryGetValue(names, out CataloguedTopic[]? topics))
         {
             topics = [.. names.Select(Topics.FindTopic).OfType<CataloguedTopic>()];
-            _existing.Add(names, topics);
+            _existingTopics.Add(names, topics);
         }
 
         return topics;

@@ -9,7 +9,7 @@ internal sealed record ClassicClient(int SessionTimeoutMs, List<MemberProtocol> 
     public string Names => string.Join(',', Protocols.Select(protocol => protocol.Name));
 
     /// <summary>Approximate memory.</summary>
-    public long Bytes => GroupMember.BytesOf("", null, "", "", Protocols);
+    public long Bytes => GroupMember.BytesOf(id: "", instanceId: null, clientId: "", clientHost: "", Protocols);
 
     public bool Supports(string protocol) => Protocols.Exists(supported => supported.Name == protocol);
 

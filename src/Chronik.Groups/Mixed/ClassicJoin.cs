@@ -6,7 +6,10 @@ namespace Chronik.Groups;
 /// <summary>The JoinGroup of a classic member, as a consumer group takes it: a full heartbeat.</summary>
 internal sealed record ClassicJoin(ConsumerGroupHeartbeatRequest Heartbeat, ClassicClient Client)
 {
-    /// <summary>JoinGroup has no epoch. This one says that the group must know the member already.</summary>
+    /// <summary>
+    /// JoinGroup has no epoch, so the heartbeat gets one: 0 may add a new member, while this positive epoch requires that the group knows
+    /// the member already.
+    /// </summary>
     private const int KnownEpoch = 1;
 
     /// <summary>Null when the client is not a consumer, or its subscription cannot be read.</summary>

@@ -16,7 +16,7 @@ internal static class ClassicMessages
     {
         if (bytes.IsEmpty) return PartitionSet.Empty;
         if (Read<ConsumerProtocolAssignment>(bytes) is not { } assignment || assignment.UserData is { Length: > 0 }) return null;
-        return PartitionSet.From(assignment.AssignedPartitions.SelectMany(topic => Find(topic.Topic, topic.Partitions, topics)), epoch);
+        return PartitionSet.From(assignment.AssignedPartitions.SelectMany(topic => IdsOf(topic.Topic, topic.Partitions, topics)), epoch);
     }
 
     public static IEnumerable<string> TopicsOf(ReadOnlyMemory<byte> assignment) => assignment.IsEmpty
@@ -25,9 +25,9 @@ internal static class ClassicMessages
 
     /// <summary>The partitions that a member had when it joined, without those of unknown topics.</summary>
     public static IEnumerable<PartitionId> OwnedBy(ConsumerProtocolSubscription subscription, ITopicCatalogue topics) =>
-        subscription.OwnedPartitions.SelectMany(topic => Find(topic.Topic, topic.Partitions, topics));
+        subscription.OwnedPartitions.SelectMany(topic => IdsOf(topic.Topic, topic.Partitions, topics));
 
-    /// <summary>What a member may read, in the version of its subscription.</summary>
+    /// <summary>Encodes a member's assignment in the version of its subscription. Both begin with their version.</summary>
     public static byte[] AssignmentOf(ConsumerMember member, ITopicCatalogue topics)
     {
         ConsumerProtocolAssignment assignment = new();
@@ -41,15 +41,15 @@ internal static class ClassicMessages
             });
         }
 
-        short asked = BinaryPrimitives.ReadInt16BigEndian(member.Classic!.Protocols[0].Metadata);
-        short version = Math.Min(asked, ConsumerProtocolAssignment.MaxVersion);
+        short subscriptionVersion = BinaryPrimitives.ReadInt16BigEndian(member.Classic!.Protocols[0].Metadata);
+        short version = Math.Min(subscriptionVersion, ConsumerProtocolAssignment.MaxVersion);
         using KafkaWriter writer = new();
         writer.WriteInt16(version);
         assignment.Write(writer, version);
         return writer.ToArray();
     }
 
-    private static IEnumerable<PartitionId> Find(string topic, List<int> partitions, ITopicCatalogue topics) =>
+    private static IEnumerable<PartitionId> IdsOf(string topic, List<int> partitions, ITopicCatalogue topics) =>
         topics.FindTopic(topic) is { } known ? partitions.Select(partition => new PartitionId(known.Id, partition)) : [];
 
     /// <summary>Newer versions only add fields at the end, so they can be read as the newest known version.</summary>

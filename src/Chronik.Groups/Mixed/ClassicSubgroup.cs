@@ -3,8 +3,9 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// The classic members of a consumer group, which JoinGroup responses present as a group with a leader. The coordinator ignores that
-/// leader's assignment. But only a leader watches for new partitions, so the group needs one after a downgrade.
+/// The classic members of a consumer group. JoinGroup responses present them as a group with a leader, although the coordinator ignores
+/// that leader's assignment. The leader is needed when the group becomes classic again, because in a classic group only the leader watches
+/// for new partitions.
 /// </summary>
 /// <remarks>The leader and the protocol change only with the group's epoch. So each member knows them when it has that epoch.</remarks>
 internal sealed class ClassicSubgroup
@@ -14,7 +15,7 @@ internal sealed class ClassicSubgroup
     {
         Members = [.. group.Members.Values.Where(member => member.Classic is not null)];
 
-        // A static member leads again after it has returned with another member id.
+        // Ordering by instance id keeps a static member the leader when it returns with another member id.
         Leader = Members.MinBy(member => member.InstanceId ?? member.Id, StringComparer.Ordinal)!;
         Protocol = Leader.Classic!.Protocols.Find(protocol => Members.TrueForAll(member => member.Classic!.Supports(protocol.Name))).Name;
     }

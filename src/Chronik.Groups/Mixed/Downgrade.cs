@@ -13,32 +13,33 @@ internal static class Downgrade
     public static void Run(ConsumerMembership consumers, GroupTable table)
     {
         ConsumerGroup image = consumers.Image;
-        ClassicSubgroup part = new(image);
+        ClassicSubgroup subgroup = new(image);
         ClassicMembership classic = consumers.Group.Become(new ClassicMembership(consumers.Group, table)
         {
             Generation = image.Epoch,
             ProtocolType = ConsumerSubscription.ProtocolType,
-            ProtocolName = part.Protocol,
+            ProtocolName = subgroup.Protocol,
         });
-        foreach (ConsumerMember member in part.Members)
+        foreach (ConsumerMember member in subgroup.Members)
         {
-            GroupMember next = new(member.Id, member.InstanceId, member.ClientId, member.ClientHost)
+            GroupMember classicMember = new(member.Id, member.InstanceId, member.ClientId, member.ClientHost)
             {
                 SessionTimeoutMs = member.Classic!.SessionTimeoutMs,
                 RebalanceTimeoutMs = member.RebalanceTimeoutMs,
                 Protocols = member.Classic.Protocols,
                 Assignment = ClassicMessages.AssignmentOf(member, table.Topics!),
             };
-            classic.Add(next);
-            classic.RestartSession(next);
+            classic.Add(classicMember);
+            classic.RestartSession(classicMember);
         }
 
-        classic.LeaderId = part.Leader.Id;
+        classic.LeaderId = subgroup.Leader.Id;
         classic.Restore(GroupState.Stable, table.Now);
         classic.LearnSubscriptions();
 
-        // If this write fails, the log still has the group, as a consumer group. When the log is cut, it needs this record.
-        classic.Persisted = GroupRecords.Metadata(classic, null).Value;
-        classic.Write(null, _ => { });
+        // Persisted is the record that the coordinator appends again before the old part of the log is deleted. It is set before the write,
+        // so that the group also survives if the write fails. The log then still has the group as a consumer group.
+        classic.Persisted = GroupRecords.Metadata(classic, assignments: null).Value;
+        classic.Write(assignments: null, _ => { });
     }
 }

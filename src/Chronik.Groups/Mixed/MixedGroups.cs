@@ -18,7 +18,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
     public void Join(ConsumerMembership group, JoinAttempt join)
     {
         JoinGroupRequest request = join.Request;
-        KafkaError error = Busy(out string? refusal);
+        KafkaError error = CheckAvailable(out string? refusal);
         if (error != KafkaError.None)
         {
             Refuse(error, refusal);
@@ -37,14 +37,14 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
             return;
         }
 
-        long before = group.Image.Members.GetValueOrDefault(request.MemberId)?.Bytes ?? 0;
-        ConsumerMember next = new()
+        long bytesBefore = group.Image.Members.GetValueOrDefault(request.MemberId)?.Bytes ?? 0;
+        ConsumerMember joiningMember = new()
         {
             Id = request.MemberId,
             Topics = NameList.From(classic.Heartbeat.SubscribedTopicNames!),
             Classic = classic.Client,
         };
-        error = table.Limits.Memory.Refuse(group, next.Bytes - before, out refusal);
+        error = table.Limits.Memory.Refuse(group, joiningMember.Bytes - bytesBefore, out refusal);
         if (error != KafkaError.None) Refuse(error, refusal);
         else if (join.NeedsId)
             table.Reply(join.Call.Token, GroupResponses.JoinError(join.MakeId(newId()), join.Call.Version, KafkaError.MemberIdRequired));
@@ -61,7 +61,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
     /// <summary>Heartbeat and LeaveGroup.</summary>
     public void Ask(GroupCall call, IRequestMessage request, ConsumerMembership group)
     {
-        KafkaError error = Busy(out string? refusal);
+        KafkaError error = CheckAvailable(out string? refusal);
         if (error == KafkaError.None) group.Take(new GroupInput(call, request));
         else table.Reply(call.Token, GroupResponses.Error(request, call.Version, error), refusal);
     }
@@ -73,7 +73,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
         ConsumerMember? member = group.Image.Members.GetValueOrDefault(request.MemberId);
         if (error == KafkaError.None && request.GenerationId != member!.Epoch) error = KafkaError.IllegalGeneration;
 
-        // The log still has a classic group, maybe with newer assignments.
+        // The upgrade to a consumer group is not written yet. The log still has the classic group, maybe with newer assignments.
         if (error == KafkaError.None && group.Outdated.Count > 0) error = KafkaError.RebalanceInProgress;
         if (error != KafkaError.None)
         {
@@ -90,7 +90,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
         });
     }
 
-    private KafkaError Busy(out string? refusal)
+    private KafkaError CheckAvailable(out string? refusal)
     {
         refusal = table.WhyWritesAreFull;
         return table.WritesAreFull || table.Topics is null ? KafkaError.CoordinatorNotAvailable : KafkaError.None;

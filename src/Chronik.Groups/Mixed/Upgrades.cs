@@ -4,8 +4,8 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Makes a classic group with members a consumer group, when the first member of that protocol joins. The others stay, with the partitions
-/// that they have, and the generation becomes the epoch. The group is written together with the new member.
+/// Turns a classic group with members into a consumer group, when the first member with the consumer protocol (KIP-848) joins. The classic
+/// members keep their partitions, and the generation becomes the epoch. The group is written together with the new member.
 /// </summary>
 internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
 {
@@ -31,8 +31,8 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
     }
 
     /// <summary>
-    /// A topic that a member reads, and that is new or deleted. The upgrade must wait until the coordinator knows the topic, or the members
-    /// have given it up: the consumer group would not know who has its partitions.
+    /// Finds an assigned topic that the coordinator does not know, because the topic is new or deleted. A consumer group could not record
+    /// who owns its partitions. So the upgrade waits until the topic is known, or no longer assigned.
     /// </summary>
     public string? FindUnknownTopic(ClassicMembership classic)
     {
@@ -53,7 +53,7 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
             : null;
     }
 
-    /// <summary>Null when something of the group would be lost.</summary>
+    /// <summary>The group as a consumer group; null if a subscription or an assignment cannot be converted.</summary>
     private ConsumerGroup? ImageOf(ClassicMembership classic)
     {
         int epoch = classic.Generation;

@@ -3,12 +3,15 @@ namespace Chronik.Groups;
 /// <summary>The state of a share group (KIP-932). Partitions may have several members, so no member has to give one back first.</summary>
 internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
 {
-    /// <summary>A marker in <see cref="GrantedPartition.Epoch"/>: the group reads this partition from its earliest offset.</summary>
+    /// <summary>
+    /// A flag: the group reads this partition from its earliest offset. Share groups need no epoch for each partition, so they keep the
+    /// flag in <c>GrantedPartition.Epoch</c>.
+    /// </summary>
     public const int FromStart = 1;
 
     /// <summary>
-    /// Partitions whose leaders have not confirmed yet that they deliver records. Those with epoch <see cref="FromStart"/> belong to a
-    /// topic that the group read before: it must not miss their first records.
+    /// Partitions whose leaders have not confirmed yet that they deliver records. Those with <c>FromStart</c> were added to a topic that
+    /// the group reads already, so the group must not miss their first records.
     /// </summary>
     public PartitionSet Initializing { get; init; } = PartitionSet.Empty;
 
@@ -25,6 +28,7 @@ internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
 internal sealed record ShareGroupMember : ImageMember
 {
     private const int Overhead = 512;
+    private const long BytesPerPartition = 24;
 
     /// <summary>Subscribed names, sorted and without repetitions.</summary>
     public NameList Topics { get; init; } = NameList.Empty;
@@ -32,5 +36,5 @@ internal sealed record ShareGroupMember : ImageMember
     /// <summary>The member's assignment.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
-    public override long Bytes => Overhead + Topics.Bytes + (24L * Target.Count) + (sizeof(char) * IdsLength);
+    public override long Bytes => Overhead + Topics.Bytes + (BytesPerPartition * Target.Count) + (sizeof(char) * IdsLength);
 }

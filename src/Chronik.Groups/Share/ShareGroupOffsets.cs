@@ -5,9 +5,13 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Admin requests that read or change a share group's progress. Leaders of partitions know it, so each request waits for their
-/// answers.
+/// Admin requests that read or change a share group's start offsets. The partitions' leaders keep these offsets, so each request waits for
+/// their answers.
 /// </summary>
+/// <remarks>
+/// A place is a partition to ask about, with its new start offset if there is one. The answers come in the order of the places, and
+/// <c>answers[i]</c> fills <c>resultsToFill[i]</c> in the response. A partition is initialized when its leader has state for the group.
+/// </remarks>
 internal sealed class ShareGroupOffsets(GroupTable table)
 {
     public void Describe(GroupCall call, DescribeShareGroupOffsetsRequest request)
@@ -32,10 +36,10 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         // An administrator may say where a group begins before its first member comes.
         bool isNew = table.Topics is not null && request.GroupId.Length > 0 && !table.Groups.ContainsKey(request.GroupId);
         if (isNew && table.Create(request.GroupId, out _) is { } group) group.Become(new ShareMembership(group, table));
-        if (FindEmpty(call, request, request.GroupId) is not { } membership) return;
+        if (FindEmptyOrRefuse(call, request, request.GroupId) is not { } membership) return;
         AlterShareGroupOffsetsResponse response = new();
         List<SharePlace> places = [];
-        List<AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition> answered = [];
+        List<AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition> resultsToFill = [];
         foreach (AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestTopic topic in request.Topics)
         {
             CataloguedTopic? known = table.Topics!.FindTopic(topic.TopicName);
@@ -52,23 +56,23 @@ internal sealed class ShareGroupOffsets(GroupTable table)
                 }
 
                 places.Add(new SharePlace(new PartitionId(found.Id, partition.PartitionIndex), partition.StartOffset));
-                answered.Add(result.Partitions[^1]);
+                resultsToFill.Add(result.Partitions[^1]);
             }
         }
 
         membership.SendAdminRequest(ShareOrderKind.Reset, places, answers =>
         {
-            for (int i = 0; i < answers.Count; i++) answered[i].ErrorCode = (short)answers[i].Error;
+            for (int i = 0; i < answers.Count; i++) resultsToFill[i].ErrorCode = (short)answers[i].Error;
             PartitionSet initialized =
                 PartitionSet.From(places.Where((_, i) => answers[i].Error == KafkaError.None).Select(place => place.Partition));
-            membership.RecordShareState(initialized, PartitionSet.Empty);
+            membership.RecordShareState(initialized, deleted: PartitionSet.Empty);
             ReplyAfterWrite(membership, call, request, response);
         });
     }
 
     public void Delete(GroupCall call, DeleteShareGroupOffsetsRequest request)
     {
-        if (FindEmpty(call, request, request.GroupId) is not { } membership) return;
+        if (FindEmptyOrRefuse(call, request, request.GroupId) is not { } membership) return;
         DeleteShareGroupOffsetsResponse response = new();
         HashSet<Guid> topics = [];
         HashSet<TopicId> topicsWithState = [.. membership.Image.Known.Select(partition => partition.Id.Topic)];
@@ -91,8 +95,8 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             for (int i = 0; i < errors.Count; i++)
                 if (errors[i] != KafkaError.None)
                     response.Responses.Find(topic => topic.TopicId == toDelete[i].Id.Topic.Value)!.ErrorCode = (short)errors[i];
-            PartitionSet ended = PartitionSet.From(toDelete.Where((_, i) => errors[i] == KafkaError.None));
-            membership.RecordShareState(PartitionSet.Empty, ended);
+            PartitionSet deleted = PartitionSet.From(toDelete.Where((_, i) => errors[i] == KafkaError.None));
+            membership.RecordShareState(initialized: PartitionSet.Empty, deleted);
             ReplyAfterWrite(membership, call, request, response);
         });
     }
@@ -117,7 +121,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
             : WithTopicNames(initialized, topics);
         List<SharePlace> places = [];
-        List<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> answered = [];
+        List<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> resultsToFill = [];
         foreach ((string name, IEnumerable<int> partitions) in wanted)
         {
             CataloguedTopic? known = topics.FindTopic(name);
@@ -129,7 +133,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
                 topic.Partitions.Add(new() { PartitionIndex = partition, StartOffset = -1 });
                 if (known is not { } found || (uint)partition >= (uint)found.PartitionCount) continue;
                 places.Add(new SharePlace(new PartitionId(found.Id, partition)));
-                answered.Add(topic.Partitions[^1]);
+                resultsToFill.Add(topic.Partitions[^1]);
             }
         }
 
@@ -137,10 +141,10 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         {
             for (int i = 0; i < answers.Count; i++)
             {
-                answered[i].ErrorCode = (short)answers[i].Error;
-                answered[i].StartOffset = answers[i].Start;
-                answered[i].LeaderEpoch = answers[i].Epoch;
-                answered[i].Lag = answers[i].Open;
+                resultsToFill[i].ErrorCode = (short)answers[i].Error;
+                resultsToFill[i].StartOffset = answers[i].Start;
+                resultsToFill[i].LeaderEpoch = answers[i].Epoch;
+                resultsToFill[i].Lag = answers[i].Open;
             }
 
             done();
@@ -154,7 +158,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
     }
 
     /// <summary>Finds a share group without members. Otherwise answers the request with an error, and returns null.</summary>
-    private ShareMembership? FindEmpty(GroupCall call, IRequestMessage request, string groupId)
+    private ShareMembership? FindEmptyOrRefuse(GroupCall call, IRequestMessage request, string groupId)
     {
         ShareMembership? membership = table.Find<ShareMembership>(groupId, "share", out KafkaError findError, out string? findMessage);
         if (membership is null) Refuse(findError, findMessage);

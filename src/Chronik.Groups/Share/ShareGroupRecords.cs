@@ -6,8 +6,9 @@ namespace Chronik.Groups;
 
 /// <summary>Writes and reads the log records of share groups.</summary>
 /// <remarks>
-/// Kafka's record of a group's partitions has no field for <see cref="ShareGroup.FromStart"/>. So a partition with that marker is listed
-/// twice: as initializing, and as initialized.
+/// The constants are Kafka's record types. The record of <c>PartitionsType</c> lists the partitions whose leaders have state for the group
+/// (initialized) or have yet to confirm that (initializing). It has no field for the flag <c>ShareGroup.FromStart</c>, which the image
+/// keeps in a partition's <c>Epoch</c>. So a partition with that flag is written to both lists.
 /// </remarks>
 internal sealed class ShareGroupRecords()
     : ImageRecords<ShareGroup, ShareGroupMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, PartitionsType))
@@ -67,7 +68,7 @@ internal sealed class ShareGroupRecords()
 
     protected override bool Differs(short type, ShareGroupMember known, ShareGroupMember member) => type switch
     {
-        MemberType => WithoutPartitions(known) != WithoutPartitions(member),
+        MemberType => MetadataOnly(known) != MetadataOnly(member),
         TargetType => !known.Target.Equals(member.Target),
         _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch,
     };
@@ -108,7 +109,7 @@ internal sealed class ShareGroupRecords()
             new ShareGroupCurrentMemberAssignmentValue.TopicPartitions { TopicId = topic, Partitions = numbers }),
     };
 
-    private static ShareGroupMember WithoutPartitions(ShareGroupMember member) =>
+    private static ShareGroupMember MetadataOnly(ShareGroupMember member) =>
         member with { Epoch = 0, PreviousEpoch = 0, Target = PartitionSet.Empty };
 
     private static ShareGroupMember ReadDetails(ShareGroupMember member, ReadOnlyMemory<byte> value)

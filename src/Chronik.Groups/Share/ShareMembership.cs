@@ -4,9 +4,16 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>The members of a share group (KIP-932), and the partitions whose leaders deliver records to it.</summary>
+/// <remarks>
+/// Each partition's leader keeps the group's state for that partition. A partition is initializing until its leader confirms that state,
+/// and initialized afterwards; <c>Image.Known</c> has both kinds. The Begin timer asks the leaders to create the state.
+/// </remarks>
 internal sealed class ShareMembership(Group group, GroupTable table)
     : ImageMembership<ShareGroup, ShareGroupMember>(group, table, ShareGroupRecords.Instance)
 {
+    private const long BytesPerPartition = 24;
+    private const int LeaderAnswerTimeoutMs = 10 * RetryMs;
+
     private PartitionSet _unconfirmed = PartitionSet.Empty; // Partitions that their leaders confirmed only to an earlier coordinator.
     private bool _hasAdminRequest; // True while the leaders carry out an administrator's request.
 
@@ -24,7 +31,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     public override bool IsUnused => base.IsUnused && Image.Known.Count == 0 && !_hasAdminRequest;
 
-    /// <summary>The leaders of existing partitions remember the group until an administrator deletes it.</summary>
+    /// <summary>The group expires only when all its topics are deleted, because until then their leaders have state for it.</summary>
     public override bool Expires =>
         !_hasAdminRequest && Table.Topics is { } topics && !Image.Known.Any(partition => topics.FindTopic(partition.Id.Topic) is not null);
 
@@ -36,9 +43,11 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     public override KafkaError AdmitOffsetDeletion() => KafkaError.GroupIdNotFound;
 
-    public override long EstimateLiveBytes() => Bytes + (24L * Image.Known.Count);
+    public override long EstimateLiveBytes() => Bytes + (BytesPerPartition * Image.Known.Count);
 
-    /// <summary>The leaders forget the group first. If one does not answer, the group stays, and can be deleted again.</summary>
+    /// <summary>
+    /// Deletes the leaders' state before the group is deleted. If a leader fails, the group stays, and the client may retry.
+    /// </summary>
     public override void Leave(Action<KafkaError> left)
     {
         if (WhyBusy is not null) left(KafkaError.CoordinatorLoadInProgress);
@@ -75,8 +84,8 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     }
 
     /// <summary>
-    /// Asks the leaders again while members go on reading. Partitions have no state of the group after a restore from the object store, and
-    /// may lack it after a standby has taken over.
+    /// After loading, asks the leaders to confirm the initialized partitions again, while members go on reading. Leaders have no state of
+    /// the group after a restore from the object store, and may lack it after a standby has taken over.
     /// </summary>
     public override void Resume()
     {
@@ -90,7 +99,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     {
         if (input.Call is { } call && WhyBusy is { } reason)
             Table.Reply(call.Token, GroupResponses.Error(input.Request!, call.Version, KafkaError.CoordinatorLoadInProgress, reason));
-        else if (input.TimerKey.Kind == GroupTimerKind.Begin) Begin();
+        else if (input.TimerKey.Kind == GroupTimerKind.Begin) InitializePartitions();
         else base.Take(input);
     }
 
@@ -99,11 +108,11 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         Take(new GroupInput(Call: null, Request: null, TimerKey: default, new SharesChanged(initialized, deleted)));
 
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
-    private void Begin()
+    private void InitializePartitions()
     {
         PartitionSet requested = Image.Initializing.Union(_unconfirmed.Intersect(Image.Initialized));
         if (requested.Count == 0) return;
-        Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + (10 * RetryMs)); // The leaders may never answer.
+        Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + LeaderAnswerTimeoutMs); // The leaders may never answer.
         if (_hasAdminRequest) return;
         GroupConfig config = Table.ConfigOf(Id);
         long since = config.ShareOffsetReset switch
@@ -115,6 +124,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         SharePlace[] places = [.. requested.Select(StartOf)];
         Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers => OnLeadersAnswered(requested, answers));
 
+        // In a share group, a partition's Epoch holds only the flag FromStart.
         SharePlace StartOf(GrantedPartition partition) =>
             new(partition.Id, SinceMs: partition.Epoch == ShareGroup.FromStart ? SharePlace.Earliest : since);
     }
@@ -127,7 +137,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         if (confirmed.Count < requested.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
         _unconfirmed = _unconfirmed.Except(confirmed);
         PartitionSet initialized = confirmed.Intersect(Image.Initializing);
-        if (initialized.Count > 0) RecordShareState(initialized, PartitionSet.Empty);
+        if (initialized.Count > 0) RecordShareState(initialized, deleted: PartitionSet.Empty);
     }
 
     protected override int SessionTimeoutOf(ShareGroupMember member) => Config.Share.SessionTimeoutMs;

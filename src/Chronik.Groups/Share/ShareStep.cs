@@ -10,6 +10,7 @@ namespace Chronik.Groups;
 internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ShareGroup, ShareGroupMember>(before, table, timings)
 {
+    /// <summary>True when no member has partitions yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Before.Initialized.Count == 0;
 
     protected override GroupAnswer? Admit(GroupInput input)
@@ -66,13 +67,13 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         MustRebalance |= !Image.Members.IsEmpty;
     }
 
-    protected override void CompareTopics()
+    protected override void UpdateGroupEpoch()
     {
         if (!MustRebalance && ReferenceEquals(Image.ComparedWith, Topics)) return;
         Image = Image with { ComparedWith = Topics };
         NameList names = NameList.From(Image.Members.Values.SelectMany(member => member.Topics));
         CataloguedTopic[] subscribed = ExistingTopics(names);
-        bool hasNewEpoch = RaiseEpoch(TopicsHash.Of(subscribed));
+        bool hasNewEpoch = RaiseEpochIfChanged(TopicsHash.Of(subscribed));
         if (hasNewEpoch) UpdatePartitions(subscribed);
     }
 
@@ -91,7 +92,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     private PartitionSet PartitionsToInitialize(CataloguedTopic[] subscribed, PartitionSet known)
     {
         HashSet<TopicId> knownTopics = [.. known.Select(partition => partition.Id.Topic)];
-        bool hasFirstMember = Before.Members.IsEmpty && !Image.Members.IsEmpty;
+        bool gotFirstMember = Before.Members.IsEmpty && !Image.Members.IsEmpty;
         List<GrantedPartition> initializing = [.. Image.Initializing.Intersect(known)];
         foreach (CataloguedTopic topic in subscribed)
         {
@@ -101,10 +102,10 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
                 if (!known.Contains(partition))
                 {
                     // The group must not miss the first records of a partition that was added to one of its topics.
-                    int marker = knownTopics.Contains(topic.Id) ? ShareGroup.FromStart : 0;
-                    initializing.Add(new GrantedPartition(partition, marker));
+                    int fromStartFlag = knownTopics.Contains(topic.Id) ? ShareGroup.FromStart : 0;
+                    initializing.Add(new GrantedPartition(partition, fromStartFlag));
                 }
-                else if (hasFirstMember && Image.Initialized.Contains(partition))
+                else if (gotFirstMember && Image.Initialized.Contains(partition))
                 {
                     // While the group was empty, a deletion that failed halfway may have removed this leader's state.
                     initializing.Add(new GrantedPartition(partition));

@@ -10,6 +10,10 @@ internal readonly record struct StreamsWorker(string ProcessId, TaskSets Previou
 /// Gives each task to the member that had it, as long as no member gets more than its quota; then to a member that had it as a standby; and
 /// else to the process with the least work for each of its members.
 /// </summary>
+/// <remarks>
+/// A worker is a member, named by its index. A standby is a task that keeps a replica of an active task's state in another process. The
+/// quota is the number of tasks per worker, rounded up.
+/// </remarks>
 internal sealed class StickyTaskAssignor
 {
     private readonly IReadOnlyList<StreamsWorker> _workers;
@@ -87,9 +91,11 @@ internal sealed class StickyTaskAssignor
         }
     }
 
+    /// <summary>Adds one standby for each task, in a process that does not have the task yet. Prefers its previous holders.</summary>
     private void AssignStandbys(StreamsTask[] tasks)
     {
-        int quota = QuotaPerWorker(_active.Sum(set => set.Count) + _standby.Sum(set => set.Count) + tasks.Length);
+        int assignedCount = _active.Sum(set => set.Count) + _standby.Sum(set => set.Count);
+        int quota = QuotaPerWorker(assignedCount + tasks.Length);
         foreach (StreamsTask task in tasks)
         {
             List<int> previousHolders = [.. _lastStandbys.GetValueOrDefault(task, [])];
@@ -119,7 +125,7 @@ internal sealed class StickyTaskAssignor
         return least;
     }
 
-    /// <summary>Compares tasks per worker, without rounding.</summary>
+    /// <summary>The process with the fewest tasks per worker. The fractions are cross-multiplied to avoid rounding.</summary>
     private static StreamsProcess? LeastLoadedProcess(IEnumerable<StreamsProcess> processes)
     {
         StreamsProcess? least = null;

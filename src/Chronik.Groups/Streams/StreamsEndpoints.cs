@@ -23,7 +23,7 @@ internal static class StreamsEndpoints
         }
 
         uint checksum = Crc32C.Compute(Encoding.UTF8.GetBytes(text.ToString()));
-        return (int)(checksum & int.MaxValue) | 1;
+        return (int)(checksum & int.MaxValue) | 1; // Positive and never 0, because 0 means unknown.
     }
 
     public static List<StreamsGroupHeartbeatResponse.EndpointToPartitions> Of(StreamsGroup group, ITopicCatalogue topics)

@@ -9,13 +9,13 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>The topology that the first member sent. It stays while the group has members.</summary>
     public StreamsGroupTopologyValue? Topology { get; init; }
 
-    /// <summary>What the topology needs. Not in the log.</summary>
+    /// <summary>The tasks and internal topics that the topology needs. Not in the log.</summary>
     public TopologyPlan? Plan { get; init; }
 
     /// <summary>Until then, the first assignment waits for more members. Not in the log.</summary>
     public long DelayedUntilMs { get; init; }
 
-    /// <summary>Changes with what <see cref="StreamsEndpoints"/> says; 0 until it is known. Not in the log.</summary>
+    /// <summary>A checksum of the members' endpoints and their tasks; 0 until it is computed. Not in the log.</summary>
     public int EndpointsEpoch { get; init; }
 
     /// <summary>The member that asked to shut the application down; null for none. Not in the log.</summary>
@@ -29,6 +29,8 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
         get
         {
             if (Members.IsEmpty || TopicsHash != 0) return base.StateName;
+
+            // No tasks can be assigned yet. If the topics are ready, the group only waits for more members.
             return Plan is { Problem: null } ? "Assigning" : "NotReady";
         }
     }
@@ -44,6 +46,7 @@ internal sealed record StreamsMember : ImageMember
 
     private const int Overhead = 1_024;
     private const int TaskBytes = 80;
+    private const int TagOverheadChars = 50;
 
     /// <summary>Null unless the member is static.</summary>
     public string? InstanceId { get; init; }
@@ -77,6 +80,6 @@ internal sealed record StreamsMember : ImageMember
     public override bool IsReconciled => Revoked.Count == 0 && Assigned.Equals(Target);
 
     public override long Bytes => Overhead + (sizeof(char) * (IdsLength + ProcessId.Length + (InstanceId?.Length ?? 0)))
-        + (sizeof(char) * (long)((Endpoint?.Host.Length ?? 0) + Tags.Sum(tag => 50 + tag.Key.Length + tag.Value.Length)))
+        + (sizeof(char) * (long)((Endpoint?.Host.Length ?? 0) + Tags.Sum(tag => TagOverheadChars + tag.Key.Length + tag.Value.Length)))
         + (TaskBytes * (long)(Assigned.Count + Revoked.Count + Target.Count));
 }

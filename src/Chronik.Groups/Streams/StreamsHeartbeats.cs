@@ -4,6 +4,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>StreamsGroupHeartbeat: checks a request, and passes it to its group.</summary>
+/// <remarks>Member epoch 0 joins the group, and a negative epoch leaves it.</remarks>
 internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<StreamsGroupHeartbeatRequest>(table)
 {
     /// <summary>Far more than applications have. Each one costs work whenever the cluster's topics change.</summary>
@@ -46,10 +47,10 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
             if (part.SourceTopicRegex.Count > 0) return "Source topics by regular expression are not supported.";
             if (part.SourceTopics.Count == 0 && part.RepartitionSourceTopics.Count == 0)
                 return $"Subtopology {part.SubtopologyId} has no source.";
-            bool isOutside = part.CopartitionGroups.Exists(group =>
+            bool hasIndexOutOfRange = part.CopartitionGroups.Exists(group =>
                 group.SourceTopics.Exists(index => (uint)index >= (uint)part.SourceTopics.Count)
                 || group.RepartitionSourceTopics.Exists(index => (uint)index >= (uint)part.RepartitionSourceTopics.Count));
-            if (isOutside) return $"The copartition groups of subtopology {part.SubtopologyId} name topics that it does not have.";
+            if (hasIndexOutOfRange) return $"The copartition groups of subtopology {part.SubtopologyId} name topics that it does not have.";
         }
 
         return null;
@@ -68,6 +69,8 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
         known ??= group.MemberOfInstance(request.InstanceId);
         StreamsMember next = StreamsStep.Update(known ?? new StreamsMember { Id = request.MemberId }, call.Origin, request);
         long bytes = (next with { Id = request.MemberId }).Bytes - (known?.Bytes ?? 0);
+
+        // If no member is running, the request's topology may replace the group's.
         return request.Topology is { } topology && group.IsStopped
             ? bytes + StreamsMembership.BytesOf(TaskMessages.ReadTopology(topology)) - StreamsMembership.BytesOf(group.Topology)
             : bytes;

@@ -12,9 +12,9 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
 
     public override string TypeName => "streams";
 
-    /// <summary>Approximate memory of a topology.</summary>
+    /// <summary>Approximate memory of a topology. Its objects are estimated at 4 times its encoded size.</summary>
     public static long BytesOf(StreamsGroupTopologyValue? topology) =>
-        topology is null ? 0 : TopologyOverhead + (4L * CoordinatorRecords.EncodeValue(topology, 0).Length);
+        topology is null ? 0 : TopologyOverhead + (4L * CoordinatorRecords.EncodeValue(topology, version: 0).Length);
 
     public override bool IsSubscribedTo(string topic) => !Image.Members.IsEmpty && Image.Topology is { } topology
         && topology.Subtopologies.SelectMany(TopologyPlan.SourcesOf).Contains(topic);
@@ -50,11 +50,11 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     {
         if (epoch < 0 && Image.Members.IsEmpty) return KafkaError.None;
         if (!Image.Members.TryGetValue(memberId, out StreamsMember? member) || member.IsAway) return KafkaError.UnknownMemberId;
-        return epoch == member.Epoch || (epoch == member.PreviousEpoch && partitions.All(Keeps))
+        return epoch == member.Epoch || (epoch == member.PreviousEpoch && partitions.All(StillOwnsTaskOf))
             ? KafkaError.None
             : KafkaError.StaleMemberEpoch;
 
-        bool Keeps(TopicPartition partition) => Image.Topology!.Subtopologies
+        bool StillOwnsTaskOf(TopicPartition partition) => Image.Topology!.Subtopologies
             .Where(part => TopologyPlan.SourcesOf(part).Contains(partition.Topic))
             .Select(part => new StreamsTask(part.SubtopologyId, partition.Partition))
             .Any(task => member.Assigned.Active.Contains(task) || member.Revoked.Active.Contains(task));

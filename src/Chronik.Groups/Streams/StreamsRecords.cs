@@ -4,7 +4,11 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Streams groups as records. The topology has one of its own.</summary>
+/// <summary>Writes and reads the log records of streams groups.</summary>
+/// <remarks>
+/// The constants are Kafka's record types. A group has one record each for its epoch (<c>GroupType</c>), its assignment epoch and its
+/// topology. Each member has three: its metadata (<c>MemberType</c>), its target assignment, and its current assignment.
+/// </remarks>
 internal sealed class StreamsRecords()
     : ImageRecords<StreamsGroup, StreamsMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, TopologyType))
 {
@@ -22,7 +26,7 @@ internal sealed class StreamsRecords()
     {
         Stable = 1,
         MustRevoke = 2,
-        Waits = 3,
+        WaitsForTasks = 3,
     }
 
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, StreamsGroup before, StreamsGroup after) =>
@@ -33,6 +37,8 @@ internal sealed class StreamsRecords()
         {
             Epoch = group.Epoch,
             MetadataHash = group.TopicsHash,
+
+            // The hash is 0 while no tasks can be assigned. The topology then counts as not validated (-1).
             ValidatedTopologyEpoch = group.TopicsHash == 0 ? -1 : group.Topology?.Epoch ?? -1,
         })
         : key.With(new StreamsGroupTargetAssignmentMetadataValue
@@ -63,7 +69,7 @@ internal sealed class StreamsRecords()
 
     protected override bool Differs(short type, StreamsMember known, StreamsMember member) => type switch
     {
-        MemberType => WithoutTasks(known) != WithoutTasks(member),
+        MemberType => MetadataOnly(known) != MetadataOnly(member),
         TargetType => !known.Target.Equals(member.Target),
         _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
             || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked),
@@ -83,7 +89,7 @@ internal sealed class StreamsRecords()
         _ => ReadCurrent(member, bytes),
     };
 
-    private static StreamsMember WithoutTasks(StreamsMember member) => member with
+    private static StreamsMember MetadataOnly(StreamsMember member) => member with
     {
         Epoch = 0,
         PreviousEpoch = 0,
@@ -160,7 +166,7 @@ internal sealed class StreamsRecords()
     private static MemberState StateOf(StreamsMember member)
     {
         if (member.Revoked.Count > 0) return MemberState.MustRevoke;
-        return member.IsReconciled ? MemberState.Stable : MemberState.Waits;
+        return member.IsReconciled ? MemberState.Stable : MemberState.WaitsForTasks;
     }
 
     private static StreamsMember ReadCurrent(StreamsMember member, ReadOnlyMemory<byte> value)

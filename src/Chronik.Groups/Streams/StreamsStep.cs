@@ -6,13 +6,22 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Computes a streams group's next image and its responses from a batch of heartbeats and timers.</summary>
+/// <remarks>
+/// In a heartbeat, epoch 0 joins, and a negative epoch leaves. A static member is away when it has left but keeps its tasks for a
+/// successor. An application is stopped when all its members are away. A task's role is active or standby. <c>TopicsHash</c> is 0 while no
+/// tasks can be assigned. A planted fault is a bug that a test switches on.
+/// </remarks>
 internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupConfig config)
     : ImageStep<StreamsGroup, StreamsMember>(before, table, config.Streams)
 {
+    /// <summary>True when no member has tasks yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Image.AssignmentEpoch == 0 || Before.TopicsHash == 0;
 
     private bool IsDelayed => Now < Image.DelayedUntilMs;
 
+    /// <summary>
+    /// Applies a heartbeat to the image. Returns an answer for a refusal or a leave; null if <c>Answer</c> responds later.
+    /// </summary>
     protected override GroupAnswer? Admit(GroupInput input)
     {
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
@@ -37,7 +46,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         }
 
         if (member is null && RefuseIfFull(input) is { } full) return full;
-        if (heartbeat.Topology is { } topology && TakeTopology(topology) is { } refusal)
+        if (heartbeat.Topology is { } topology && AdoptOrCheckTopology(topology) is { } refusal)
             return Refuse(input, KafkaError.InvalidRequest, refusal);
 
         if (Image.Members.IsEmpty)
@@ -83,9 +92,11 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     }
 
     private static bool AreEqual(StreamsGroupTopologyValue one, StreamsGroupTopologyValue other) =>
-        CoordinatorRecords.EncodeValue(one, 0).AsSpan().SequenceEqual(CoordinatorRecords.EncodeValue(other, 0));
+        CoordinatorRecords.EncodeValue(one, version: 0).AsSpan().SequenceEqual(CoordinatorRecords.EncodeValue(other, version: 0));
 
-    /// <summary>A client that missed a response still uses the epoch before. It cannot have more than it was given.</summary>
+    /// <summary>
+    /// Also accepts the previous epoch, as after a lost response, if the client lists only tasks that are assigned to it.
+    /// </summary>
     private static bool HasValidEpoch(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat)
     {
         if (heartbeat.MemberEpoch == member.Epoch) return true;
@@ -95,9 +106,10 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     }
 
     /// <summary>
-    /// The first member's topology is the group's, until the group is empty. Returns the reason why a member with another one cannot join.
+    /// An empty group adopts the member's topology. Otherwise the topology must equal the group's or have an older epoch, which the
+    /// response reports as stale. Returns the reason for a refusal, or null.
     /// </summary>
-    private string? TakeTopology(StreamsGroupHeartbeatRequest.GroupTopology topology)
+    private string? AdoptOrCheckTopology(StreamsGroupHeartbeatRequest.GroupTopology topology)
     {
         StreamsGroupTopologyValue requested = TaskMessages.ReadTopology(topology);
         if (Image.Topology is not { } known || Image.Members.IsEmpty)
@@ -134,7 +146,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     }
 
     /// <summary>Compares the topology with the cluster's topics. The hash is 0 while no tasks can be assigned.</summary>
-    protected override void CompareTopics()
+    protected override void UpdateGroupEpoch()
     {
         if (Image.Topology is not { } topology) return;
         if (Image.Plan is null || !ReferenceEquals(Image.ComparedWith, Topics))
@@ -143,7 +155,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         long hash = areTopicsReady && !IsDelayed
             ? unchecked(Image.Plan.Hash + config.StreamsStandbyReplicas) // Both change the assignment.
             : 0;
-        RaiseEpoch(hash);
+        RaiseEpochIfChanged(hash);
     }
 
     protected override void Assign()
@@ -174,8 +186,8 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     }
 
     /// <summary>
-    /// Names the tasks when they have changed, and then until the client acknowledges them. It also names them whenever the client names
-    /// its own: that is all that the client does after a lost response.
+    /// Builds the response, and stores whether the client must still acknowledge its tasks. The response lists the tasks from a change
+    /// until that acknowledgement. It also lists them whenever the heartbeat lists tasks, which is the only sign of a lost response.
     /// </summary>
     protected override GroupAnswer Answer(GroupInput input)
     {

@@ -1,22 +1,22 @@
 namespace Chronik.Groups;
 
 /// <summary>
-/// Leads a member to its target, as <see cref="Reconciliation"/> does for consumers. An active task has one owner, and a process has a task
-/// in one role only: its folder for the task's state can be open only once.
+/// Leads a member to its target assignment: it first gives back the tasks outside the target, and then gets those that are free. An active
+/// task has one owner. A process has a task either as active or as standby, because it can open the task's state only once.
 /// </summary>
 internal sealed class TaskReconciliation
 {
-    private readonly HashSet<StreamsTask> _active = [];
-    private readonly HashSet<(string, StreamsTask)> _ofProcess = []; // By process id.
-    private readonly GroupFault _fault;
+    private readonly HashSet<StreamsTask> _ownedActive = [];
+    private readonly HashSet<(string, StreamsTask)> _processTasks = []; // By process id.
+    private readonly GroupFault _plantedFault;
 
     public TaskReconciliation(IEnumerable<StreamsMember> members, GroupFault fault)
     {
-        _fault = fault;
+        _plantedFault = fault;
         foreach (StreamsMember member in members)
         {
-            Take(member, member.Assigned);
-            Take(member, member.Revoked);
+            MarkOwned(member, member.Assigned);
+            MarkOwned(member, member.Revoked);
         }
     }
 
@@ -34,33 +34,33 @@ internal sealed class TaskReconciliation
 
         if (member.Epoch == epoch && member.Assigned.Equals(member.Target)) return member;
         TaskSets kept = member.Assigned.Intersect(member.Target);
-        TaskSets lost = member.Assigned.Except(member.Target);
-        if (lost.Count > 0)
+        TaskSets toRevoke = member.Assigned.Except(member.Target);
+        if (toRevoke.Count > 0)
         {
-            if (reported is null || reported.Overlaps(lost))
-                return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = lost };
-            Release(member, lost);
+            if (reported is null || reported.Overlaps(toRevoke))
+                return member with { PreviousEpoch = member.Epoch, Assigned = kept, Revoked = toRevoke };
+            Release(member, toRevoke);
         }
 
         TaskSets wanted = member.Target.Except(kept);
         TaskSets free = new(
-            [.. wanted.Active.Where(task => !_active.Contains(task) && !_ofProcess.Contains((member.ProcessId, task)))],
-            [.. wanted.Standby.Where(task => !_ofProcess.Contains((member.ProcessId, task)))]);
-        Take(member, free);
-        if (member.Epoch == epoch && free.Count == 0 && lost.Count == 0) return member;
+            [.. wanted.Active.Where(task => !_ownedActive.Contains(task) && !_processTasks.Contains((member.ProcessId, task)))],
+            [.. wanted.Standby.Where(task => !_processTasks.Contains((member.ProcessId, task)))]);
+        MarkOwned(member, free);
+        if (member.Epoch == epoch && free.Count == 0 && toRevoke.Count == 0) return member;
         return member with { PreviousEpoch = member.Epoch, Epoch = epoch, Assigned = kept.Union(free) };
     }
 
-    private void Take(StreamsMember member, TaskSets tasks)
+    private void MarkOwned(StreamsMember member, TaskSets tasks)
     {
-        if (_fault != GroupFault.ShareActiveTasks) _active.UnionWith(tasks.Active);
-        if (_fault == GroupFault.IgnoreProcesses) return;
-        foreach (StreamsTask task in tasks.All) _ofProcess.Add((member.ProcessId, task));
+        if (_plantedFault != GroupFault.ShareActiveTasks) _ownedActive.UnionWith(tasks.Active);
+        if (_plantedFault == GroupFault.IgnoreProcesses) return;
+        foreach (StreamsTask task in tasks.All) _processTasks.Add((member.ProcessId, task));
     }
 
     private void Release(StreamsMember member, TaskSets tasks)
     {
-        _active.ExceptWith(tasks.Active);
-        foreach (StreamsTask task in tasks.All) _ofProcess.Remove((member.ProcessId, task));
+        _ownedActive.ExceptWith(tasks.Active);
+        foreach (StreamsTask task in tasks.All) _processTasks.Remove((member.ProcessId, task));
     }
 }

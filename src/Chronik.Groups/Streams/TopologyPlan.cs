@@ -28,18 +28,18 @@ internal readonly record struct PlannedSubtopology(string Id, int TaskCount, boo
 /// topics alone.
 /// </summary>
 /// <param name="Problem">Why no task can be assigned yet; null when all topics are there.</param>
-/// <param name="Detail">Names the topics.</param>
+/// <param name="Detail">The problem as a text for the members.</param>
 /// <param name="Subtopologies">Empty while source topics are missing or do not fit.</param>
-/// <param name="Internal">The partitions of each internal topic, as far as they are known.</param>
+/// <param name="Internal">The number of partitions that each internal topic needs, as far as it is known.</param>
 internal sealed record TopologyPlan(
     StreamsStatus? Problem, string Detail, IReadOnlyList<PlannedSubtopology> Subtopologies, IReadOnlyDictionary<string, int> Internal)
 {
     /// <summary>Bounds the memory and the work of an assignment.</summary>
     private const int TasksMax = 100_000;
 
-    private const int NamesMax = 10; // In a text that each member gets with each heartbeat.
+    private const int NamesMax = 10; // Limits the topic names in Detail, which each heartbeat response repeats.
 
-    /// <summary>Changes with the topics. Only known without a problem.</summary>
+    /// <summary>A hash of the source and internal topics; 0 if the plan has a problem.</summary>
     public long Hash { get; private init; }
 
     public static TopologyPlan Of(StreamsGroupTopologyValue topology, ITopicCatalogue topics) => new Planner(topology, topics).Make();
@@ -50,11 +50,15 @@ internal sealed record TopologyPlan(
     private static string Names(List<string> topics) =>
         string.Join(", ", topics.Take(NamesMax)) + (topics.Count > NamesMax ? $" and {topics.Count - NamesMax} more" : "");
 
+    /// <summary>
+    /// Works out the size, that is, the number of partitions, of each internal topic: first of the repartition topics, which connect
+    /// subtopologies, and then of the changelog topics.
+    /// </summary>
     private sealed class Planner(StreamsGroupTopologyValue topology, ITopicCatalogue topics)
     {
-        private readonly Dictionary<string, int> _internal = new(StringComparer.Ordinal);
+        private readonly Dictionary<string, int> _internalSizes = new(StringComparer.Ordinal);
         private readonly Dictionary<string, int> _largestSources = new(StringComparer.Ordinal); // By subtopology.
-        private readonly ILookup<string, StreamsGroupTopologyValue.Subtopology> _writers = topology.Subtopologies
+        private readonly ILookup<string, StreamsGroupTopologyValue.Subtopology> _writersByTopic = topology.Subtopologies
             .SelectMany(part => part.RepartitionSinkTopics.Select(topic => (topic, part)))
             .ToLookup(write => write.topic, write => write.part, StringComparer.Ordinal);
 
@@ -76,7 +80,7 @@ internal sealed record TopologyPlan(
             {
                 int tasks = SourcesOf(part).Max(PartitionCountOf);
                 subtopologies.Add(new PlannedSubtopology(part.SubtopologyId, tasks, part.StateChangelogTopics.Count > 0));
-                foreach (StreamsGroupTopologyValue.TopicInfo changelog in part.StateChangelogTopics) _internal[changelog.Name] = tasks;
+                foreach (StreamsGroupTopologyValue.TopicInfo changelog in part.StateChangelogTopics) _internalSizes[changelog.Name] = tasks;
             }
 
             long all = subtopologies.Sum(part => (long)part.TaskCount);
@@ -85,13 +89,13 @@ internal sealed record TopologyPlan(
                 : Fail(StreamsStatus.IncorrectlyPartitionedTopics, $"The application has {all} tasks, at most {TasksMax} are allowed.");
         }
 
-        private TopologyPlan Fail(StreamsStatus problem, string detail) => new(problem, detail, [], _internal);
+        private TopologyPlan Fail(StreamsStatus problem, string detail) => new(problem, detail, [], _internalSizes);
 
         /// <summary>Compares the internal topics that exist with those that are needed.</summary>
         private TopologyPlan CheckInternalTopics(List<PlannedSubtopology> subtopologies)
         {
             List<string> absent = [];
-            foreach ((string name, int partitions) in _internal)
+            foreach ((string name, int partitions) in _internalSizes)
             {
                 if (topics.FindTopic(name) is not { } existing) absent.Add(name);
                 else if (existing.PartitionCount != partitions)
@@ -100,43 +104,46 @@ internal sealed record TopologyPlan(
             }
 
             return absent.Count == 0
-                ? new TopologyPlan(null, "", subtopologies, _internal) { Hash = HashOfTopics() }
+                ? new TopologyPlan(null, "", subtopologies, _internalSizes) { Hash = HashOfTopics() }
                 : new TopologyPlan(
-                    StreamsStatus.MissingInternalTopics, $"Internal topics are missing: {Names(absent)}", subtopologies, _internal);
+                    StreamsStatus.MissingInternalTopics, $"Internal topics are missing: {Names(absent)}", subtopologies, _internalSizes);
         }
 
         /// <summary>Of every topic that the topology reads or writes.</summary>
         private long HashOfTopics() => TopicsHash.Of(
-            topology.Subtopologies.SelectMany(SourcesOf).Concat(_internal.Keys).Distinct().Order(StringComparer.Ordinal)
+            topology.Subtopologies.SelectMany(SourcesOf).Concat(_internalSizes.Keys).Distinct().Order(StringComparer.Ordinal)
                 .Select(topics.FindTopic).OfType<CataloguedTopic>());
 
         private int PartitionCountOf(string topic) =>
-            _internal.TryGetValue(topic, out int count) ? count : topics.FindTopic(topic)?.PartitionCount ?? 0;
+            _internalSizes.TryGetValue(topic, out int count) ? count : topics.FindTopic(topic)?.PartitionCount ?? 0;
 
         /// <summary>
-        /// A repartition topic has the partitions that the application wants, or else as many as the largest source of the subtopologies
-        /// that write to it. Returns a topic whose number does not follow from that.
+        /// Stores the size of each repartition topic: the size that the application asks for, or else that of the largest source of the
+        /// subtopologies that write to the topic. Returns a topic whose size cannot be derived, or null.
         /// </summary>
         private string? SizeRepartitionTopics()
         {
             StreamsGroupTopologyValue.TopicInfo[] repartitioned =
                 [.. topology.Subtopologies.SelectMany(part => part.RepartitionSourceTopics)];
             foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned)
-                if (topic.Partitions > 0) _internal[topic.Name] = topic.Partitions;
+                if (topic.Partitions > 0) _internalSizes[topic.Name] = topic.Partitions;
             foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned)
             {
-                bool hasNoSizeAndNoWriter = topic.Partitions <= 0 && !_writers.Contains(topic.Name);
+                bool hasNoSizeAndNoWriter = topic.Partitions <= 0 && !_writersByTopic.Contains(topic.Name);
                 if (hasNoSizeAndNoWriter || SizeOf(topic.Name) == 0) return topic.Name;
             }
 
             return null;
         }
 
+        /// <summary>
+        /// Returns a topic's size. For a repartition topic without one, derives the size from its writers, and stores it.
+        /// </summary>
         private int SizeOf(string topic)
         {
-            if (_internal.ContainsKey(topic) || !_writers.Contains(topic)) return PartitionCountOf(topic);
-            int partitions = _writers[topic].Max(LargestSourceOf);
-            _internal[topic] = partitions;
+            if (_internalSizes.ContainsKey(topic) || !_writersByTopic.Contains(topic)) return PartitionCountOf(topic);
+            int partitions = _writersByTopic[topic].Max(LargestSourceOf);
+            _internalSizes[topic] = partitions;
             return partitions;
         }
 
@@ -150,7 +157,10 @@ internal sealed record TopologyPlan(
             return partitions;
         }
 
-        /// <summary>Topics that are joined need the same number of partitions. Returns the reason if they cannot have it.</summary>
+        /// <summary>
+        /// Topics that are joined need the same size. Gives the repartition topics the size of the topics whose size is fixed, or else the
+        /// largest size among themselves. Returns an error text if the fixed sizes differ.
+        /// </summary>
         private string? Copartition(StreamsGroupTopologyValue.Subtopology part, StreamsGroupTopologyValue.CopartitionGroup group)
         {
             StreamsGroupTopologyValue.TopicInfo[] repartitioned =
@@ -162,8 +172,8 @@ internal sealed record TopologyPlan(
             ];
             int[] counts = [.. fixedTopics.Select(PartitionCountOf).Distinct()];
             if (counts.Length > 1) return $"These topics must have the same number of partitions: {Names(fixedTopics)}";
-            int count = counts.Length == 1 ? counts[0] : repartitioned.Select(topic => _internal[topic.Name]).DefaultIfEmpty().Max();
-            foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned) _internal[topic.Name] = count;
+            int count = counts.Length == 1 ? counts[0] : repartitioned.Select(topic => _internalSizes[topic.Name]).DefaultIfEmpty().Max();
+            foreach (StreamsGroupTopologyValue.TopicInfo topic in repartitioned) _internalSizes[topic.Name] = count;
             return null;
         }
     }
