@@ -73,7 +73,7 @@ public static class ChronikHostingExtensions
         where T : class =>
         akka.WithActors((system, registry) =>
         {
-            IActorCluster.Of(system);
+            IActorCluster.Of(system); // Throws at the start if the application has configured no cluster.
             registry.Register<ChronikProducer<T>>(system.ActorOf(ChronikProducer<T>.Props(topic, options), $"chronik-producer-{topic}"));
         });
 

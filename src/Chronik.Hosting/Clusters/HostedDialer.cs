@@ -8,12 +8,14 @@ namespace Chronik.Hosting;
 internal sealed class HostedDialer(ChronikHost host) : IDialer
 {
     private const string ClientId = "akka";
-    private const string Local = "the broker in this process";
+    private const string Local = "the broker in this process"; // Used in place of that broker's HOST:PORT.
 
+    /// <summary>The bootstrap addresses, which a client asks first.</summary>
     public IEnumerable<string> First => [Local];
 
     public string AdviceForFirst => "The application may be stopping.";
 
+    /// <summary>The advice for the user when a broker from the cluster's metadata does not answer.</summary>
     public string AdviceForNamed => "`chronik cluster status` shows which brokers are missing.";
 
     public string AddressOf(int id, string name, int port) => id == host.Node!.Id.Value ? Local : $"{name}:{port}";

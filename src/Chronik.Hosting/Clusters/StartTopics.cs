@@ -18,14 +18,14 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
             throw new ChronikStartException($"TopicSettings names {unknown}: add it to Topics, with its number of partitions.");
         using KafkaCluster cluster = new(dialer, Timeout, stop) { RetriesFromStart = true };
 
-        // A schedule's target must exist first.
+        // Topics with schedule.target come last (false sorts before true), because their target topic must exist first.
         foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(Scheduling.Target)))
         {
             try
             {
                 // Looks first, because a user may be allowed to use a topic, but not to create it.
                 if (await ExistsAsync(cluster, topic)) await WarnOfOtherSettingsAsync(cluster, topic, warn);
-                else await cluster.RetryAsync(topic, () => CreateAsync(cluster, topic), message => message);
+                else await cluster.RetryAsync(topic, () => CreateAsync(cluster, topic), messageOf: message => message);
             }
             catch (ClientException e)
             {

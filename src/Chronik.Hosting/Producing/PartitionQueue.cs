@@ -16,8 +16,8 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     private readonly List<PendingRecord<T>> _batch = [];
     private readonly Stack<PendingRecord<T>> _requeued = new(); // These come before the waiting ones.
     private readonly Queue<PendingRecord<T>> _waiting = new();
-    private int _batchLimit = RecordsMax;
-    private bool _requeuedMayBeWritten;
+    private int _batchRecordsMax = RecordsMax;
+    private bool _requeuedMayBeWritten; // True if an attempt before the refusal may have written the requeued records.
     private long? _failingSince;
 
     public bool IsEmpty => _batch.Count + _requeued.Count + _waiting.Count == 0;
@@ -32,13 +32,14 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     /// <summary>Moves records into the producer's batch.</summary>
     public void Fill(IdempotentProducer producer)
     {
-        while (_batch.Count < _batchLimit && (_requeued.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
+        while (_batch.Count < _batchRecordsMax && (_requeued.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
         {
             if (!producer.TryAdd(partition, next.Record, next.ArrivedAt)) return;
             _batch.Add(_requeued.Count > 0 ? _requeued.Pop() : _waiting.Dequeue());
         }
     }
 
+    /// <summary>Takes the result of sending the batch. Unless the producer retries, confirms, requeues or fails each record.</summary>
     public void Settle(BatchResult result)
     {
         if (result.Outcome == BatchOutcome.Retrying)
@@ -55,18 +56,23 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
         _batch.Clear();
     }
 
+    /// <summary>Confirms the batch's records, and lets batches grow again. A negative offset means that the offset is unknown.</summary>
     private void Confirm(long offset)
     {
         _requeuedMayBeWritten = false;
         health.Written(topic, partition);
         for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(new Produced(partition, offset < 0 ? -1 : offset + i));
-        _batchLimit = Math.Min(RecordsMax, 2 * _batchLimit);
+        _batchRecordsMax = Math.Min(RecordsMax, 2 * _batchRecordsMax);
     }
 
+    /// <summary>
+    /// Fails the bad record if the broker has named it, and requeues the others. Halves the batch size to narrow down a bad record that is
+    /// still among them.
+    /// </summary>
     private void RequeueGoodRecords(BatchResult result)
     {
         _requeuedMayBeWritten = result.WasSentBefore;
-        _batchLimit = _batch.Count / 2;
+        _batchRecordsMax = _batch.Count / 2;
         for (int i = _batch.Count - 1; i >= 0; i--)
         {
             if (i == result.BadRecord) Fail([_batch[i]], result);

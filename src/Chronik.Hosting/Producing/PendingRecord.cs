@@ -19,7 +19,7 @@ internal abstract class PendingRecord<T>(IProduce<T> request) : INoSerialization
     /// <summary>Set by <see cref="SerializeAsync"/>.</summary>
     public NewRecord Record { get; private set; }
 
-    /// <summary>Returns why the record cannot be written, or null.</summary>
+    /// <summary>Starts the record's span, and sets <c>Record</c>. Returns why the record cannot be written, or null.</summary>
     public async ValueTask<Exception?> SerializeAsync(string topic, RecordFormat format, Traces traces)
     {
         try
@@ -48,7 +48,8 @@ internal abstract class PendingRecord<T>(IProduce<T> request) : INoSerialization
         if (request.Partition is { } chosen) return chosen;
         if (Record.Key is { } key && options.PartitionOf(key.Span, count) is { } hashed) return hashed;
 
-        // Producers with different partitioners agree on this, so that one can cancel the records of another.
+        // A schedule id is always hashed with the same partitioner. So a cancellation reaches the partition of the scheduled record, even
+        // if the two producers have different options.
         string? id = request.ScheduleId ?? request.CancelScheduleId;
         return id is null ? null : Partitioner.PartitionOf(Encoding.UTF8.GetBytes(id), count);
     }
@@ -77,7 +78,7 @@ internal abstract class PendingRecord<T>(IProduce<T> request) : INoSerialization
     private static ReadOnlyMemory<byte>? MemoryOf(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes.AsMemory();
 }
 
-/// <summary>A record that has come as a message.</summary>
+/// <summary>A record that was sent to the producer with Akka's Tell or Ask.</summary>
 /// <param name="sender">Null for code outside of actors, where an answer would become a dead letter.</param>
 internal sealed class ToldRecord<T>(IProduce<T> request, IActorRef? sender, ILoggingAdapter log) : PendingRecord<T>(request)
 {

@@ -42,7 +42,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private KafkaCluster? _connections;
     private IdempotentProducer? _producer;
     private IActorRef? _flushRequester;
-    private bool _isSending; // Nothing may touch the producer meanwhile.
+    private bool _isSending; // True during a send or a topic lookup. Nothing may touch the producer meanwhile.
     private uint _roundRobin; // Chooses the partition of records without a key. Changes with each request.
 
     public ProducerActor(string topic, ChronikProducerOptions options)
@@ -57,7 +57,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         Receive<Serialized>(done => done.Record == _unserialized.FirstOrDefault(), done =>
         {
             EndSerializing(done.Failure);
-            Serialize();
+            SerializeAndSend();
         });
         Receive<Flush>(_ => _flushRequester = Sender);
         Receive<Sent>(sent => sent.Producer == _producer, sent =>
@@ -79,17 +79,18 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         {
             _isSending = false;
             string warning = _partitions.Count > 0 ? "; the record may be written or not" : "";
-            FailWrites(new IOException($"{_topic}: {failed.Reason.Message}{warning}", failed.Reason));
+            ReportAndFailAll(new IOException($"{_topic}: {failed.Reason.Message}{warning}", failed.Reason));
         });
-        Receive<ISendResult>(_ => { });
+        Receive<IAsyncOutcome>(_ => { }); // Drops the outdated results that the handlers above have not matched.
         Receive<BackoffOver>(_ => Send());
     }
 
     /// <summary>Results from before a restart of this actor are ignored, and are not logged as dead letters.</summary>
-    private interface ISendResult : IDeadLetterSuppression;
+    private interface IAsyncOutcome : IDeadLetterSuppression;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>After each message, answers a waiting <c>Flush</c> if no record is left.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
         bool isHandled = base.AroundReceive(receive, message);
@@ -109,24 +110,25 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         foreach (PendingRecord<T> record in _unserialized) record.Fail(stopped);
     }
 
+    /// <summary>True if a failure may come from an outdated leader, or from an outdated max.message.bytes.</summary>
     private static bool MayHaveOldMetadata(BatchResult result) =>
         result.IsAboutRecords ? result.Error == KafkaError.MessageTooLarge : result.Outcome != BatchOutcome.Written;
 
     private void Enqueue(PendingRecord<T> record)
     {
         _unserialized.Enqueue(record);
-        if (_unserialized.Count == 1) Serialize();
+        if (_unserialized.Count == 1) SerializeAndSend();
     }
 
     // One record at a time, so that a serializer that awaits does not change their order.
-    private void Serialize()
+    private void SerializeAndSend()
     {
         while (_unserialized.TryPeek(out PendingRecord<T>? next))
         {
             ValueTask<Exception?> serializing = next.SerializeAsync(_topic, _format, _traces);
             if (!serializing.IsCompleted)
             {
-                Await(next, serializing.AsTask());
+                PipeWhenDone(next, serializing.AsTask());
                 break;
             }
 
@@ -136,7 +138,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         Send();
     }
 
-    private void Await(PendingRecord<T> record, Task<Exception?> serializing) => serializing.WaitAsync(DeliveryTimeout).PipeTo(
+    private void PipeWhenDone(PendingRecord<T> record, Task<Exception?> serializing) => serializing.WaitAsync(DeliveryTimeout).PipeTo(
         Self,
         success: failure => new Serialized(record, failure),
         failure: _ => new Serialized(record, new TimeoutException($"{_topic}: the serializer has not returned within {DeliveryTimeout}")));
@@ -178,7 +180,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     {
         if (topic is null)
         {
-            FailWrites(new InvalidOperationException($"There is no topic {_topic}: add it to the option Topics."));
+            ReportAndFailAll(new InvalidOperationException($"There is no topic {_topic}: add it to the option Topics."));
             return;
         }
 
@@ -230,10 +232,13 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         PartitionQueue<T> partition = _partitions[result.Partition];
         partition.Settle(result);
         if (partition.IsEmpty) _partitions.Remove(result.Partition);
+
+        // The broker that supplies the metadata may be cut off and name an old leader, so another broker is asked. Leaders is null for a
+        // hosted broker, which forwards the requests itself.
         if (partition.IsStuck && _producer!.Topic.Leaders is not null) _connections!.ChangeBroker();
     }
 
-    private void FailWrites(Exception reason)
+    private void ReportAndFailAll(Exception reason)
     {
         _cluster.Health.WriteFailed(_topic, partition: null, reason.Message);
         FailAll(reason);
@@ -254,13 +259,13 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     /// <summary>Is answered when no record is left.</summary>
     private sealed record Flush : IDeadLetterSuppression;
 
-    private sealed record Serialized(PendingRecord<T> Record, Exception? Failure) : ISendResult;
+    private sealed record Serialized(PendingRecord<T> Record, Exception? Failure) : IAsyncOutcome;
 
-    private sealed record Sent(IdempotentProducer Producer, IReadOnlyList<BatchResult> Results) : ISendResult;
+    private sealed record Sent(IdempotentProducer Producer, IReadOnlyList<BatchResult> Results) : IAsyncOutcome;
 
-    private sealed record TopicFound(KafkaCluster Connections, TopicInfo? Topic) : ISendResult;
+    private sealed record TopicFound(KafkaCluster Connections, TopicInfo? Topic) : IAsyncOutcome;
 
-    private sealed record SendFailed(KafkaCluster Connections, Exception Reason) : ISendResult;
+    private sealed record SendFailed(KafkaCluster Connections, Exception Reason) : IAsyncOutcome;
 
     private sealed class BackoffOver
     {

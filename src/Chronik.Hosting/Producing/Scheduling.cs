@@ -26,7 +26,10 @@ internal static class Scheduling
         return headers;
     }
 
-    /// <summary>Adds what the topic's settings say. A user may be allowed to write to a topic, but not to read those.</summary>
+    /// <summary>
+    /// Adds the topic's size limit, compression and whether it has a schedule target. Returns the topic unchanged if the broker refuses,
+    /// because a user may be allowed to write to a topic, but not to read its settings.
+    /// </summary>
     public static async Task<TopicInfo> WithSettingsAsync(KafkaCluster connections, TopicInfo topic)
     {
         try

@@ -21,27 +21,27 @@ internal sealed class RecordFormat
     private readonly ConcurrentDictionary<Type, object?> _serializers = new();
     private readonly ActorSystemSetup? _setup;
     private readonly IServiceProvider? _services;
-    private readonly JsonSerializerOptions? _ownJson;
+    private readonly JsonSerializerOptions? _customJson;
 
     public RecordFormat(ActorSystem system)
     {
         _setup = system.Settings.Setup;
-        _ownJson = Find<JsonSerializerOptions>();
+        _customJson = Find<JsonSerializerOptions>();
     }
 
     public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
     {
         _services = services;
-        _ownJson = json;
+        _customJson = json;
     }
 
-    private JsonSerializerOptions Json => _ownJson ?? JsonSerializerOptions.Web;
+    private JsonSerializerOptions Json => _customJson ?? JsonSerializerOptions.Web;
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
     {
         if (value is null) return default;
         object? serializer = SerializerOf<T>();
-        if (serializer is IAsyncRecordSerializer<T> awaiting) return awaiting.SerializeAsync(value, context)!;
+        if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.SerializeAsync(value, context)!;
         if (serializer is IRecordSerializer<T> plain) return new(plain.Serialize(value));
         if (value is string text) return new(Encoding.UTF8.GetBytes(text));
         return new(value as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(value, JsonTypeOf<T>(value), Json));
@@ -52,14 +52,18 @@ internal sealed class RecordFormat
     {
         if (bytes is null) return default;
         object? serializer = SerializerOf<T>();
-        if (serializer is IAsyncRecordSerializer<T> awaiting) return awaiting.DeserializeAsync(bytes, context)!;
+        if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.DeserializeAsync(bytes, context)!;
         if (serializer is IRecordSerializer<T> plain) return new(plain.Deserialize(bytes));
         if (typeof(T) == typeof(string)) return new((T)(object)Encoding.UTF8.GetString(bytes));
         return new(typeof(T) == typeof(byte[]) ? (T)(object)bytes : JsonSerializer.Deserialize<T>(bytes, Json));
     }
 
-    // Only the base type writes the discriminator that a reader needs. Applications without own options keep their format.
-    private Type JsonTypeOf<T>(object value) => _ownJson?.GetTypeInfo(typeof(T)).PolymorphismOptions is null ? value.GetType() : typeof(T);
+    /// <summary>
+    /// The type as which a value is serialized: normally its runtime type. If the application has set JSON options and <c>T</c> is
+    /// polymorphic, it is <c>T</c>, because only the base type writes the type discriminator that a reader needs.
+    /// </summary>
+    private Type JsonTypeOf<T>(object value) =>
+        _customJson?.GetTypeInfo(typeof(T)).PolymorphismOptions is null ? value.GetType() : typeof(T);
 
     private object? SerializerOf<T>() => _serializers.GetOrAdd(
         typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);

@@ -4,15 +4,16 @@ using Chronik.Clients;
 namespace Chronik.Hosting;
 
 /// <summary>
-/// Collects the answers to jobs after their subscription has stopped. When an actor fails with one job, its other jobs may still run in
-/// tasks. Their answers go to the stopped subscription, and so arrive here as Akka's dead letters. A job may also have ended with the
-/// actor, so the wait is limited.
+/// Collects the answers to jobs (records of a share group) after their subscription has stopped. When the application's actor fails with
+/// one job, its other jobs may still run in tasks. Their answers go to the stopped subscription, and so arrive here as Akka's dead letters.
+/// Some answers never come, so after a timeout the remaining jobs are released for another delivery.
 /// </summary>
 internal sealed class LateAnswers : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
-    // The job that may have caused the failure is released after this time, because the actor may have answered just before it failed.
+    // The suspect is the job that may have caused the failure. It is released early, but not at once, because the actor may have answered
+    // just before it failed.
     private static readonly TimeSpan SuspectTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly UnansweredJobs _jobs;

@@ -4,8 +4,8 @@ using Chronik.Clients;
 namespace Chronik.Hosting;
 
 /// <summary>
-/// Keeps a member in its share group while its actor restarts. The jobs that had not begun keep their locks, so the failure of another job
-/// does not use up their deliveries. Thread-safe.
+/// Keeps a member in its share group while its actor restarts. The jobs (acquired records) that had not begun keep their locks, so the
+/// failure of another job does not raise their delivery counts. Thread-safe.
 /// </summary>
 internal sealed class ParkedMembers
 {
@@ -14,11 +14,11 @@ internal sealed class ParkedMembers
 
     private readonly List<Entry> _entries = [];
 
-    /// <summary>Returns true if no actor has taken the member in time.</summary>
+    /// <summary>Offers the member to a restarted actor for a while. Returns true if none took it: the caller must then stop it.</summary>
     public async Task<bool> ParkAsync(ActorPath parent, QueueMember member)
     {
         Entry entry = new(parent, member);
-        member.Jobs.Rest();
+        member.Jobs.Rest(); // Acquires no more records until an actor asks for a job.
         lock (_entries) _entries.Add(entry);
         Deadline end = Deadline.In(MaxWaitWithJobs);
         do await Task.Delay(PollInterval).ConfigureAwait(false);

@@ -9,7 +9,7 @@ internal sealed class QueueMember
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(10);
 
-    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ShareConsumer _consumer;
     private readonly Task _running;
 
@@ -30,13 +30,14 @@ internal sealed class QueueMember
     /// <summary>Sends the last answers, frees all other records, and leaves the group.</summary>
     public Task StopAsync()
     {
-        _stopped.TrySetResult();
+        _stopRequested.TrySetResult();
         return _running;
     }
 
     /// <summary>
-    /// Handles a job whose deserializer has thrown. Its schema registry may be away, and deliveries without a pause would reach their
-    /// limit at once. So the job keeps its lock and is tried again, unless the exception says that the bytes are wrong.
+    /// Handles a job (an acquired record) whose deserializer has thrown. The cause may be temporary, such as an unreachable schema
+    /// registry, and releasing the record would quickly use up its delivery attempts. So the job keeps its lock and is tried again after a
+    /// pause, unless its bytes are wrong or its pauses have reached MaxLockTime.
     /// </summary>
     public void RetryUnreadable(Job job, Exception failure)
     {
@@ -45,6 +46,8 @@ internal sealed class QueueMember
         string result = givesUp ? $"its delivery {job.DeliveryCount} has failed" : "it is tried again";
         if (givesUp || job.PostponedFor == TimeSpan.Zero)
             Problems.Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
+
+        // PostponedFor is the sum of the job's pauses so far. Using it as the next pause gives an exponential backoff.
         if (givesUp) Jobs.End(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release);
         else _ = Jobs.PostponeAsync(job, TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks)));
     }
@@ -53,7 +56,7 @@ internal sealed class QueueMember
     {
         using CancellationTokenSource stop = new();
         Task running = _consumer.RunAsync(stop.Token);
-        await _stopped.Task;
+        await _stopRequested.Task;
         await stop.CancelAsync();
         await running;
     }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Hosting;
 
 /// <summary>Runs a handler for each job of a share group. An error that no retry cures fails the service, and so the host.</summary>
+/// <remarks>A job is one acquired record. To stop means to begin no more jobs; to abort means to cancel the running ones.</remarks>
 internal sealed class QueueService<T>(
     IServiceProvider services, string servers, ShareOptions share, ChronikQueueOptions options,
     Func<Received<T>, IServiceProvider, CancellationToken, Task> handler) : BackgroundService
@@ -32,7 +33,7 @@ internal sealed class QueueService<T>(
     /// <summary>Waits for the running jobs. Cancels them when the host's time is over, but still sends the answers.</summary>
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        await using CancellationTokenRegistration late = cancellationToken.Register(_abort.Cancel);
+        await using CancellationTokenRegistration abortOnTimeout = cancellationToken.Register(_abort.Cancel);
         await base.StopAsync(CancellationToken.None);
     }
 
@@ -56,16 +57,19 @@ internal sealed class QueueService<T>(
             if (member.Jobs.TryTake(out Task changed) is { } job) running.Add(Task.Run(() => RunAsync(member, job, abort), abort));
             else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop.Token).Quietly();
 
-            // A sweep for each job would take quadratic time, so finished tasks are removed only now and then.
+            // Removing the finished tasks after each job would take quadratic time. So they are removed only when the list is over twice as
+            // long as the number of jobs that may run, or when its oldest task has finished.
             bool isSweepDue = running.Count / 2 > share.MaxJobs || running is [{ IsCompleted: true }, ..];
             if (isSweepDue) running.RemoveAll(task => task.IsCompleted);
         }
 
         member.Jobs.Close();
+
+        // Waits until the jobs end or are aborted. Aborted jobs then get a short time to react.
         await Task.WhenAll(running).WaitAsync(abort).Quietly();
         await Task.WhenAll(running).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
         await member.StopAsync();
-        if (_failed.Task.IsCompleted) await _failed.Task;
+        if (_failed.Task.IsCompleted) await _failed.Task; // Throws the failure.
     }
 
     private async Task RunAsync(QueueMember member, Job job, CancellationToken abort)

@@ -6,8 +6,10 @@ namespace Chronik.Hosting;
 
 /// <summary>Sends the jobs of a share group to its parent, and passes the answers back.</summary>
 /// <remarks>
-/// A mailbox outlives a restart, so a job in it would run although it was given back. Therefore each job is followed by an Identify, which
-/// every actor answers when it has handled the messages before. Only then comes the next job.
+/// A job is one acquired record. Jobs must not queue up in the parent's mailbox: the mailbox outlives a restart of the parent, so they
+/// would run although they were released. Therefore each job is followed by Akka's Identify, which the parent answers automatically after
+/// it has handled the job's message. Only then is the next job sent. To drain means to take no more jobs at shutdown, and to wait for the
+/// missing answers.
 /// </remarks>
 internal sealed class ShareActor : ReceiveActor, IWithTimers
 {
@@ -17,8 +19,8 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     private readonly MessageReader _messages;
     private readonly Guid _incarnation = Guid.NewGuid(); // Messages from before a restart of this actor are ignored.
     private readonly UnansweredJobs _unanswered;
-    private Job? _handled; // The job whose message the parent handles at the moment.
-    private Job? _reading; // The job that is being deserialized.
+    private Job? _jobAtParent; // The job whose message the parent handles at the moment.
+    private Job? _jobBeingRead; // The job that is being deserialized.
     private bool _isDraining;
 
     public ShareActor(ShareOptions options, MessageFactory messages)
@@ -34,14 +36,16 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         _unanswered = new UnansweredJobs(_member.Jobs);
         Receive<object>(message => message is Ack or RetryRecord or RejectRecord, answer =>
         {
-            // After a restart of this actor, LateAnswers has the earlier jobs.
+            // An unknown answer may be for a job from before a restart. LateAnswers has those jobs, and listens to Akka's dead letters.
             if (!_unanswered.Answer(answer)) Context.System.EventStream.Publish(new Akka.Event.DeadLetter(answer, Sender, Self));
             StopIfDrained();
         });
-        Receive<Continue>(next => next.Incarnation == _incarnation, _ => TakeNext());
+        Receive<QueueChanged>(next => next.Incarnation == _incarnation, _ => TakeNext());
         Receive<ActorIdentity>(handled => _incarnation.Equals(handled.MessageId), _ => TakeNext());
         Receive<JobRead>(read => read.Incarnation == _incarnation, read => Deliver(read.Message));
-        Receive<Tick>(_ => _unanswered.Release(job => job.Answer is not null)); // The queue has given these back after MaxLockTime.
+
+        // Forgets the jobs that the queue has answered by itself, because the parent took longer than MaxLockTime.
+        Receive<Tick>(_ => _unanswered.Release(job => job.Answer is not null));
         Receive<Drain>(_ =>
         {
             _isDraining = true;
@@ -63,10 +67,10 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         if (_isDraining) _unanswered.Release(_ => true);
-        if (!_unanswered.IsEmpty) LateAnswers.Start(Context.System, Self, _unanswered, _handled);
-        if (_reading is not null) _ = _member.Jobs.PostponeAsync(_reading, TimeSpan.Zero);
+        if (!_unanswered.IsEmpty) LateAnswers.Start(Context.System, Self, _unanswered, _jobAtParent);
+        if (_jobBeingRead is not null) _ = _member.Jobs.PostponeAsync(_jobBeingRead, TimeSpan.Zero); // Back into the queue.
         _stopped.SetResult();
-        _ = LeaveAsync(Context.Parent.Path);
+        _ = ParkOrLeaveAsync(Context.Parent.Path);
     }
 
     private async Task DrainAsync(IActorRef self)
@@ -76,7 +80,11 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         await _member.StopAsync().ConfigureAwait(false);
     }
 
-    private async Task LeaveAsync(ActorPath parent)
+    /// <summary>
+    /// Leaves the group at once after a drain. Otherwise parks the member, so that a restarted actor can take it over, and leaves only if
+    /// no actor does.
+    /// </summary>
+    private async Task ParkOrLeaveAsync(ActorPath parent)
     {
         if (_isDraining || await _subscriptions.Parked.ParkAsync(parent, _member).ConfigureAwait(false))
             _subscriptions.RemoveAfter(_member, _member.StopAsync());
@@ -84,18 +92,18 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
     private void TakeNext()
     {
-        _handled = null;
-        _reading = _member.Jobs.TryTake(out Task changed);
-        if (_reading is null) changed.PipeTo(Self, success: () => new Continue(_incarnation));
-        else ReadAsync(_reading).PipeTo(Self);
+        _jobAtParent = null;
+        _jobBeingRead = _member.Jobs.TryTake(out Task changed);
+        if (_jobBeingRead is null) changed.PipeTo(Self, success: () => new QueueChanged(_incarnation));
+        else ReadAsync(_jobBeingRead).PipeTo(Self);
     }
 
     private async Task<JobRead> ReadAsync(Job job) => new(_incarnation, await _messages.ReadAsync(job.Record, job.DeliveryCount));
 
     private void Deliver(ReadMessage read)
     {
-        Job job = _reading!;
-        _reading = null;
+        Job job = _jobBeingRead!;
+        _jobBeingRead = null;
         if (read.Failure is { } failure)
         {
             _member.RetryUnreadable(job, failure);
@@ -104,7 +112,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         }
 
         _unanswered.Add(job, read.Span);
-        _handled = job;
+        _jobAtParent = job;
         Context.Parent.Tell(read.Message);
         Context.Parent.Tell(new Identify(_incarnation));
     }
@@ -114,7 +122,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         if (_isDraining && _unanswered.IsEmpty) Context.Stop(Self);
     }
 
-    private sealed record Continue(Guid Incarnation) : IDeadLetterSuppression;
+    private sealed record QueueChanged(Guid Incarnation) : IDeadLetterSuppression;
 
     private sealed record JobRead(Guid Incarnation, ReadMessage Message) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 

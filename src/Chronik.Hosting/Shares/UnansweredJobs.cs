@@ -4,7 +4,7 @@ using Chronik.Clients;
 
 namespace Chronik.Hosting;
 
-/// <summary>The jobs that an application's actor has received, and not yet answered.</summary>
+/// <summary>The jobs (records of a share group) that an application's actor has received, and not yet answered.</summary>
 internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificationNeeded
 {
     private readonly Dictionary<(int Partition, long Offset), (Job Job, Activity? Span)> _jobs = [];
@@ -14,7 +14,7 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
     public void Add(Job job, Activity? span)
     {
         (int, long) position = (job.Record.Partition, job.Record.Offset);
-        End(position, JobAnswer.Release, SpanError.NotAcknowledged); // An overdue delivery of the same record.
+        End(position, JobAnswer.Release, SpanError.NotAcknowledged); // Ends an earlier job for the same record, if there is one.
         _jobs[position] = (job, span);
     }
 

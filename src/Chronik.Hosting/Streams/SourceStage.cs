@@ -42,6 +42,8 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             ReadProblems problems = ReadProblems.In(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
             _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight, problems);
             _consumer.Start(_cluster.Subscriptions.NextSourcePath());
+
+            // The callback runs when the application shuts down.
             _cluster.Subscriptions.Add(this, () =>
             {
                 _runInStage(CompleteStage);
@@ -50,9 +52,10 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             ScheduleRepeatedly(nameof(OnTimer), TimeSpan.FromSeconds(1));
         }
 
-        // Later stages may still acknowledge records.
+        // The consumer gets time to stop, because later stages of the stream may still acknowledge records.
         public override void PostStop() => _cluster?.Subscriptions.RemoveAfter(this, _consumer.StopAsync(Subscriptions.DrainTimeout));
 
+        /// <summary>Counts the seconds for which each partition's oldest record has waited for its Ack, and warns once.</summary>
         protected override void OnTimer(object timerKey)
         {
             foreach (Delivery oldest in _consumer.Deliveries.FindOldest())

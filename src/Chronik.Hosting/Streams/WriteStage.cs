@@ -46,7 +46,7 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
         private readonly Queue<Write> _writes = new();
         private IActorRef? _producer;
         private Action _wake = null!;
-        private bool _isWoken;
+        private bool _isWakePending;
 
         public Logic(WriteStage<TIn, T> stage, Akka.Streams.Supervision.Decider decider)
             : base(stage.Shape)
@@ -58,21 +58,21 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
             SetHandlers(_in, _out, this);
         }
 
-        /// <summary>Thread-safe.</summary>
+        /// <summary>Makes the stage look at the answers. Calls are merged until the stage has run. Thread-safe.</summary>
         public void Wake()
         {
-            if (!Interlocked.Exchange(ref _isWoken, true)) _wake();
+            if (!Interlocked.Exchange(ref _isWakePending, true)) _wake();
         }
 
         public override void PreStart()
         {
             ActorSystem system = ((ActorMaterializer)Materializer).System;
-            IActorCluster.Of(system); // Without a cluster, the stream fails rather than the actor.
+            IActorCluster.Of(system); // Throws if there is no cluster, so that the stream fails rather than the producer actor.
             _producer = system.ActorOf(_stage._producer);
             _wake = GetAsyncCallback(() =>
             {
-                Interlocked.Exchange(ref _isWoken, false);
-                Continue();
+                Interlocked.Exchange(ref _isWakePending, false);
+                EmitAndPull();
             });
         }
 
@@ -89,19 +89,19 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
             }
             catch (Exception e) when (MaySkip(e))
             {
-                // The stream's supervision has decided so.
+                // The stream's supervision strategy skips this element.
             }
 
-            Continue();
+            EmitAndPull();
         }
 
-        public override void OnPull() => Continue();
+        public override void OnPull() => EmitAndPull();
 
-        public override void OnUpstreamFinish() => Continue();
+        public override void OnUpstreamFinish() => EmitAndPull();
 
         private bool MaySkip(Exception failure) => _decider(failure) != Akka.Streams.Supervision.Directive.Stop;
 
-        private void Continue()
+        private void EmitAndPull()
         {
             while (_writes.TryPeek(out Write? first) && first.Result is Status.Failure failure)
             {

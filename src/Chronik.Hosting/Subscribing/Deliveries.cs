@@ -6,7 +6,12 @@ namespace Chronik.Hosting;
 internal readonly record struct UncommittedOffset(int Number, AssignedPartition Partition, long Done);
 
 /// <summary>The records of a group's member, from their fetch to their commit. Thread-safe.</summary>
-/// <param name="maxInFlight">Also counts acknowledged records that wait behind an earlier one, so that memory is limited.</param>
+/// <remarks>
+/// Here, a delivery is a record that the application has taken, and a page holds the records of one fetch. Each partition has four offsets,
+/// which say how far its records are <c>Fetched</c>, <c>Taken</c> by the application, <c>Done</c> (acknowledged without a gap) and
+/// <c>Committed</c>.
+/// </remarks>
+/// <param name="maxInFlight">The limit for taken records that are not done, even if they are acknowledged.</param>
 internal sealed class Deliveries(int maxInFlight)
 {
     private const int PagesMax = 2; // One is fetched while the application works on the other.
@@ -17,7 +22,7 @@ internal sealed class Deliveries(int maxInFlight)
     private readonly Dictionary<int, AssignedPartition> _partitions = [];
     private readonly Queue<Queue<ReadRecord>> _pages = new();
     private Guid _topicId;
-    private int _generation;
+    private int _generation; // Rises when the fetched records are dropped, so that running fetches are ignored. Not Kafka's generation.
     private int _inFlight;
     private bool _isPaused;
     private bool _isDraining;
@@ -85,7 +90,7 @@ internal sealed class Deliveries(int maxInFlight)
     /// <summary>Drops the partitions that a rebalance has taken away, so that no later commit names them.</summary>
     public void KeepOnly(HashSet<int> partitions)
     {
-        lock (_lock) Revoke(SpanError.Revoked, (number, _) => !partitions.Contains(number));
+        lock (_lock) RevokeAndDropPages(SpanError.Revoked, (number, _) => !partitions.Contains(number));
     }
 
     /// <summary>Takes the result of a rebalance. A partition that stays continues after the records that were taken.</summary>
@@ -94,7 +99,8 @@ internal sealed class Deliveries(int maxInFlight)
     {
         lock (_lock)
         {
-            Revoke(SpanError.Revoked, (number, assigned) =>
+            // A partition that stays also starts afresh if another member has read further, or if the group's offset was deleted.
+            RevokeAndDropPages(SpanError.Revoked, (number, assigned) =>
                 !committed.TryGetValue(number, out long offset) || assigned.IsReplacedBy(offset));
             foreach ((int number, long offset) in committed)
             {
@@ -105,7 +111,9 @@ internal sealed class Deliveries(int maxInFlight)
         }
     }
 
-    /// <summary>Begins a topic that was created again. The next commit replaces any offset of the old one.</summary>
+    /// <summary>
+    /// Reads from offset 0 after the topic was deleted and created again. The next commit replaces the old topic's offsets.
+    /// </summary>
     public void Restart(Guid topicId)
     {
         lock (_lock)
@@ -120,7 +128,7 @@ internal sealed class Deliveries(int maxInFlight)
 
     public void Close()
     {
-        lock (_lock) Revoke(SpanError.NotAcknowledged, (_, _) => true);
+        lock (_lock) RevokeAndDropPages(SpanError.NotAcknowledged, (_, _) => true);
     }
 
     /// <summary>Waits until more records are needed. Returns where to fetch them; no position after the timeout.</summary>
@@ -182,8 +190,8 @@ internal sealed class Deliveries(int maxInFlight)
         return delivery;
     }
 
-    // Also drops all fetched records.
-    private void Revoke(SpanError cause, Func<int, AssignedPartition, bool> isRevoked)
+    /// <summary>Removes the matching partitions, and drops all pages. The other partitions fetch their dropped records again.</summary>
+    private void RevokeAndDropPages(SpanError cause, Func<int, AssignedPartition, bool> isRevoked)
     {
         foreach ((int number, AssignedPartition partition) in _partitions.Where(entry => isRevoked(entry.Key, entry.Value)).ToList())
         {
