@@ -58,25 +58,25 @@ internal static class ProduceCommand
                     .Select(pair => KeyValuePair.Create(pair.Name, (byte[]?)Encoding.UTF8.GetBytes(pair.Value))),
             ];
             string? keySeparator = session.Get(separator) is { Length: > 0 } typed ? Separator.Parse(typed) : null;
-            Func<NewRecord, NewRecord> stamp = await deliverAt.StamperAsync(session, session.Get(topic));
+            Func<NewRecord, NewRecord> addDeliveryTime = await deliverAt.StamperAsync(session, session.Get(topic));
             int? fixedPartition = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
-            SchemaEncoder? keys = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
-            SchemaEncoder? values = await valueEncoding.EncoderAsync(session, registry, session.Get(topic));
+            SchemaEncoder? keyEncoder = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
+            SchemaEncoder? valueEncoder = await valueEncoding.EncoderAsync(session, registry, session.Get(topic));
             MetadataResponse.MetadataResponseTopic target = await FindOrCreateAsync(session, session.Get(topic));
-            if (fixedPartition is { } chosen) target.Choose([chosen]);
+            if (fixedPartition is { } chosen) target.Choose([chosen]); // Throws if the topic lacks this partition.
             Producer producer = await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!));
-            string end = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
+            string howToEnd = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
             if (session.Get(file) is null && session.Terminal.IsInputTyped)
-                await session.Terminal.Errors.WriteLineAsync($"Each line is a record. {end} the input.");
+                await session.Terminal.Errors.WriteLineAsync($"Each line is a record. {howToEnd} the input.");
             using Progress progress = new(session.Terminal, isWanted: true);
             try
             {
                 PipeReader lines = await UnicodeText.OpenAsync(input, session.Stop);
-                await ReaderOf(session, keySeparator, values).ReadAsync(lines, producer, async record =>
+                await ReaderOf(session, keySeparator, valueEncoder).ReadAsync(lines, producer, async record =>
                 {
-                    NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. fixedHeaders] };
-                    await producer.AddAsync(await EncodeAsync(stamp(whole)), fixedPartition);
+                    NewRecord completed = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. fixedHeaders] };
+                    await producer.AddAsync(await EncodeAsync(addDeliveryTime(completed)), fixedPartition);
                     progress.Add(1);
                 }, session.Stop);
             }
@@ -91,7 +91,7 @@ internal static class ProduceCommand
             {
                 try
                 {
-                    return SchemaEncoder.Encode(record, keys, values);
+                    return SchemaEncoder.Encode(record, keyEncoder, valueEncoder);
                 }
                 catch (ClientException e)
                 {
@@ -132,12 +132,12 @@ internal static class ProduceCommand
             (KafkaError)(await session.Cluster.MetadataAsync([name], create)).Topics[0].ErrorCode;
     }
 
-    private static RecordReader ReaderOf(Session session, string? separator, SchemaEncoder? values)
+    private static RecordReader ReaderOf(Session session, string? separator, SchemaEncoder? valueEncoder)
     {
         if (session.IsJson) return new JsonReader();
-        return separator is null && values is { TakesOnlyObjects: true }
+        return separator is null && valueEncoder is { TakesOnlyObjects: true }
             ? new JsonReader(readsValues: true)
-            : new LineReader(separator, skipsBlanks: values is { TakesBlanks: false });
+            : new LineReader(separator, skipsBlanks: valueEncoder is { TakesBlanks: false });
     }
 
     private static FileStream Open(FileInfo file)

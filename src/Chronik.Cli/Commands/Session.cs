@@ -22,6 +22,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
 
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
+    /// <summary>True if the user has typed the option. A default value does not count.</summary>
     public bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
 
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
@@ -33,7 +34,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
         else table(result).Write(terminal);
     }
 
-    /// <summary>The same command with connections of its own, which a token ends.</summary>
+    /// <summary>Creates a second session for the same command line, with its own connections and its own stop token.</summary>
     public Session Fork(CancellationToken end) => new(parsed, common, terminal, end);
 
     /// <summary>Tells the user something that is not a result. It appears after the results so far.</summary>
@@ -53,7 +54,10 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
         if (answer is not ("Y" or "YES")) throw new CommandException("nothing is changed");
     }
 
-    /// <summary>As <see cref="Confirm"/>, for a command that was released without a question: no existing script may get one.</summary>
+    /// <summary>
+    /// Asks only if a person has certainly typed the command. <see cref="Confirm"/> also asks if that is unknown, which could block a
+    /// script that expects no question.
+    /// </summary>
     public void ConfirmIfTyped(string question)
     {
         if (terminal.Source == CommandSource.Person) Confirm(question);

@@ -4,7 +4,8 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Cli;
 
-/// <summary>Reads a topic as a member of a share group. Answers each record after it is printed.</summary>
+/// <summary>Reads a topic as a member of a share group. Prints each record, and then accepts, rejects or releases it.</summary>
+/// <remarks>A consumer fetches in the background. Each record that the broker has locked for this member is one of its jobs.</remarks>
 internal sealed class ShareReading(Session session, string topic, RecordOutput output, JobAnswer answer)
 {
     private const int RecordsAtOnce = 100;
@@ -26,9 +27,9 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         if (IsPeeking && (isEndless || maxRecords is not (> 0 and <= int.MaxValue)))
             throw CommandException.Usage("--release uses up one delivery of each record: limit them with -n, and leave out --follow");
         await session.Cluster.TopicAsync(topic);
-        int atOnce = IsPeeking ? (int)maxRecords!.Value : RecordsAtOnce;
-        ShareOptions options = new(topic, group, atOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = maxRecords };
-        ShareConsumer consumer = new(session.Dialer, session.Timeout, options, Warn, Report);
+        int recordsAtOnce = IsPeeking ? (int)maxRecords!.Value : RecordsAtOnce;
+        ShareOptions options = new(topic, group, recordsAtOnce, ShareOptions.DefaultMaxLockTime) { MaxTotal = maxRecords };
+        ShareConsumer consumer = new(session.Dialer, session.Timeout, options, Warn, OnConsumerFailure);
         using CancellationTokenSource stop = new();
         Task running = consumer.RunAsync(stop.Token);
         try
@@ -50,7 +51,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         while (!output.HasEnough && !session.Stop.IsCancellationRequested)
         {
             if (_failure is { } failure) throw failure;
-            bool isDrained = consumer.IsDrained;
+            bool isDrained = consumer.IsDrained; // Read before TryTake, so that a record that arrives in between is not missed.
             if (isDrained) ResetRetries();
             if (consumer.Jobs.TryTake(out Task changed) is { } job)
             {
@@ -63,7 +64,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         }
     }
 
-    // The printer reads records in Kafka's format.
+    // The printer takes only records within a Kafka batch, so this builds a batch of one record.
     private void Print(ReadRecord record)
     {
         _batch.Clear();
@@ -81,7 +82,8 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         lock (_retries) _retries.Reset();
     }
 
-    private void Report(Exception failure)
+    /// <summary>Stores a failure that is permanent or has lasted too long. <see cref="ReadAsync"/> then throws it.</summary>
+    private void OnConsumerFailure(Exception failure)
     {
         bool hasTimedOut = failure is ClientException { IsTemporary: true };
         lock (_retries)

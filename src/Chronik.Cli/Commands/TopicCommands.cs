@@ -23,7 +23,7 @@ internal static class TopicCommands
         {
             IReadOnlyList<TopicRow> topics =
             [
-                .. (await session.Cluster.MetadataAsync(null)).Topics
+                .. (await session.Cluster.MetadataAsync(topics: null)).Topics
                     .Where(topic => !topic.IsInternal || session.Get(all)).OrderBy(topic => topic.Name, StringComparer.Ordinal)
                     .Select(topic => new TopicRow(
                         topic.Name!, topic.Partitions.Count, topic.Partitions.Select(one => one.ReplicaNodes.Count).FirstOrDefault())),
@@ -79,9 +79,9 @@ internal static class TopicCommands
     private static async Task<TopicDetails> DescribeAsync(KafkaCluster cluster, string name)
     {
         MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(name);
-        int[] led = topic.Led();
-        Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, name, led, PartitionOffsets.Start);
-        Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, name, led, PartitionOffsets.End);
+        int[] withLeader = topic.Led();
+        Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, name, withLeader, PartitionOffsets.Start);
+        Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, name, withLeader, PartitionOffsets.End);
         IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(cluster, name);
         return new TopicDetails(
             name,
@@ -117,9 +117,10 @@ internal static class TopicCommands
         {
             List<string> refusals = [];
             (string, string)[] configs = [.. (session.Get(settings) ?? []).Select(ConfigCommand.Split)];
-            (int? ofTarget, string? note) = await ScheduleTargets.ForNewTopicAsync(session.Cluster, configs);
+            // A topic with schedule.target delivers its records to that target topic, and by default gets as many partitions.
+            (int? targetPartitions, string? note) = await ScheduleTargets.ForNewTopicAsync(session.Cluster, configs);
             foreach (CreateTopicsResponse.CreatableTopicResult topic in await TopicChanges.CreateAsync(
-                session.Cluster, session.Get(names), session.Get(partitions) ?? ofTarget ?? TopicChanges.Default,
+                session.Cluster, session.Get(names), session.Get(partitions) ?? targetPartitions ?? TopicChanges.Default,
                 session.Get(replicas) ?? TopicChanges.Default, configs))
             {
                 KafkaError error = (KafkaError)topic.ErrorCode;

@@ -73,7 +73,7 @@ internal static class TopicDeletion
         Regex[] wanted = [.. patterns.Select(WholeName)];
         string[] topics =
         [
-            .. (await cluster.MetadataAsync(null)).Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name!)
+            .. (await cluster.MetadataAsync(topics: null)).Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name!)
                 .Where(name => wanted.Any(pattern => pattern.IsMatch(name))).Order(StringComparer.Ordinal),
         ];
         return topics.Length > 0
@@ -85,7 +85,8 @@ internal static class TopicDeletion
     {
         try
         {
-            _ = new Regex(pattern); // Unbalanced brackets, as in a)|(b, would escape the anchors.
+            // Checks the pattern alone first. An invalid one such as a)|(b would become valid below, and match parts of names.
+            _ = new Regex(pattern);
             return new Regex($"^(?:{pattern})$", RegexOptions.NonBacktracking);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)

@@ -17,14 +17,15 @@ internal sealed class LocalCluster(string folder)
     public IEnumerable<LocalNode> Nodes =>
         Directory.Exists(folder) ? Directory.GetDirectories(folder).Select(NodeIdOf).Where(id => id > 0).Order().Select(Node) : [];
 
-    public bool Exists => File.Exists(ExpectFile);
+    public bool Exists => File.Exists(InitialSizeFile);
 
     /// <summary>The options with which a start has worked.</summary>
     public string OptionsFile => Path.Combine(folder, "options");
 
     public bool UsesSavedOptions => File.Exists(OptionsFile) && !File.Exists(NewOptionsFile);
 
-    private string ExpectFile => Path.Combine(folder, "expect");
+    /// <summary>Holds the number of nodes that create the cluster: the value of --bootstrap-expect.</summary>
+    private string InitialSizeFile => Path.Combine(folder, "expect");
 
     /// <summary>The options that the next start tries.</summary>
     private string NewOptionsFile => Path.Combine(folder, "options.new");
@@ -35,11 +36,11 @@ internal sealed class LocalCluster(string folder)
     public void Prepare(int count, string[] options)
     {
         Directory.CreateDirectory(folder);
-        if (!Exists) File.WriteAllText(ExpectFile, $"{count}\n");
+        if (!Exists) File.WriteAllText(InitialSizeFile, $"{count}\n");
         if (options.Length > 0) File.WriteAllLines(NewOptionsFile, options);
     }
 
-    /// <summary>Returns false if there are no new options.</summary>
+    /// <summary>Keeps the new options for later starts. Returns false if there are no new options.</summary>
     public bool SaveNewOptions()
     {
         if (!File.Exists(NewOptionsFile)) return false;
@@ -52,18 +53,18 @@ internal sealed class LocalCluster(string folder)
     /// <summary>Lets the next start choose the number of nodes, if no node has written data.</summary>
     public void ForgetSizeIfEmpty()
     {
-        if (!Nodes.Any(node => Directory.Exists(node.Data))) File.Delete(ExpectFile);
+        if (!Nodes.Any(node => Directory.Exists(node.Data))) File.Delete(InitialSizeFile);
     }
 
     public string[] ArgumentsOf(LocalNode node)
     {
-        int expect = int.Parse(File.ReadAllText(ExpectFile), CultureInfo.InvariantCulture);
+        int initialSize = int.Parse(File.ReadAllText(InitialSizeFile), CultureInfo.InvariantCulture);
         return
         [
             "--node-id", $"{node.Id}", "--data", node.Data, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
-            .. Enumerable.Range(1, expect).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
-            "--bootstrap-expect", $"{expect}", "--set", $"chronik.broker.default.replication.factor={Math.Min(expect, 3)}",
+            .. Enumerable.Range(1, initialSize).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
+            "--bootstrap-expect", $"{initialSize}", "--set", $"chronik.broker.default.replication.factor={Math.Min(initialSize, 3)}",
             .. BrokerCommand.WithRegistryAt(Address(_registryPort, node.Id), ReadOptions()),
         ];
     }
@@ -86,11 +87,11 @@ internal sealed class LocalCluster(string folder)
     private static int NodeIdOf(string path) =>
         int.TryParse(Path.GetFileName(path), NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id : 0;
 
-    private static string Address(int first, int id) => $"127.0.0.1:{first + id - 1}";
+    private static string Address(int firstPort, int id) => $"127.0.0.1:{firstPort + id - 1}";
 
-    private static int Port(string variable, int usual)
+    private static int Port(string variable, int defaultPort)
     {
-        if (Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } text) return usual;
+        if (Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } text) return defaultPort;
         if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int port)) return port;
         throw new CommandException($"{variable} = {text}: is not a port");
     }

@@ -24,6 +24,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
     {
         try
         {
+            // On Unix, a node is started through this hidden command, which replaces the current process by the node.
             if (args is [LocalProcess.Verb, var log, var program, .. var arguments]) return LocalProcess.Become(log, program, arguments);
             await InvokeAsync(args);
             return ExitCodes.Done;
@@ -71,14 +72,14 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
     {
         ParseResult parsed = LiteralParser.Parse(Create(), args);
         string[] words = args is ["-d", _, .. var rest] ? rest : args;
-        // Also among the options for the nodes: with --help, a node would end at once.
+        // Help is also shown if --help is among the options for the nodes, because a node would end at once with that option.
         if (words is [] or ["help", ..] || words.Any(word => word is "-h" or "--help" or "-?"))
         {
             ShowHelp(FolderOf(parsed), words.FirstOrDefault(word => word != "help"));
             return;
         }
 
-        // The parser ignores a first word in brackets, and all but the last -d.
+        // The parser silently ignores a first word in square brackets, and all but the last -d. Such command lines are refused.
         bool ignoresWords = parsed.Tokens.Any(token => token.Type == TokenType.Directive) || words[0] == "-d";
         string? hint = Hints.ForCommand($"{Name} {words[0]}");
         if (parsed.Errors.Count > 0 || ignoresWords)
@@ -119,7 +120,8 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
     private static int? NumberOf(string word) =>
         int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
 
-    // The nodes check their options themselves: CHRONIK may name another version.
+    // Takes the words after "up" as [N] [--] [OPTIONS]. Only the nodes check the options, because the environment variable CHRONIK may name
+    // the executable of another version.
     private async Task UpAsync(LocalCluster cluster, ParseResult parsed)
     {
         string[] options = [.. parsed.Tokens.SkipWhile(token => token.Type != TokenType.Command).Skip(1).Select(token => token.Value)];

@@ -22,11 +22,12 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
     {
         string executable = Environment.ProcessPath!;
         string[] assemblyArgument = Path.GetFileNameWithoutExtension(executable) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
-        string? other = Environment.GetEnvironmentVariable("CHRONIK");
-        string[] node = other is { Length: > 0 } ? [other, .. arguments] : [executable, .. assemblyArgument, .. arguments];
+        string? otherExecutable = Environment.GetEnvironmentVariable("CHRONIK");
+        string[] nodeCommand =
+            otherExecutable is { Length: > 0 } ? [otherExecutable, .. arguments] : [executable, .. assemblyArgument, .. arguments];
         ProcessStartInfo start = OperatingSystem.IsWindows()
-            ? WindowsShell.StartInfo(node, log)
-            : new ProcessStartInfo(executable, [.. assemblyArgument, LocalCommand.Name, Verb, log, .. node]);
+            ? WindowsShell.StartInfo(nodeCommand, log)
+            : new ProcessStartInfo(executable, [.. assemblyArgument, LocalCommand.Name, Verb, log, .. nodeCommand]);
         using Process process = Process.Start(start)!;
         return new LocalProcess(process.Id, StartTimeOf(process.Id));
     }
@@ -46,13 +47,13 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
     /// </summary>
     public static int Become(string log, string program, string[] arguments)
     {
-        _ = SetSession();
+        _ = StartNewSession();
         using FileStream nothing = new("/dev/null", FileMode.Open, FileAccess.Read);
         using FileStream output = new(log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        _ = Duplicate(nothing.SafeFileHandle, 0);
-        _ = Duplicate(output.SafeFileHandle, 1);
-        _ = Duplicate(output.SafeFileHandle, 2);
-        _ = Execute(program, [program, .. arguments, null]);
+        _ = Redirect(nothing.SafeFileHandle, 0); // stdin
+        _ = Redirect(output.SafeFileHandle, 1); // stdout
+        _ = Redirect(output.SafeFileHandle, 2); // stderr
+        _ = ReplaceProcess(program, [program, .. arguments, null]); // Returns only if it fails. Null ends the list of arguments.
         throw new CommandException($"{program} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
@@ -92,6 +93,7 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
         {
             if (OperatingSystem.IsLinux())
             {
+                // The file reads "ID (NAME) STATE ...", and NAME may contain spaces. State Z is a zombie: a process that has ended.
                 string status = File.ReadAllText($"/proc/{id}/stat");
                 string[] fields = status[(status.LastIndexOf(')') + 2)..].Split(' ');
                 return fields[0] == "Z" ? "" : fields[StartTimeField];
@@ -114,11 +116,11 @@ internal sealed partial record LocalProcess(int Id, string StartTime)
     }
 
     [LibraryImport("libc", EntryPoint = "setsid")]
-    private static partial int SetSession();
+    private static partial int StartNewSession();
 
     [LibraryImport("libc", EntryPoint = "dup2")]
-    private static partial int Duplicate(SafeHandle file, int number);
+    private static partial int Redirect(SafeHandle file, int number);
 
     [LibraryImport("libc", EntryPoint = "execvp", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string program, string?[] arguments);
+    private static partial int ReplaceProcess(string program, string?[] arguments);
 }

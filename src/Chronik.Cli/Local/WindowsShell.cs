@@ -20,7 +20,8 @@ internal static partial class WindowsShell
     }
 
     /// <summary>
-    /// Quotes an argument for both cmd.exe and the program. The program takes "" for a quote, and halves backslashes before a quote.
+    /// Quotes an argument for both cmd.exe and the program. Quotes within it are doubled, and so are the backslashes before a quote or at
+    /// its end, because the program halves both when it parses its command line.
     /// </summary>
     private static string Quote(string argument) =>
         $"\"{BackslashesBeforeQuote().Replace(argument, "$0$0").Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

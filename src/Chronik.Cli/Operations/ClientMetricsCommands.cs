@@ -21,7 +21,7 @@ internal static class ClientMetricsCommands
             List<SubscriptionRow> all = [];
             foreach (string name in await MetricsSubscriptions.NamesAsync(session.Cluster))
                 all.Add(await MetricsSubscriptions.ReadAsync(session.Cluster, name));
-            if (all.Count == 0 && Nothing.Say(session, "There is no subscription. `chronik client-metrics set` adds one.")) return;
+            if (all.Count == 0 && Nothing.TrySay(session, "There is no subscription. `chronik client-metrics set` adds one.")) return;
             session.Show(all, OperatorJson.Default.IReadOnlyListSubscriptionRow, rows =>
             {
                 Table table = new("NAME", "METRICS", "INTERVAL MS", "MATCH");

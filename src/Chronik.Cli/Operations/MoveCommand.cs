@@ -48,7 +48,7 @@ internal static class MoveCommand
                 },
                 _ => throw new CommandException(Forms, ExitCodes.Usage),
             };
-            await MoveAsync(session, await PartitionMoves.PlanAsync(session.Cluster, wanted), rate, !session.Get(noWait));
+            await MoveAsync(session, await PartitionMoves.PlanAsync(session.Cluster, wanted), rate, waits: !session.Get(noWait));
         });
         return command;
     }
@@ -64,7 +64,8 @@ internal static class MoveCommand
         if (started.Length > 0) PartitionCommands.Show(session, started);
         await session.Terminal.Text.FlushAsync(session.Stop);
         List<string> failures = [.. refused.Values];
-        if (waits) failures.AddRange(await FollowAsync(session, started, rate is not null));
+        if (waits) failures.AddRange(await FollowAsync(session, started, isThrottled: rate is not null));
+        // After waiting, all moves have ended. Without waiting, the started moves still need their throttle.
         if (rate is not null) await MoveThrottle.RemoveAsync(session.Cluster, waits ? moves : moves.Except(started));
         if (rate is not null && !waits && started.Length > 0)
             await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {ThrottleAdvice}");

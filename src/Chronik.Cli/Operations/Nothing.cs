@@ -4,7 +4,7 @@ namespace Chronik.Cli;
 internal static class Nothing
 {
     /// <returns>False if a program reads the output. It gets the empty list.</returns>
-    public static bool Say(Session session, string sentence)
+    public static bool TrySay(Session session, string sentence)
     {
         if (session.IsJson || !session.Terminal.IsOutputRead) return false;
         session.Say(sentence);

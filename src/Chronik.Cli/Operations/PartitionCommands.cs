@@ -41,7 +41,7 @@ internal static class PartitionCommands
         {
             IReadOnlyList<PartitionMove> moves = await PartitionMoves.ListAsync(session.Cluster);
             if (moves.Count > 0) moves = await PartitionMoves.MeasureAsync(session.Cluster, moves);
-            else if (Nothing.Say(session, "No partition is moving.")) return;
+            else if (Nothing.TrySay(session, "No partition is moving.")) return;
             session.Show(moves, OperatorJson.Default.IReadOnlyListPartitionMove, rows =>
             {
                 Table table = new("TOPIC", "PARTITION", "FROM", "TO", "COPIED");
@@ -66,7 +66,7 @@ internal static class PartitionCommands
             HashSet<int> chosen = [.. await ChooseAsync(session, name, session.Get(partition))];
             IReadOnlyList<PartitionMove> moves = await PartitionMoves.ListAsync(session.Cluster);
             if (name is not null) moves = [.. moves.Where(move => move.Topic == name && chosen.Contains(move.Partition))];
-            if (moves.Count == 0 && Nothing.Say(session, "There is no move to cancel.")) return;
+            if (moves.Count == 0 && Nothing.TrySay(session, "There is no move to cancel.")) return;
             if (name is null && moves.Count > 0) session.Confirm($"Cancel all moves in the cluster ({moves.Count})?");
             Dictionary<TopicPartition, string> refusals = await PartitionMoves.CancelAsync(session.Cluster, moves);
             Show(session, [.. moves.Where(move => !refusals.ContainsKey(move.Key))]);
@@ -90,7 +90,7 @@ internal static class PartitionCommands
             int[] chosen = await ChooseAsync(session, session.Get(topic), session.Get(partition));
             (IReadOnlyList<TopicPartition> elected, List<string> refusals) =
                 await LeaderElections.ElectAsync(session.Cluster, session.Get(topic), chosen);
-            if (elected.Count + refusals.Count == 0 && Nothing.Say(session, "The first replicas lead already.")) return;
+            if (elected.Count + refusals.Count == 0 && Nothing.TrySay(session, "The first replicas lead already.")) return;
             session.Show(elected, OperatorJson.Default.IReadOnlyListTopicPartition, rows =>
             {
                 Table table = new("TOPIC", "PARTITION");

@@ -88,7 +88,7 @@ internal static class TransactionCommands
 
     private static void Show(Session session, IReadOnlyList<TransactionDetails> transactions)
     {
-        if (transactions.Count == 0 && Nothing.Say(session, "No transaction is open. --hanging searches the partitions, too.")) return;
+        if (transactions.Count == 0 && Nothing.TrySay(session, "No transaction is open. --hanging searches the partitions, too.")) return;
         session.Show(transactions, OperatorJson.Default.IReadOnlyListTransactionDetails, rows =>
         {
             Table table = new("ID", "STATE", "AGE", "PRODUCER", "TOPICS");
@@ -104,7 +104,7 @@ internal static class TransactionCommands
 
     private static void Show(Session session, IReadOnlyList<HangingTransaction> transactions)
     {
-        if (transactions.Count == 0 && Nothing.Say(session, "No transaction hangs.")) return;
+        if (transactions.Count == 0 && Nothing.TrySay(session, "No transaction hangs.")) return;
         session.Show(transactions, OperatorJson.Default.IReadOnlyListHangingTransaction, rows =>
         {
             Table table = new("TOPIC", "PARTITION", "PRODUCER", "OFFSET", "IDLE");

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Chronik.Cli;
 
-/// <summary>Who has started a command. A script that runs in a terminal hands that terminal on, so the input does not tell.</summary>
+/// <summary>
+/// Who has started a command. A terminal as input does not prove a person, because the commands of a script inherit its terminal.
+/// </summary>
 internal enum CommandSource
 {
     Person,
@@ -22,7 +24,9 @@ internal static partial class CommandSources
     {
         if (OperatingSystem.IsWindows()) return CommandSource.Unknown;
         if (GetProcessGroup() != Environment.ProcessId) return CommandSource.Script;
-        bool ownsTerminal = GetSession(0) == Environment.ProcessId; // As with ssh -t and docker exec -t, which scripts use, too.
+        // GetSession(0) returns the leader of this process's session. The command itself is that leader under ssh -t and docker exec -t,
+        // which both people and scripts use.
+        bool ownsTerminal = GetSession(0) == Environment.ProcessId;
         return ownsTerminal ? CommandSource.Unknown : CommandSource.Person;
     }
 

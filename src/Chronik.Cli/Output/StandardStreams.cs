@@ -25,14 +25,17 @@ internal static partial class StandardStreams
         return Encoding.CreateTranscodingStream(input, Console.InputEncoding, Encoding.UTF8);
     }
 
-    /// <summary>Writing throws when the reader of a pipe has ended, which ends the command. .NET's console stream ignores that.</summary>
+    /// <summary>
+    /// Returns a stream whose writes throw when the reader of a pipe has ended, so that the command ends, too. .NET's console stream would
+    /// ignore the broken pipe.
+    /// </summary>
     public static Stream OpenOutput()
     {
         if (!Console.IsOutputRedirected) return Console.OpenStandardOutput();
         SafeFileHandle handle = new(OperatingSystem.IsWindows() ? GetStdHandle(WindowsOutput) : UnixOutput, ownsHandle: false);
         if (handle.IsInvalid) return Stream.Null; // Windows can start a process without an output.
         FileStream output = new(handle, FileAccess.Write, bufferSize: 0);
-        return output.CanSeek ? Console.OpenStandardOutput() : output;
+        return output.CanSeek ? Console.OpenStandardOutput() : output; // An output that can seek is a file, not a pipe.
     }
 
     /// <summary>True if a write failed because the reader of the pipe has ended, as <c>head</c> does.</summary>

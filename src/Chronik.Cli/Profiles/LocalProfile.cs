@@ -3,15 +3,17 @@ using System.Net.NetworkInformation;
 
 namespace Chronik.Cli;
 
-/// <summary>
-/// The profile of <c>chronik local up</c>. The user has not asked for it, so it never takes commands away from a broker at the default
-/// address: scripts that name no broker mean that one.
-/// </summary>
+/// <summary>Manages the profile that <c>chronik local up</c> creates and selects, so that later commands go to the local cluster.</summary>
+/// <remarks>
+/// Scripts that name no broker expect the one at the default address. If another broker listens there, and the user has selected no
+/// profile, this profile "yields": commands keep going to the default address.
+/// </remarks>
 /// <param name="isListening">Whether a program listens on a port of this machine.</param>
 internal sealed class LocalProfile(ProfileStore store, Func<int, bool> isListening)
 {
     public const string Name = "local";
 
+    /// <summary>The message for the user when the profile yields.</summary>
     public const string HasYielded =
         $"a broker listens at {CommonOptions.DefaultBrokers}, so commands go there. For the local cluster, add --profile {Name}.";
 
@@ -34,8 +36,9 @@ internal sealed class LocalProfile(ProfileStore store, Func<int, bool> isListeni
         if (store.Find(Name) is { LocalFolder: null }) return $"Your own profile {Name} stays as it is. Name this cluster with -b.";
         Profile profile = new() { Name = Name, Brokers = brokers, Http = http, LocalFolder = Path.GetFullPath(folder) };
         store.Save(profile);
-        Selection? before = store.Selection;
-        Selection selection = before?.Name == Name ? before : new Selection(Name, IsByLocalUp: true, before?.Name);
+        Selection? oldSelection = store.Selection;
+        Selection selection =
+            oldSelection?.Name == Name ? oldSelection : new Selection(Name, IsByLocalUp: true, Former: oldSelection?.Name);
         if (Yields(selection, profile)) return $"Note: {HasYielded}";
         store.Select(selection);
         return $"Profile {Name} is selected: `chronik topic list` and other commands go to this cluster, until `chronik local down`.";
@@ -44,9 +47,9 @@ internal sealed class LocalProfile(ProfileStore store, Func<int, bool> isListeni
     /// <summary>Deletes the profile, if it is that of this cluster. Returns what to tell the user; null if the selection stays.</summary>
     public string? Release(string folder)
     {
-        if (store.Find(Name)?.LocalFolder is not { } own || Path.GetRelativePath(own, folder) != ".") return null;
+        if (store.Find(Name)?.LocalFolder is not { } profileFolder || Path.GetRelativePath(profileFolder, folder) != ".") return null;
         bool wasSelected = store.Selection?.Name == Name;
-        store.Delete(Name);
+        store.Delete(Name); // If this profile was selected, the store selects the former one again.
         if (!wasSelected) return null;
         return store.Selection is { } former
             ? $"Profile {former.Name} is selected again."

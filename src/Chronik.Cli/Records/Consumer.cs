@@ -9,7 +9,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly Fetcher _fetcher = new(cluster, topic) { AnswerBytes = 16 << 20 };
-    private Dictionary<int, long> _next = [];
+    private Dictionary<int, long> _nextOffsets = [];
 
     /// <summary>Whether a reading without end includes partitions that are added.</summary>
     public bool ReadsAllPartitions { get; init; }
@@ -18,7 +18,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     public bool HasEnough => output.HasEnough;
 
     /// <summary>The offset after the last record that was printed or did not match, by partition.</summary>
-    public IReadOnlyDictionary<int, long> Next => _next;
+    public IReadOnlyDictionary<int, long> Next => _nextOffsets;
 
     /// <param name="from">The first offset to read, by partition.</param>
     /// <param name="ends">The offset to stop at, by partition; null to read without end.</param>
@@ -27,14 +27,14 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     public async Task ReadAsync(
         IReadOnlyDictionary<int, long> from, IReadOnlyDictionary<int, long>? ends, Func<Task<bool>>? tick = null)
     {
-        _next = new(from);
+        _nextOffsets = new(from);
         Deadline nextTick = Deadline.In(TickInterval);
         while (!HasEnough)
         {
             if (ends is null && ReadsAllPartitions) AddNewPartitions();
-            Dictionary<int, long> open = _next.Where(one => ends is null || one.Value < ends[one.Key]).ToDictionary();
-            if (open.Count == 0) return;
-            Print(await _fetcher.FetchAsync(open), isEndless: ends is null);
+            Dictionary<int, long> unfinished = _nextOffsets.Where(one => ends is null || one.Value < ends[one.Key]).ToDictionary();
+            if (unfinished.Count == 0) return;
+            Print(await _fetcher.FetchAsync(unfinished), isEndless: ends is null);
             if (tick is null || !nextTick.HasPassed) continue;
             nextTick = Deadline.In(TickInterval);
             if (!await tick()) return;
@@ -44,7 +44,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     private void AddNewPartitions()
     {
         // Partitions are numbered from 0 without gaps, so the count is the number of the next one.
-        while (_next.Count < _fetcher.PartitionCount) _next[_next.Count] = 0;
+        while (_nextOffsets.Count < _fetcher.PartitionCount) _nextOffsets[_nextOffsets.Count] = 0;
     }
 
     private void Print(IReadOnlyList<FetchedPartition> answers, bool isEndless)
@@ -52,20 +52,23 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
         lock (output.PrintLock)
         {
             foreach (FetchedPartition answer in answers)
-                _next[answer.Partition] = answer.Read((in _, in record) => Print(answer.Partition, record));
+                _nextOffsets[answer.Partition] = answer.Read((in _, in record) => Print(answer.Partition, record));
             output.Flush(); // Ctrl-C may end any of the next steps. Records that count as read must be printed by then.
 
-            // Without an end, a wrong filter would look like a quiet topic.
-            bool isCaughtUp = answers.Count > 0 && answers.All(one => one.RestartAt is null && _next[one.Partition] >= one.StableEnd);
+            // An endless read with a wrong filter would look like a quiet topic. So once all existing records are read, the output explains
+            // why none has matched.
+            bool isCaughtUp = answers.Count > 0
+                && answers.All(one => one.RestartAt is null && _nextOffsets[one.Partition] >= one.StableEnd);
             if (isEndless && isCaughtUp) output.Explain(hasReadAll: false);
         }
     }
 
+    /// <summary>Returns false, without taking the record, once enough records are printed.</summary>
     private bool Print(int partition, in RecordView record)
     {
         if (HasEnough) return false;
         output.Take(topic, partition, record);
-        _next[partition] = record.Offset.Value + 1;
+        _nextOffsets[partition] = record.Offset.Value + 1;
         return true;
     }
 }

@@ -15,23 +15,23 @@ namespace Chronik.Cli;
 internal sealed class JsonReader(bool readsValues = false) : RecordReader
 {
     private const int ShownBytes = 40;
-    private const int ShownBefore = 10;
+    private const int BytesShownBeforeError = 10;
 
     private static readonly JsonReaderOptions Lenient =
         new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = SchemaLimits.Depth };
 
-    private long _arrayLine; // The first line of an open array; 0: none.
+    private long _openArrayLine; // The first line of an open array; 0: none.
 
     protected override bool TryRead(
         ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal)
     {
         record = default;
         refusal = null;
-        SkipBetween(ref rest);
+        SkipToNextObject(ref rest);
         if (rest.IsEmpty)
         {
-            if (isOver && _arrayLine > 0)
-                refusal = new ClientException($"the array in line {_arrayLine} is not closed: the text is incomplete");
+            if (isOver && _openArrayLine > 0)
+                refusal = new ClientException($"the array in line {_openArrayLine} is not closed: the text is incomplete");
             return false;
         }
 
@@ -52,7 +52,7 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
                 if (!Utf8.IsValid(Whole(text).Span)) refusal = Refuse("it is not in UTF-8", text);
                 else record = readsValues ? WithValue(document.RootElement) : RecordJson.Read(document.RootElement);
                 rest = rest.Slice(json.Position);
-                Line += Lines(text);
+                Line += CountLineEnds(text);
                 return refusal is null;
             }
         }
@@ -60,12 +60,12 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
         {
             // The message ends with the position, counted from 0. This class reports its own.
             string reason = e.Message.Split(" LineNumber:")[0].Split(" Path:")[0].TrimEnd('.');
-            refusal = Refuse(reason, e.LineNumber is { } lines ? Skip(rest, lines, e.BytePositionInLine ?? 0) : rest);
+            refusal = Refuse(reason, e.LineNumber is { } lines ? AdvanceToError(rest, lines, e.BytePositionInLine ?? 0) : rest);
             return false;
         }
     }
 
-    /// <summary>Writes the value again, because the encoder takes no comments and no trailing commas.</summary>
+    /// <summary>Writes the value again, because the schema's encoder takes no comments and no trailing commas.</summary>
     private static NewRecord WithValue(JsonElement value)
     {
         ArrayBufferWriter<byte> strict = new();
@@ -82,26 +82,27 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
         return new NewRecord(Key: null, strict.WrittenMemory, [], Timestamp: null);
     }
 
-    private void SkipBetween(ref ReadOnlySequence<byte> rest)
+    /// <summary>Skips white space, commas and the array's brackets. Updates the current line, and notes whether an array is open.</summary>
+    private void SkipToNextObject(ref ReadOnlySequence<byte> rest)
     {
         SequenceReader<byte> reader = new(rest);
         for (; reader.TryPeek(out byte next); reader.Advance(1))
         {
             if (next == '\n') Line++;
-            else if (next == '[' && _arrayLine == 0) _arrayLine = Line;
-            else if (next == ']' && _arrayLine > 0) _arrayLine = 0;
+            else if (next == '[' && _openArrayLine == 0) _openArrayLine = Line;
+            else if (next == ']' && _openArrayLine > 0) _openArrayLine = 0;
             else if (next is not ((byte)' ' or (byte)'\t' or (byte)'\r' or (byte)',')) break;
         }
 
         rest = reader.UnreadSequence;
     }
 
-    // Moves to a position in a later line, or a little before it.
-    private ReadOnlySequence<byte> Skip(ReadOnlySequence<byte> text, long lines, long bytes)
+    /// <summary>Returns the text from shortly before a JSON error, and advances the current line to the error's line.</summary>
+    private ReadOnlySequence<byte> AdvanceToError(ReadOnlySequence<byte> text, long lines, long byteInLine)
     {
         SequenceReader<byte> reader = new(text);
         for (; lines > 0 && reader.TryAdvanceTo((byte)'\n'); lines--) Line++;
-        reader.Advance(Math.Clamp(bytes - ShownBefore, 0, reader.Remaining));
+        reader.Advance(Math.Clamp(byteInLine - BytesShownBeforeError, 0, reader.Remaining));
         return reader.UnreadSequence;
     }
 
@@ -111,7 +112,7 @@ internal sealed class JsonReader(bool readsValues = false) : RecordReader
         return new ClientException($"line {Line} is not a record: {reason}. Near: {text}");
     }
 
-    private static long Lines(ReadOnlySequence<byte> text)
+    private static long CountLineEnds(ReadOnlySequence<byte> text)
     {
         long lines = 0;
         foreach (ReadOnlyMemory<byte> part in text) lines += part.Span.Count((byte)'\n');

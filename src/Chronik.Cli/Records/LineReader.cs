@@ -11,7 +11,7 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
 {
     private readonly byte[]? _separator = separator is null ? null : Encoding.UTF8.GetBytes(separator);
     private byte _lineEnd = (byte)'\n';
-    private long _searched; // How many bytes of the line were already searched for its end.
+    private long _searchedBytes; // How many bytes of the line were already searched for its end.
 
     protected override bool TryRead(
         ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal)
@@ -20,17 +20,19 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
         refusal = null;
         while (!rest.IsEmpty)
         {
-            SequencePosition? end = rest.Slice(_searched).PositionOf(_lineEnd);
+            SequencePosition? end = rest.Slice(_searchedBytes).PositionOf(_lineEnd);
             if (end is null && !isOver)
             {
-                _searched = rest.Length;
+                _searchedBytes = rest.Length;
                 return false;
             }
 
-            _searched = 0;
+            _searchedBytes = 0;
+            // If the whole input has no \n, its lines may end with \r alone, as on old Macs. This applies only to input with keys. Without
+            // keys, such a text stays one value, because formats such as HL7 have \r within a message.
             if (end is null && _separator is not null && Line == 1 && rest.PositionOf((byte)'\r') is not null)
             {
-                _lineEnd = (byte)'\r'; // As on old Macs. Without keys, the whole text is one value, such as an HL7 message.
+                _lineEnd = (byte)'\r';
                 end = rest.PositionOf(_lineEnd);
             }
 
@@ -49,8 +51,8 @@ internal sealed class LineReader(string? separator, bool skipsBlanks = false) : 
             Line++;
             if (skipsBlanks && !line.Span.ContainsAnyExcept(" \t\r"u8)) continue;
             record = _separator is null
-                ? new NewRecord(null, line, [], null)
-                : new NewRecord(line[..keyLength], line[(keyLength + _separator.Length)..], [], null);
+                ? new NewRecord(Key: null, line, Headers: [], Timestamp: null)
+                : new NewRecord(line[..keyLength], line[(keyLength + _separator.Length)..], Headers: [], Timestamp: null);
             return true;
         }
 

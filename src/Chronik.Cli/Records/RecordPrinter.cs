@@ -39,13 +39,16 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
     /// <summary>A producer's text as one cell of a table.</summary>
     public static string Cell(string? text) => (text ?? "-").ReplaceLineEndings(" ").Replace('\t', ' ');
 
-    /// <param name="decoded">The record with JSON in place of data that has a schema. Programs get that only with a format.</param>
+    /// <param name="decoded">
+    /// The record with JSON in place of data that has a schema. A terminal always shows this form. Other outputs get the decoded key or
+    /// value only if the user has chosen a format for it.
+    /// </param>
     public void Print(string topic, int partition, in RecordView record, in RecordView decoded)
     {
         if (format.Layout is null) PrintJson(topic, partition, record);
         RecordView shown = format.IsForPeople ? decoded : record.With(
             format.KeyFormat is null ? record.Key : decoded.Key, format.ValueFormat is null ? record.Value : decoded.Value);
-        foreach (LayoutPart part in _layout) Print(part, topic, partition, shown);
+        foreach (LayoutPart part in _layout) Print(part, topic, partition, shown); // The layout is empty for JSON.
         if (_text.WrittenCount > FlushAt) Flush();
     }
 
@@ -70,7 +73,7 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         Put("{\"topic\":\"");
         Put(topic); // The letters of a topic's name need no escapes.
         Put("\",");
-        _text.Write(_json.WrittenSpan[1..]);
+        _text.Write(_json.WrittenSpan[1..]); // Skips the opening brace, which is written above.
     }
 
     private void Print(LayoutPart part, string topic, int partition, in RecordView record)
@@ -109,7 +112,7 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         else Put(Show(bytes, chosen).Text);
     }
 
-    /// <summary>Text stays as it is, also a line of a log with colours. Other bytes are shown as in the console.</summary>
+    /// <summary>Text stays as it is, also a line of a log with colours. Other bytes are shown as in the web console.</summary>
     private string Readable(ReadOnlySpan<byte> bytes)
     {
         if (ValueFormats.IsText(bytes)) return Encoding.UTF8.GetString(bytes);

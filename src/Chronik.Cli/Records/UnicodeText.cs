@@ -11,8 +11,8 @@ internal static class UnicodeText
 {
     private const int BufferBytes = 1 << 18;
     private const int SampleBytes = 4096;
-    private const int LongestMark = 4;
-    private const char LastAlphabet = '\u0700'; // Letters of Europe and the Middle East come before it.
+    private const int LongestMarkBytes = 4;
+    private const char CommonLettersEnd = '\u0700'; // Letters of Europe and the Middle East come before it.
 
     // UTF-32 comes first, because its byte-order mark begins with that of UTF-16.
     private static readonly Encoding[] Encodings =
@@ -46,17 +46,18 @@ internal static class UnicodeText
 
     // No byte-order mark has an ASCII character, so a short typed line need not wait for more input.
     private static bool MayBeIncompleteMark(ReadOnlySequence<byte> start) =>
-        start.Length < LongestMark && !start.First.Span.ContainsAnyInRange((byte)1, (byte)0x7F);
+        start.Length < LongestMarkBytes && !start.First.Span.ContainsAnyInRange((byte)1, (byte)0x7F);
 
     private static Encoding Detect(byte[] sample)
     {
         Encoding? marked = Encodings.Prepend(Encoding.UTF8).FirstOrDefault(encoding => sample.AsSpan().StartsWith(encoding.Preamble));
         if (marked is not null) return marked;
-        return Encodings.FirstOrDefault(encoding => IsText(sample, encoding)) ?? new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        return Encodings.FirstOrDefault(encoding => IsWideText(sample, encoding))
+            ?? new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
     }
 
     // True if the bytes look like text in an encoding with at least two bytes per letter.
-    private static bool IsText(ReadOnlySpan<byte> sample, Encoding encoding)
+    private static bool IsWideText(ReadOnlySpan<byte> sample, Encoding encoding)
     {
         if (!sample.Contains((byte)0)) return false; // May be UTF-8.
         char[] text = new char[sample.Length];
@@ -71,13 +72,14 @@ internal static class UnicodeText
         }
 
         ReadOnlySpan<char> letters = text.AsSpan(0, count);
-        int common = 0;
+        int commonLetters = 0;
         foreach (char letter in letters)
         {
             if (char.IsControl(letter) && letter is not ('\t' or '\r' or '\n')) return false;
-            if (letter < LastAlphabet) common++;
+            if (letter < CommonLettersEnd) commonLetters++;
         }
 
-        return count > 1 && common > count * 3 / 4;
+        // Arbitrary bytes often decode without an error, but rarely to common letters. So more than 3 in 4 letters must be common.
+        return count > 1 && commonLetters > count * 3 / 4;
     }
 }

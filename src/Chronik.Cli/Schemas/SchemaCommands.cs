@@ -35,7 +35,7 @@ internal sealed class SchemaCommands(Runner run)
         return Set(new("list", "Lists the subjects, or the versions of one") { subject }, async (session, registry) =>
         {
             JsonElement answer = await registry.GetAsync(session.Get(subject) is { } name ? $"{PathOf(name)}/versions" : "subjects");
-            if (answer.GetArrayLength() == 0 && Nothing.Say(session, "There is no schema. `chronik schema register` adds one.")) return;
+            if (answer.GetArrayLength() == 0 && Nothing.TrySay(session, "There is no schema. `chronik schema register` adds one.")) return;
             Print(session, answer, answer.EnumerateArray().Select(one => TerminalText.Escape(one.ToString())));
         });
     }

@@ -6,7 +6,10 @@ namespace Chronik.Cli;
 /// <summary>Gets the schemas of records for <c>consume</c>. It looks for the registry only when a record seems to name a schema.</summary>
 internal sealed class SchemaLookup(Session session, RegistryOption option) : IDisposable
 {
-    /// <summary>Other binary records may each look like another id, and must not cost a request each.</summary>
+    /// <summary>
+    /// After this many unknown ids, no more schemas are requested. Binary records without a schema can each seem to begin with another id,
+    /// and would otherwise cost one request each.
+    /// </summary>
     private const int MissesMax = 100;
 
     private readonly Dictionary<(SchemaId, string), NamedSchema?> _known = [];
@@ -26,7 +29,9 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
 
     public void Dispose() => _registry?.Dispose();
 
-    /// <summary>Each context counts its own ids, so the topic's subject tells which schema an id means.</summary>
+    /// <summary>
+    /// A registry can have several contexts (namespaces), each with its own ids. The subject in the request selects the context.
+    /// </summary>
     private static async Task<NamedSchema> AskAsync(RegistryClient registry, SchemaId id, string subject)
     {
         if (id.Guid is not null) return await registry.ParseAsync($"schemas/guids/{id}");
