@@ -30,10 +30,13 @@ internal static class AclSets
         _ => [],
     };
 
-    /// <summary>The operations of a set that get a rule. A producer whose Describe is denied could not consume either.</summary>
+    /// <summary>
+    /// The operations of a set that get a rule. A denial leaves out Describe: both sets contain it, so denying it to a producer would also
+    /// stop that user from consuming.
+    /// </summary>
     public static IEnumerable<AclOperation> For(AclPermission permission, IEnumerable<AclOperation> set) =>
         permission == AclPermission.Deny ? set.Where(operation => operation != AclOperation.Describe) : set;
 
-    /// <summary>Whether a check asks for this operation of a set. A producer can write to an existing topic without Create.</summary>
+    /// <summary>Whether a client cannot work without this operation. A producer can write to an existing topic without Create.</summary>
     public static bool IsNeeded(AclOperation operation) => operation != AclOperation.Create;
 }

@@ -8,7 +8,10 @@ namespace Chronik.Clients;
 /// <summary>The settings of a broker that decide about access, besides the ACLs.</summary>
 /// <param name="SuperUsers">The value of super.users; null if the broker does not tell.</param>
 /// <param name="AllowsUnprotected">The value of allow.everyone.if.no.acl.found; null if the broker does not tell.</param>
-/// <param name="NamesAuthorizer">False if chronik.kafka.acls turns ACLs on. No request shows whether that key is on or log.</param>
+/// <param name="NamesAuthorizer">
+/// True if authorizer.class.name is set. Otherwise chronik.kafka.acls decides about ACLs, and no request shows whether its value is
+/// "on" or "log".
+/// </param>
 internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, bool NamesAuthorizer)
 {
     public const string SuperUsersKey = "super.users";

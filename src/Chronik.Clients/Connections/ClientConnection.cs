@@ -51,29 +51,31 @@ internal sealed class ClientConnection(
         where TResponse : IResponseMessage
     {
         if (!_pauseEnd.HasPassed) await Task.Delay(_pauseEnd.Left, stop); // The broker reads nothing during its pause.
-        TimeSpan time = patience ?? timeout;
+        TimeSpan answerTimeout = patience ?? timeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(time);
+        limit.CancelAfter(answerTimeout);
         try
         {
             if (Login is { IsDue: true }) await Login.LogInAsync(limit.Token);
-            using KafkaWriter writer = new(); // Not a field: its pooled block must outlive a Dispose during the request.
-            RequestFrame.Write(writer, request, version, 0, clientId);
+            // The writer is not a field, because disposing the connection during a request would then free a buffer that is in use.
+            using KafkaWriter writer = new();
+            RequestFrame.Write(writer, request, version, correlationId: 0, clientId);
             foreach (ResponseChunk chunk in writer.Chunks)
                 await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit.Token);
-            int size = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
-            if (size is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {size} bytes");
-            ReadOnlyMemory<byte> frame = await ReceiveAsync(size, limit.Token);
+            int answerBytes = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
+            if (answerBytes is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {answerBytes} bytes");
+            ReadOnlyMemory<byte> frame = await ReceiveAsync(answerBytes, limit.Token);
             _hasAnswered = true;
             TResponse answer = (TResponse)RequestDecoder.ReadResponse(request.ApiKey, version, frame, out _, maxElements: int.MaxValue);
-            if (answer is IThrottledResponse { ThrottleTimeMs: > 0 and var ms }) Pause(request.ApiKey, TimeSpan.FromMilliseconds(ms));
+            if (answer is IThrottledResponse { ThrottleTimeMs: > 0 and var ms })
+                DelayNextRequest(request.ApiKey, TimeSpan.FromMilliseconds(ms));
             return answer;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             string option = TimeoutOption is null ? string.Empty : $" ({TimeoutOption})";
             throw new ConnectionLostException(
-                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {time.TotalSeconds} s{option}"));
+                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {answerTimeout.TotalSeconds} s{option}"));
         }
         catch (IOException e)
         {
@@ -93,7 +95,7 @@ internal sealed class ClientConnection(
         answers.Dispose();
     }
 
-    private void Pause(ApiKey api, TimeSpan pause)
+    private void DelayNextRequest(ApiKey api, TimeSpan pause)
     {
         _pauseEnd = Deadline.In(pause);
         if (pause < LongPause || _hasWarned) return;

@@ -30,6 +30,8 @@ internal sealed record ClientTls(TrustStore? Trusted, SslStreamCertificateContex
     private string? WhyRefused(string host, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable)) return "it has no certificate";
+        // The system reports a chain error unless the chain ends at a trusted root. The trust store also accepts a chain with a trusted
+        // certificate below the root. For such a chain, the host name is checked here.
         bool hasChainErrors = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors);
         if (hasChainErrors && Trusted?.TrustsBelowRoot(chain) != true)
             return $"its certificate is refused: {TrustStore.ProblemsOf(chain)}. Check the authority in {TrustOption}.";

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Chronik.Clients;
 
-/// <summary>A moment on a clock that cannot be set. The default has passed.</summary>
+/// <summary>A moment on the monotonic clock of <see cref="Stopwatch"/>. The default value is a moment in the past.</summary>
 internal readonly record struct Deadline(long Timestamp)
 {
-    public static readonly Deadline Never = new(long.MaxValue / 2);
+    public static readonly Deadline Never = new(long.MaxValue / 2); // Halved, so that the sum in the method In cannot overflow.
 
     public bool HasPassed => Stopwatch.GetTimestamp() >= Timestamp;
 

@@ -41,6 +41,9 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <param name="since">The Stopwatch timestamp at which the time starts; null to start it with the first failure.</param>
     public RetryTimeout NewRetryTimeout(long? since = null) => new(timeout, since);
 
+    /// <summary>
+    /// The connection for requests that any broker can answer. If there is none, tries the bootstrap addresses, then all known brokers.
+    /// </summary>
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
     public async Task<ClientConnection> AnyAsync()
     {
@@ -65,7 +68,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
     public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, short version)
         where TResponse : IResponseMessage =>
-        RetryAsync(string.Empty, async () => (await (await AnyAsync()).AskAsync(request, version), KafkaError.None));
+        RetryAsync(subject: string.Empty, async () => (await (await AnyAsync()).AskAsync(request, version), KafkaError.None));
 
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
     public Task<ClientConnection> BrokerAsync(int id) => ConnectAsync(AddressOf(id));
@@ -76,6 +79,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     public async Task<IReadOnlyList<int>> BrokersAsync() => [.. (await MetadataAsync([])).Brokers.Select(broker => broker.NodeId)];
 
+    /// <summary>Asks any broker for metadata, and stores the brokers' addresses for <see cref="AddressOf"/>.</summary>
     /// <param name="topics">The names of the topics; null for all.</param>
     /// <param name="create">Whether the broker may create missing topics.</param>
     /// <param name="withIds">Whether to ask for the topics' ids, if the broker has any.</param>
@@ -86,7 +90,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
             Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
             AllowAutoTopicCreation = create,
         };
-        MetadataResponse answer = await RetryAsync(string.Empty, async () =>
+        MetadataResponse answer = await RetryAsync(subject: string.Empty, async () =>
         {
             ClientConnection broker = await AnyAsync();
             bool hasIds = withIds && await broker.ServesAsync(ApiKey.Metadata, MetadataVersionWithIds);
@@ -151,7 +155,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 if (error == KafkaError.None) return answer;
                 ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
                 if (!error.IsRetriable()) throw refusal;
-                retries.Fail(refusal.Message);
+                retries.Fail(refusal.Message); // Throws once the time for retries is over.
             }
             catch (ConnectionLostException lost)
             {
@@ -173,8 +177,11 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         else connection.Dispose();
     }
 
-    /// <summary>Takes the next metadata from another broker: one that is cut off from the others never learns of a new leader.</summary>
-    /// <param name="suspect">Changes only if the metadata comes from this address; null for any.</param>
+    /// <summary>
+    /// Closes the connection of <see cref="AnyAsync"/>, so that the next metadata comes from another broker. A broker that is cut off from
+    /// the others would never report a new leader.
+    /// </summary>
+    /// <param name="suspect">If given, the connection is closed only if it goes to this address.</param>
     public void ChangeBroker(string? suspect = null)
     {
         _lastFailedAddress = suspect ?? _anyBroker?.Address;

@@ -7,26 +7,28 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
 {
     private const long IntervalMsMin = 1100; // Brokers allow one new login a second.
 
-    private Deadline _due;
+    private Deadline _nextLogin;
 
-    public bool IsDue => _due.HasPassed;
+    /// <summary>True if it is time to log in again.</summary>
+    public bool IsDue => _nextLogin.HasPassed;
 
     /// <exception cref="ClientException">The broker refuses the login.</exception>
     public async Task LogInAsync(CancellationToken stop)
     {
         SaslLogin steps = new(credentials, clientId);
-        byte[] size = new byte[sizeof(int)];
+        byte[] lengthPrefix = new byte[sizeof(int)];
         while (steps.NextRequest() is { } request)
         {
             await stream.WriteAsync(request, stop).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(size, stop).ConfigureAwait(false);
-            byte[] answer = SaslLogin.BufferFor(size);
+            await stream.ReadExactlyAsync(lengthPrefix, stop).ConfigureAwait(false);
+            byte[] answer = SaslLogin.BufferFor(lengthPrefix);
             await stream.ReadExactlyAsync(answer, stop).ConfigureAwait(false);
             steps.Read(answer);
         }
 
         if (steps.Refusal is { } refusal) throw new ClientException($"{address} refuses the login of {credentials}: {refusal}");
-        _due = steps.LifetimeMs <= 0
+        // A login without a lifetime never ends. Any other is renewed after half of its lifetime, well before it ends.
+        _nextLogin = steps.LifetimeMs <= 0
             ? Deadline.Never
             : Deadline.In(TimeSpan.FromMilliseconds(Math.Clamp(steps.LifetimeMs / 2, IntervalMsMin, int.MaxValue)));
     }

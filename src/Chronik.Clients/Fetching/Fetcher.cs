@@ -6,7 +6,8 @@ namespace Chronik.Clients;
 
 /// <summary>
 /// Fetches the records of a topic, for all readers (docs/decisions/client.md). Each leader has its own pending request, so an idle,
-/// throttled or lost one does not delay the others. The caller keeps the positions. One call at a time.
+/// throttled or lost one does not delay the others. The caller keeps the positions: the next offset of each partition.
+/// Calls must not overlap.
 /// </summary>
 /// <param name="patience">How long a partition may fail before the caller is told; null for the cluster's timeout.</param>
 internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? patience = null)
@@ -17,9 +18,9 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     private static readonly TimeSpan MaxCallTime = TimeSpan.FromMilliseconds(600);
 
     private readonly TopicLeaders _leaders = new(cluster, topic, patience ?? TimeSpan.FromMilliseconds(cluster.TimeoutMs));
-    private readonly List<Pending> _pending = []; // Oldest first, so that leaders take turns.
-    private readonly Dictionary<int, long> _lastTurns = [];
-    private long _turn;
+    private readonly List<PendingFetch> _pending = []; // Oldest first, so that no leader's answer is passed over for long.
+    private readonly Dictionary<int, long> _lastServedAt = []; // By partition: the value of _servedCount when it last got records.
+    private long _servedCount; // Counts how often any partition has got records.
 
     /// <summary>The most bytes for one partition. The first batch of an answer may be larger.</summary>
     public int PartitionBytes { get; set; } = 1 << 20;
@@ -42,7 +43,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     /// Returns the next answer of any leader. Returns nothing after a moment without one, so the caller can do other work.
     /// </summary>
     /// <param name="positions">The next offset, by partition. Answers for other offsets are dropped.</param>
-    /// <exception cref="PartitionsUnavailableException">The patience is over.</exception>
+    /// <exception cref="PartitionsUnavailableException">Some partitions have failed for too long.</exception>
     /// <exception cref="TopicRecreatedException">The positions belong to a deleted topic.</exception>
     /// <exception cref="ClientException">A broker refuses, or none answers.</exception>
     public async Task<IReadOnlyList<FetchedPartition>> FetchAsync(IReadOnlyDictionary<int, long> positions)
@@ -53,20 +54,20 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         Deadline waitEnd = Deadline.Earlier(_leaders.NextRefresh, Deadline.In(MaxCallTime));
         await answered.WaitAsync(waitEnd.Left, cluster.Stop).Quietly();
         cluster.Stop.ThrowIfCancellationRequested();
-        if (_pending.Find(one => one.Answer.IsCompleted) is not { } first) return [];
-        _pending.Remove(first);
+        if (_pending.Find(one => one.Answer.IsCompleted) is not { } finished) return [];
+        _pending.Remove(finished);
         try
         {
-            (ClientConnection connection, FetchResponse response) = await first.Answer;
+            (ClientConnection connection, FetchResponse response) = await finished.Answer;
             cluster.Pool.Return(connection);
-            if (first.TopicId != _leaders.TopicId) return [];
-            Dictionary<int, long> stillWanted = first.Positions.Intersect(positions).ToDictionary();
+            if (finished.TopicId != _leaders.TopicId) return []; // The topic's id has changed since the request was sent.
+            Dictionary<int, long> stillWanted = finished.Positions.Intersect(positions).ToDictionary();
             return await ReadAsync(response, stillWanted);
         }
         catch (ConnectionLostException lost)
         {
             if (lost.Connection is { } connection) cluster.ChangeBroker(suspect: connection.Address);
-            _leaders.Fail([.. first.Positions.Keys.Where(positions.ContainsKey)], lost.Message);
+            _leaders.Fail([.. finished.Positions.Keys.Where(positions.ContainsKey)], lost.Message);
             return [];
         }
     }
@@ -80,15 +81,15 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
             if (await FetchAsync(position) is [var answer]) return answer;
     }
 
-    // A leader fills its answer in the order of the request, so partitions that have just had a turn come last (KIP-74).
+    // A leader fills its answer in the order of the request, so partitions that have just got records come last (KIP-74).
     private async ValueTask AskIdleLeadersAsync(IReadOnlyDictionary<int, long> positions)
     {
         foreach (IGrouping<int, int> led in await _leaders.GroupAsync([.. positions.Keys]))
         {
             if (_pending.Exists(one => one.Leader == led.Key)) continue;
-            FetchRequest request = RequestFor(led.OrderBy(partition => _lastTurns.GetValueOrDefault(partition)), positions);
+            FetchRequest request = RequestFor(led.OrderBy(partition => _lastServedAt.GetValueOrDefault(partition)), positions);
             Dictionary<int, long> asked = led.ToDictionary(partition => partition, partition => positions[partition]);
-            _pending.Add(new Pending(led.Key, _leaders.TopicId, asked, AskAsync(led.Key, request)));
+            _pending.Add(new PendingFetch(led.Key, _leaders.TopicId, asked, AskAsync(led.Key, request)));
         }
     }
 
@@ -116,7 +117,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         }
     }
 
-    // A throttled answer names no partition (KIP-219).
+    // The result may lack wanted partitions: a throttled answer, for example, names none (KIP-219).
     private async Task<List<FetchedPartition>> ReadAsync(FetchResponse response, Dictionary<int, long> wanted)
     {
         if (response.ErrorCode != 0) Fail([.. wanted.Keys], topic, response.ErrorCode);
@@ -126,7 +127,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         foreach (IGrouping<short, FetchResponse.PartitionData> sameError in byError)
         {
             int[] partitions = [.. sameError.Select(one => one.PartitionIndex)];
-            if (sameError.Key == 0) fetched.AddRange(sameError.Select(one => Take(one, wanted[one.PartitionIndex])));
+            if (sameError.Key == 0) fetched.AddRange(sameError.Select(one => AcceptAnswer(one, wanted[one.PartitionIndex])));
             else if (sameError.Key == (short)KafkaError.OffsetOutOfRange) fetched.AddRange(await FindStartsAsync(partitions, wanted));
             else Fail(partitions, $"{topic}-{partitions[0]}", sameError.Key);
         }
@@ -134,15 +135,15 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         return fetched;
     }
 
-    private FetchedPartition Take(FetchResponse.PartitionData data, long from)
+    private FetchedPartition AcceptAnswer(FetchResponse.PartitionData data, long from)
     {
         ReadOnlyMemory<byte> bytes = (data.Records as MemoryRecords)?.Memory ?? default;
         _leaders.Succeed(data.PartitionIndex);
-        if (!bytes.IsEmpty) _lastTurns[data.PartitionIndex] = ++_turn;
+        if (!bytes.IsEmpty) _lastServedAt[data.PartitionIndex] = ++_servedCount;
         return new(data.PartitionIndex, from, bytes) { Aborted = data.AbortedTransactions, StableEnd = data.LastStableOffset };
     }
 
-    // Kafka does not name the first offset in such an answer.
+    // Kafka does not name the first offset of a partition in an OFFSET_OUT_OF_RANGE answer, so this asks for it.
     private async Task<IEnumerable<FetchedPartition>> FindStartsAsync(int[] partitions, Dictionary<int, long> wanted) =>
         (await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.Start))
             .Select(start => new FetchedPartition(start.Key, wanted[start.Key], Bytes: default) { RestartAt = start.Value });
@@ -154,6 +155,6 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         _leaders.Fail(partitions, refusal.Message);
     }
 
-    private sealed record Pending(
+    private sealed record PendingFetch(
         int Leader, Guid TopicId, Dictionary<int, long> Positions, Task<(ClientConnection, FetchResponse)> Answer);
 }

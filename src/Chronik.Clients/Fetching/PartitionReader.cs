@@ -24,7 +24,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
         }
     }
 
-    /// <summary>The records at some offsets. A batch is fetched once for each page that it fills.</summary>
+    /// <summary>The records at the given offsets. One fetch serves all wanted offsets in its answer, until the page is full.</summary>
     public async Task<Dictionary<long, T>> PickAsync(IEnumerable<long> offsets)
     {
         SortedSet<long> wanted = [.. offsets];
@@ -32,7 +32,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
         long next = 0;
         foreach (long from in wanted)
         {
-            if (from < next) continue;
+            if (from < next) continue; // The previous fetch has covered this offset.
             (List<(long, T)> page, next) = await FetchAsync(from, PickBytes, wanted.Contains);
             foreach ((long offset, T record) in page) found[offset] = record;
         }
@@ -40,9 +40,13 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
         return found;
     }
 
+    /// <summary>
+    /// Fetches once. Returns the wanted records (a page), and the offset to fetch next: <c>long.MaxValue</c> if there are no more records.
+    /// </summary>
     private async Task<(List<(long, T)> Page, long Next)> FetchAsync(long from, int bytes, Func<long, bool> isWanted)
     {
-        if (_fetcher.PartitionCount == 0) (await cluster.TopicAsync(topic)).Choose([partition]); // The fetcher would wait for it.
+        // Before the first fetch, Choose throws if the partition does not exist. The fetcher would wait for its leader instead.
+        if (_fetcher.PartitionCount == 0) (await cluster.TopicAsync(topic)).Choose([partition]);
         _fetcher.PartitionBytes = bytes;
         List<(long, T)> page = [];
         long pageBytes = 0;

@@ -14,8 +14,8 @@ internal sealed class PartitionsUnavailableException(int[] partitions, string me
 internal sealed class TopicRecreatedException(string topic) : ClientException($"{topic} was deleted and created again");
 
 /// <summary>
-/// Caches the leaders of a topic's partitions. A partition that fails has no leader here until the next metadata, which is its backoff.
-/// One call at a time.
+/// Caches the leaders of a topic's partitions. When a partition fails, its leader is forgotten until the metadata is refreshed. So the time
+/// until that refresh is the partition's backoff. Calls must not overlap.
 /// </summary>
 /// <param name="patience">How long a partition may fail before the reader is told.</param>
 internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan patience)
@@ -55,6 +55,7 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
 
     public void Succeed(int partition) => _failingSince.Remove(partition);
 
+    /// <summary>Forgets the leaders of the partitions, and brings the next refresh forward.</summary>
     /// <exception cref="PartitionsUnavailableException">Some of the partitions have failed for too long.</exception>
     public void Fail(int[] partitions, string problem)
     {
@@ -65,14 +66,15 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
             _failingSince.TryAdd(partition, Stopwatch.GetTimestamp());
         }
 
-        TimeSpan longest = partitions.Max(FailingFor);
-        if (longest > BackoffMax) cluster.ChangeBroker();
-        TimeSpan backoff = TimeSpan.FromTicks(Math.Clamp(longest.Ticks / 2, RetryTimeout.Backoff.Ticks, BackoffMax.Ticks));
+        TimeSpan longestFailure = partitions.Max(FailingFor);
+        if (longestFailure > BackoffMax) cluster.ChangeBroker(); // The broker that supplies the metadata may be out of date.
+        // The backoff grows with the failure: it is half of the time that the failure has lasted, within limits.
+        TimeSpan backoff = TimeSpan.FromTicks(Math.Clamp(longestFailure.Ticks / 2, RetryTimeout.Backoff.Ticks, BackoffMax.Ticks));
         NextRefresh = Deadline.Earlier(NextRefresh, Deadline.In(backoff));
-        if (longest <= patience) return;
-        int[] late = [.. partitions.Where(partition => FailingFor(partition) > patience)];
-        foreach (int partition in late) _failingSince[partition] = Stopwatch.GetTimestamp();
-        throw new PartitionsUnavailableException(late, problem) { IsTemporary = true };
+        if (longestFailure <= patience) return;
+        int[] overdue = [.. partitions.Where(partition => FailingFor(partition) > patience)];
+        foreach (int partition in overdue) _failingSince[partition] = Stopwatch.GetTimestamp();
+        throw new PartitionsUnavailableException(overdue, problem) { IsTemporary = true };
     }
 
     private bool IsUnknown(int partition) => !_leaders.ContainsKey(partition) && !_failingSince.ContainsKey(partition);

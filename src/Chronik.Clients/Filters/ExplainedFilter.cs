@@ -7,13 +7,15 @@ namespace Chronik.Clients;
 /// <param name="Filter">The whole filter that the user may have meant; null if none is known.</param>
 internal sealed record FilterHint(string Text, string? Filter = null);
 
-/// <summary>
-/// A filter that can say why no record has matched. It looks for its fields in every record, so a field that it calls missing is missing.
-/// That work ends with the first match. Its memory is limited, and a valid record costs no allocation.
-/// </summary>
+/// <summary>A filter that can say why no record has matched. Its memory is limited, and a valid record costs no allocation.</summary>
+/// <remarks>
+/// Until the first match, it collects hints. It looks for the filter's fields in every record, to learn which fields no record has. It also
+/// tries rewrites: filters that the user may have meant, such as <c>a = 1</c> for <c>a:1</c>. The list of rewrites begins with the one that
+/// has the fewest changes.
+/// </remarks>
 internal sealed class ExplainedFilter
 {
-    private const int FirstRecords = 100_000; // After these, the rewrites only get a sample: a long search must not take twice as long.
+    private const int RecordsBeforeSampling = 100_000; // Later, rewrites are tried only on a sample, to keep a long search fast.
     private const int SampleInterval = 17;
     private const int NamesShown = 6;
 
@@ -23,8 +25,8 @@ internal sealed class ExplainedFilter
     private readonly List<(FilterRewrite Rewrite, RecordFilter Filter)> _rewrites;
     private readonly FieldReader _reader = new();
     private readonly FieldNames _names = new();
-    private int _firstMatching; // The rewrite with the fewest changes that has matched; their count if none has.
-    private RecordField? _objectField;
+    private int _bestRewrite; // The lowest index of a rewrite that has matched; _rewrites.Count if none has.
+    private RecordField? _objectField; // A field of the filter whose value has turned out to be a JSON object.
     private long _records;
     private bool _hasMatched;
 
@@ -39,7 +41,7 @@ internal sealed class ExplainedFilter
         IEnumerable<RecordField> fields = Condition.Terms(isNegated: false).Select(term => term.Field).OfType<RecordField>();
         _missingFields = [.. fields.DistinctBy(field => field.Id)];
         _rewrites = [.. FilterRewrites.Of(text, Condition).Select(one => (one, new RecordFilter(one.Condition, keyFormat, valueFormat)))];
-        _firstMatching = _rewrites.Count;
+        _bestRewrite = _rewrites.Count;
     }
 
     public FilterCondition Condition { get; }
@@ -65,8 +67,8 @@ internal sealed class ExplainedFilter
         if (_hasMatched || _records == 0) return null;
         if (_missingFields is [RecordField missing, ..])
             return ExplainMissing(missing, hasReadAll ? "no record" : "no record that was read");
-        if (_firstMatching == _rewrites.Count) return _objectField is null ? null : ExplainObject(_objectField);
-        FilterRewrite rewrite = _rewrites[_firstMatching].Rewrite;
+        if (_bestRewrite == _rewrites.Count) return _objectField is null ? null : ExplainObject(_objectField);
+        FilterRewrite rewrite = _rewrites[_bestRewrite].Rewrite;
         string reason = _objectField is not null && rewrite.Reason == FilterRewrites.WholeText
             ? $"`{_objectField.Name}` is an object, and `=` needs the exact text of one of its fields"
             : rewrite.Reason;
@@ -84,17 +86,17 @@ internal sealed class ExplainedFilter
             _missingFields.RemoveAt(i);
         }
 
-        if (_records > FirstRecords && _records % SampleInterval != 0) return;
-        for (int i = 0; i < _firstMatching; i++)
+        if (_records > RecordsBeforeSampling && _records % SampleInterval != 0) return;
+        for (int i = 0; i < _bestRewrite; i++)
         {
-            if (_rewrites[i].Filter.Matches(record)) _firstMatching = i;
+            if (_rewrites[i].Filter.Matches(record)) _bestRewrite = i;
         }
     }
 
-    private FilterHint ExplainMissing(RecordField missing, string none)
+    private FilterHint ExplainMissing(RecordField missing, string noRecordPhrase)
     {
         bool isHeader = missing.Subject == FilterSubject.Header;
-        string text = $"{none} has a {(isHeader ? "header" : "field")} `{missing.Name}`";
+        string text = $"{noRecordPhrase} has a {(isHeader ? "header" : "field")} `{missing.Name}`";
         if (_names.NearestTo(missing) is { } nearest)
             return new FilterHint($"{text}; did you mean `{nearest}`?", FilterRewrites.Rename(_text, Condition, missing, nearest));
         if (!isHeader && !_reader.HasSeenJson) return new FilterHint($"{text}; only JSON and MessagePack have fields");

@@ -10,9 +10,9 @@ internal sealed class FieldReader
     public const int UnpackedBytesMax = 64 << 20;
 
     private readonly ArrayBufferWriter<byte> _unpacked = new();
-    private readonly ArrayBufferWriter<byte> _found = new(); // An open bracket, and the values with commas between them.
+    private readonly ArrayBufferWriter<byte> _found = new(); // A header's value, or JSON values as an array without its end: [1,2
     private readonly ValueFormats _formats = new();
-    private int _count;
+    private int _foundCount;
 
     /// <summary>True once a key or a value has begun like JSON or MessagePack.</summary>
     public bool HasSeenJson { get; private set; }
@@ -29,10 +29,11 @@ internal sealed class FieldReader
         return ValueFormats.IsLikelyJson(json) ? json : [];
     }
 
+    /// <summary>Returns whether the record has the field. Keeps its values for <see cref="IsObject"/> and <see cref="Show"/>.</summary>
     public bool Find(RecordField field, in RecordView record)
     {
         _found.ResetWrittenCount();
-        _count = 0;
+        _foundCount = 0;
         if (field.Subject == FilterSubject.Header) return FindHeader(field, record);
         ReadOnlySpan<byte> bytes = JsonOf(field.Subject == FilterSubject.Key ? record.Key : record.Value, _unpacked);
         if (bytes.IsEmpty) return false;
@@ -47,7 +48,7 @@ internal sealed class FieldReader
             // The fields before the damage count, as they do for a filter.
         }
 
-        return _count > 0;
+        return _foundCount > 0;
     }
 
     /// <summary>A string as text, anything else as JSON, and several values as an array. Null if the record lacks the field.</summary>
@@ -57,7 +58,7 @@ internal sealed class FieldReader
         if (!Find(field, record)) return null;
         if (field.Subject == FilterSubject.Header) return _formats.Show(_found.WrittenSpan, ValueFormats.Auto, maxBytes, hasLines: false);
         _found.Write("]"u8);
-        ReadOnlySpan<byte> json = _count > 1 ? _found.WrittenSpan : _found.WrittenSpan[1..^1];
+        ReadOnlySpan<byte> json = _foundCount > 1 ? _found.WrittenSpan : _found.WrittenSpan[1..^1]; // One value needs no brackets.
         return json is [(byte)'"', ..] && TextOf(json) is { } text
             ? _formats.Show(text, ValueFormats.Text, maxBytes, hasLines: false)
             : _formats.Show(json, ValueFormats.Json, maxBytes, hasLines: false);
@@ -74,7 +75,7 @@ internal sealed class FieldReader
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return null; // The string has half of a character.
+            return null; // The string has half of a surrogate pair.
         }
     }
 
@@ -86,10 +87,10 @@ internal sealed class FieldReader
             if (!header.Key.SequenceEqual(field.Path[0].Name)) continue;
             _found.ResetWrittenCount();
             _found.Write(header.Value);
-            _count++;
+            _foundCount++;
         }
 
-        return _count > 0;
+        return _foundCount > 0;
     }
 
     /// <param name="path">The steps that are left.</param>
@@ -98,8 +99,8 @@ internal sealed class FieldReader
         if (path.IsEmpty)
         {
             int start = (int)json.TokenStartIndex;
-            _found.Write(_count == 0 ? "["u8 : ","u8);
-            _count++;
+            _found.Write(_foundCount == 0 ? "["u8 : ","u8);
+            _foundCount++;
             json.Skip();
             _found.Write(bytes[start..(int)json.BytesConsumed]);
         }
@@ -107,6 +108,7 @@ internal sealed class FieldReader
         {
             for (int i = 0; json.Read() && json.TokenType != JsonTokenType.EndArray; i++)
             {
+                // A step with a name is looked up in every element. A step with an index selects one element.
                 if (path[0].Name is not null) Collect(path, bytes, ref json);
                 else if (i == path[0].Index) Collect(path[1..], bytes, ref json);
                 else json.Skip();

@@ -13,9 +13,12 @@ internal sealed partial class FilterParser
 {
     private const int LengthMax = 1000;
     private const int ExcerptMax = 20;
-    private const string QuoteIt = "Put a text to search for in quotes";
+    private const string QuoteAdvice = "Put a text to search for in quotes";
 
-    /// <summary>A path and an operator. It takes any index, so that a wrong one is refused, and not searched for.</summary>
+    /// <summary>
+    /// A path and an operator, such as <c>items[0].id &gt;=</c>. The first line matches a quoted name, the second a path of steps, the
+    /// third the operator. Invalid indexes match, too, so that the parser refuses them and does not take them for words to search for.
+    /// </summary>
     private const string ComparisonPattern = """
         (?<path> ("[^"]*"|'[^']*') (?=\s*(!?=|[<>~]=?\s))
           | (?=[\w$@.]|\[[0-9*"']) (?> \."[^"]*" | [\w$@.\-] | \[("[^"]*"|'[^']*'|[^\]\s]*)\] )+ )
@@ -27,13 +30,14 @@ internal sealed partial class FilterParser
 
     private readonly string _filter;
     private int _at;
-    private int _depth; // Of brackets.
+    private int _bracketDepth;
 
     private FilterParser(string filter) => _filter = filter;
 
     private ReadOnlySpan<char> Rest => _filter.AsSpan(_at);
 
-    private bool IsAtEnd => Rest.IsEmpty || Rest[0] == ')';
+    /// <summary>True at the end of the filter, and at a closing bracket.</summary>
+    private bool IsAtGroupEnd => Rest.IsEmpty || Rest[0] == ')';
 
     /// <exception cref="ClientException">The text is not a filter. The message names the place and the cause.</exception>
     public static FilterCondition Parse(string filter)
@@ -41,7 +45,7 @@ internal sealed partial class FilterParser
         if (filter.Length > LengthMax) throw Misuse($"a filter has at most {LengthMax} letters");
         MatchCollection words = Word.Matches(filter);
         if (!words.Any(word => IsSyntax(filter, word.Index)))
-            return new FilterAnd([.. words.Where(word => word.Value is not ("and" or "AND")).Select(word => Search(word.Value))]);
+            return new FilterAnd([.. words.Where(word => word.Value is not ("and" or "AND")).Select(word => SearchTerm(word.Value))]);
         FilterParser parser = new(filter);
         FilterCondition all = parser.ReadOr();
         return parser.Rest.IsEmpty ? all : throw parser.Refuse(parser._at, "this ) has no (");
@@ -56,20 +60,21 @@ internal sealed partial class FilterParser
     [GeneratedRegex(@"\G" + ComparisonPattern, Spaced)]
     private static partial Regex Comparison { get; }
 
+    /// <summary>A comparison that may follow opening brackets and negations, such as <c>not (a =</c>.</summary>
     [GeneratedRegex(@"\G ([(!\s] | not(?=[\s(]))*" + ComparisonPattern, AnyCase)]
     private static partial Regex NestedComparison { get; }
 
     /// <summary>An operator that is not just a word of a sentence.</summary>
     [GeneratedRegex("""\G( (?<=\S\s+) (or|&&|\|\|) (\s+\S|\() | and\s+not\s+\S | \(* (not\s*|!) ["'(] )""", AnyCase)]
-    private static partial Regex Logic { get; }
+    private static partial Regex LogicalOperator { get; }
 
-    /// <summary>What other tools understand: functions, lists, patterns, and a comparison of anything but a path.</summary>
+    /// <summary>The syntax of other tools, which is refused: functions, lists, patterns, and comparisons of anything but a path.</summary>
     [GeneratedRegex("""
         \G( (record|key|value|headers?)\.[\w.]*\( | \$(\.[a-z_.*]|\[) | (select|has|contains)\( | [\w.]+\([^\s)]*\)\s*([=!<>]=|[=<>])
           | (?<=[\w\]]\s+) ( in\s*[(\[][^)\]]*[,'"] | like\s+['"][^'"]*% | (contains|matches)\s+['"] )
           | (?<=\S\s+) ([=!<>]=|=)\s+\S )
         """, AnyCase)]
-    private static partial Regex Foreign { get; }
+    private static partial Regex UnsupportedSyntax { get; }
 
     [GeneratedRegex(@"\G(and(?=[\s(]|$)|&&)", AnyCase)]
     private static partial Regex And { get; }
@@ -81,16 +86,16 @@ internal sealed partial class FilterParser
     private static partial Regex Not { get; }
 
     private static bool IsSyntax(string filter, int at) =>
-        NestedComparison.IsMatch(filter, at) || Logic.IsMatch(filter, at) || Foreign.IsMatch(filter, at);
+        NestedComparison.IsMatch(filter, at) || LogicalOperator.IsMatch(filter, at) || UnsupportedSyntax.IsMatch(filter, at);
 
     private static ClientException Misuse(string message) => new(message) { IsMisuse = true };
 
-    private static FilterTerm Search(string word) =>
+    private static FilterTerm SearchTerm(string word) =>
         new(FilterSubject.Anything, [], "~", word is ['"', .., '"'] or ['\'', .., '\''] ? word[1..^1] : word, IsQuoted: true);
 
     private FilterCondition ReadOr()
     {
-        List<FilterCondition> parts = [ReadAnd(followsOperator: _depth > 0)];
+        List<FilterCondition> parts = [ReadAnd(followsOperator: _bracketDepth > 0)];
         while (Take(Or)) parts.Add(ReadAnd(followsOperator: true));
         return parts is [FilterCondition only] ? only : new FilterOr([.. parts]);
     }
@@ -98,13 +103,13 @@ internal sealed partial class FilterParser
     private FilterCondition ReadAnd(bool followsOperator)
     {
         // The word "and" may be left out, and does no harm before the first or after the last term.
-        if (IsNext(And) && Rest[0] != '&') Take(And);
+        if (SkipSpacesAndPeek(And) && Rest[0] != '&') Take(And);
         List<FilterCondition> parts = [ReadTerm(followsOperator)];
-        while (!IsNext(Or) && !IsAtEnd)
+        while (!SkipSpacesAndPeek(Or) && !IsAtGroupEnd)
         {
-            bool isSign = Rest[0] == '&';
+            bool isAmpersand = Rest[0] == '&';
             followsOperator = Take(And);
-            if (isSign || !IsAtEnd) parts.Add(ReadTerm(followsOperator));
+            if (isAmpersand || !IsAtGroupEnd) parts.Add(ReadTerm(followsOperator)); // Unlike "and", && needs a term after it.
         }
 
         return parts is [FilterCondition only] ? only : new FilterAnd([.. parts]);
@@ -112,28 +117,30 @@ internal sealed partial class FilterParser
 
     private FilterCondition ReadTerm(bool followsOperator)
     {
-        if (IsNext(And) || IsNext(Or) || IsAtEnd) throw Refuse(_at, "a word or a comparison is missing");
+        if (SkipSpacesAndPeek(And) || SkipSpacesAndPeek(Or) || IsAtGroupEnd) throw Refuse(_at, "a word or a comparison is missing");
         if (Comparison.Match(_filter, _at) is { Success: true } comparison) return ReadComparison(comparison);
         if (Rest[0] == '(') return ReadBrackets();
+        // "not" negates after an operator, and before a bracket, a quote or a comparison. Elsewhere it is a word to search for.
         if (Not.Match(_filter, _at) is { Success: true } not && (followsOperator || !IsPlainWord(_at + not.Length)))
         {
             _at += not.Length;
             return new FilterNot(ReadTerm(followsOperator: true));
         }
 
-        if (Foreign.IsMatch(_filter, _at)) throw Refuse(_at, $"this is no comparison of a field with =, !=, ~, <, <=, > or >=. {QuoteIt}");
+        if (UnsupportedSyntax.IsMatch(_filter, _at))
+            throw Refuse(_at, $"this is no comparison of a field with =, !=, ~, <, <=, > or >=. {QuoteAdvice}");
         int start = _at;
         string word = ReadQuoted() ?? ReadBare();
-        return word is "&" or "|" ? throw Refuse(start, $"write {word}{word}. {QuoteIt}") : Search(word);
+        return word is "&" or "|" ? throw Refuse(start, $"write {word}{word}. {QuoteAdvice}") : SearchTerm(word);
     }
 
     private FilterCondition ReadBrackets()
     {
         int start = _at++;
-        _depth++;
+        _bracketDepth++;
         FilterCondition inside = ReadOr();
         if (Rest.IsEmpty) throw Refuse(start, "this ( has no )");
-        _depth--;
+        _bracketDepth--;
         _at++;
         return inside;
     }
@@ -170,19 +177,22 @@ internal sealed partial class FilterParser
         if (text[0] is '"' or '\'') return $"this {text[0]} is not closed";
         bool continuesOperator = sign.Index + sign.Length == start && (text[0] is '=' or '~' || IsArrow(sign.Value, text));
         if (continuesOperator) return $"there is no operator {sign.Value}{text[0]}, only =, !=, ~, !~, <, <=, > and >=";
-        if (char.IsLetterOrDigit(text[0]) && text.Count(')') > text.Count('(')) return $"a ) has no (. {QuoteIt}";
+        if (char.IsLetterOrDigit(text[0]) && text.Count(')') > text.Count('(')) return $"a ) has no (. {QuoteAdvice}";
         bool isList = text[^1] is ',' or ';' && Comparison.IsMatch(_filter, _filter.Length - Rest.TrimStart().Length);
-        return isList ? $"join comparisons with and, not with {text[^1]}. {QuoteIt}" : null;
+        return isList ? $"join comparisons with and, not with {text[^1]}. {QuoteAdvice}" : null;
     }
 
-    /// <summary>=&gt; and the like. A text such as &lt;b&gt; may follow an operator, though.</summary>
+    /// <summary>True if the operator and the text form a mistyped operator, such as =&gt;. A text such as &lt;b&gt; is allowed.</summary>
     private static bool IsArrow(string sign, string text) => text is "<" or ">" || (text[0] == '>' && sign != "~");
 
     private string? WhatIsWrongAfter(string quoted)
     {
-        bool isEscape = quoted[^2] == '\\' && Rest.Count(quoted[0]) % 2 == 1;
-        bool isOver = IsAtEnd || char.IsWhiteSpace(Rest[0]) || Rest.StartsWith("&&") || Rest.StartsWith("||");
-        return isEscape || !isOver ? "the text goes on after its quotes. Put a text with \" in ', and a text with ' in \"" : null;
+        // Filters have no escapes. In "a\" b", the quoted text ends at the second quote, which leaves an odd number of quotes.
+        bool hasEscapedQuote = quoted[^2] == '\\' && Rest.Count(quoted[0]) % 2 == 1;
+        bool endsHere = IsAtGroupEnd || char.IsWhiteSpace(Rest[0]) || Rest.StartsWith("&&") || Rest.StartsWith("||");
+        return hasEscapedQuote || !endsHere
+            ? "the text goes on after its quotes. Put a text with \" in ', and a text with ' in \""
+            : null;
     }
 
     /// <summary>Returns the text with its quotes; null if there are none.</summary>
@@ -197,11 +207,11 @@ internal sealed partial class FilterParser
     private string ReadBare()
     {
         int start = _at;
-        for (int open = 0; !Rest.IsEmpty && !char.IsWhiteSpace(Rest[0]); _at++)
+        for (int openBrackets = 0; !Rest.IsEmpty && !char.IsWhiteSpace(Rest[0]); _at++)
         {
-            if (Rest[0] == '(') open++;
-            if (Rest[0] == ')') open--;
-            bool closesOuterBracket = Rest[0] == ')' && open < 0 && _depth > 0;
+            if (Rest[0] == '(') openBrackets++;
+            if (Rest[0] == ')') openBrackets--;
+            bool closesOuterBracket = Rest[0] == ')' && openBrackets < 0 && _bracketDepth > 0;
             if (closesOuterBracket) break;
             bool isOperator = _at > start && (Rest.StartsWith("&&") || Rest.StartsWith("||"));
             if (isOperator && (Rest[2..] is [' ', ..] || NestedComparison.IsMatch(_filter, _at + 2))) break;
@@ -210,12 +220,12 @@ internal sealed partial class FilterParser
         return _filter[start.._at];
     }
 
-    /// <summary>In <c>not found</c>, not is a word, too.</summary>
+    /// <summary>True if no bracket, quote or comparison begins here, as after the first word of <c>not found</c>.</summary>
     private bool IsPlainWord(int at) =>
         at == _filter.Length || (_filter[at] is not ('(' or '"' or '\'') && !NestedComparison.IsMatch(_filter, at));
 
-    /// <summary>Passes over spaces, and says whether an operator follows. A field may have the name of one.</summary>
-    private bool IsNext(Regex sign)
+    /// <summary>Returns whether the operator comes next. In <c>or = 1</c> it does not: there, "or" is the name of a field.</summary>
+    private bool SkipSpacesAndPeek(Regex sign)
     {
         _at = _filter.Length - Rest.TrimStart().Length;
         return sign.IsMatch(_filter, _at) && !Comparison.IsMatch(_filter, _at);
@@ -223,7 +233,7 @@ internal sealed partial class FilterParser
 
     private bool Take(Regex sign)
     {
-        if (!IsNext(sign)) return false;
+        if (!SkipSpacesAndPeek(sign)) return false;
         _at += sign.Match(_filter, _at).Length;
         _at = _filter.Length - Rest.TrimStart().Length;
         return true;

@@ -10,7 +10,7 @@ internal static partial class FilterPath
     /// <param name="refuse">Makes the refusal, for a place in the path and a cause.</param>
     public static (FilterSubject Subject, FilterStep[] Steps) Parse(string path, Func<int, string, ClientException> refuse)
     {
-        // Names of headers have dots.
+        // A header's name may contain dots, so it is not split into steps.
         if (Header.Match(path) is { Success: true } header) return (FilterSubject.Header, [Field(header.Groups["name"].Value)]);
         Match root = Root.Match(path);
         List<FilterStep> steps = [];
@@ -21,17 +21,19 @@ internal static partial class FilterPath
             if (step.Groups["name"] is { Success: true } name) steps.Add(Field(name.Value));
 
             // [*] needs no step: any element of an array counts.
-            if (step.Groups["index"] is { Success: true } index) steps.Add(new(null, int.Parse(index.Value, CultureInfo.InvariantCulture)));
+            if (step.Groups["index"] is { Success: true } index)
+                steps.Add(new(Name: null, int.Parse(index.Value, CultureInfo.InvariantCulture)));
             at += step.Length;
         }
 
         return (root.Value == "key" ? FilterSubject.Key : FilterSubject.Value, [.. steps]);
     }
 
+    /// <summary>A whole path to a header, such as <c>header.a.b</c> or <c>headers["a b"]</c>.</summary>
     [GeneratedRegex("""^headers?(\.(?<name>[^\["]+)|\.?\["(?<name>[^"]*)"\]|\.?\['(?<name>[^']*)'\]|\."(?<name>[^"]*)")$""")]
     private static partial Regex Header { get; }
 
-    /// <summary>JSONPath and jq begin at the value.</summary>
+    /// <summary>The start of a path: key, value, the $ of JSONPath, or the single dot of jq. The last two mean the value.</summary>
     [GeneratedRegex(@"^((key|value)(?=$|[.\[])|\$(?=[.\[])|\.$)")]
     private static partial Regex Root { get; }
 

@@ -18,12 +18,13 @@ internal static partial class FilterRewrites
     public static List<FilterRewrite> Of(string filter, FilterCondition condition)
     {
         List<FilterRewrite> rewrites = [];
-        Try(Colon.Replace(filter, "${path} = "), "`:` does not compare, so each word was searched for as it is");
-        Try(Change(filter, condition, Quote), "a text with spaces needs quotes");
-        Try(Change(filter, condition, Contain), WholeText);
+        ApplyRewrite(Colon.Replace(filter, "${path} = "), "`:` does not compare, so each word was searched for as it is");
+        ApplyRewrite(ChangeComparisons(filter, condition, QuoteFollowingWords), "a text with spaces needs quotes");
+        ApplyRewrite(ChangeComparisons(filter, condition, EqualsToContains), WholeText);
         return rewrites;
 
-        void Try(string text, string reason)
+        // If the text is a new and valid filter, adds it to the list, and replaces filter and condition for the next rewrite.
+        void ApplyRewrite(string text, string reason)
         {
             if (text == filter) return;
             try
@@ -42,9 +43,10 @@ internal static partial class FilterRewrites
 
     /// <summary>The filter with another field in the place of one.</summary>
     public static string Rename(string filter, FilterCondition condition, RecordField field, string name) =>
-        Change(filter, condition, (text, term, place) =>
+        ChangeComparisons(filter, condition, (text, term, place) =>
             term.Field?.Id == field.Id ? text[..place.Start] + name + text[(place.Start + term.Field.Name.Length)..] : text);
 
+    /// <summary>A path and a colon, as in <c>status:open</c>. A URL does not match.</summary>
     [GeneratedRegex("""(?<=^|[\s(]) (?<path>[\p{L}_$][\w$@.\-\[\]]*) \s*:\s* (?=[^\s/])""", Spaced)]
     private static partial Regex Colon { get; }
 
@@ -53,17 +55,20 @@ internal static partial class FilterRewrites
     private static partial Regex MoreWords { get; }
 
     /// <summary>Changes the last comparison first, so that the places of the others stay right.</summary>
-    private static string Change(string filter, FilterCondition condition, Func<string, FilterTerm, TermPlace, string> change) =>
+    private static string ChangeComparisons(
+        string filter, FilterCondition condition, Func<string, FilterTerm, TermPlace, string> change) =>
         condition.Terms(isNegated: false).Reverse()
             .Aggregate(filter, (text, term) => term.Place is { } place ? change(text, term, place) : text);
 
-    private static string Quote(string filter, FilterTerm term, TermPlace place)
+    /// <summary>Turns <c>city = New York</c> into <c>city = "New York"</c>.</summary>
+    private static string QuoteFollowingWords(string filter, FilterTerm term, TermPlace place)
     {
         if (term.IsQuoted || MoreWords.Match(filter, place.End) is not { Success: true } words) return filter;
         return filter.Insert(place.End + words.Length, "\"").Insert(place.Text, "\"");
     }
 
-    private static string Contain(string filter, FilterTerm term, TermPlace place)
+    /// <summary>Turns <c>city = york</c> into <c>city ~ york</c>.</summary>
+    private static string EqualsToContains(string filter, FilterTerm term, TermPlace place)
     {
         bool isNumber = decimal.TryParse(term.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out _);
         if (term.Operator != "=" || term.IsNull || isNumber || term.Text.Length == 0 || filter[place.Operator] != '=') return filter;

@@ -11,6 +11,10 @@ namespace Chronik.Clients;
 /// Decides whether a record matches a filter. The filter is data, never code. Its buffers are reused, so a valid record costs no
 /// allocation.
 /// </summary>
+/// <remarks>
+/// A term is one comparison or one word to search for; the operator ~ means "contains". Bytes are compared in the format that the user has
+/// chosen. If that is auto, or if the bytes do not fit it, the format is guessed from the bytes.
+/// </remarks>
 /// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto. Terms compare what this format shows.</param>
 /// <param name="valueFormat">The same for values.</param>
 internal sealed class RecordFilter(FilterCondition filter, string keyFormat = ValueFormats.Auto, string valueFormat = ValueFormats.Auto)
@@ -28,29 +32,29 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
 
     public bool Matches(in RecordView record) => Holds(filter, record);
 
-    /// <summary>The bytes of all values in some JSON for which a term holds. The JSON may be cut off.</summary>
+    /// <summary>The byte ranges of all JSON values for which a term holds. The JSON may be cut off.</summary>
     public List<Range> PlacesIn(FilterTerm term, ReadOnlySpan<byte> json)
     {
         List<Range> places = [];
         _places = places;
-        HoldsInJson(term, json);
+        HoldsInJson(term, json); // Fills _places through ReportHit.
         _places = null;
         return places;
     }
 
     private bool Holds(FilterCondition condition, in RecordView record) => condition switch
     {
-        FilterAnd all => !HasPart(all.Parts, holds: false, record),
-        FilterOr any => HasPart(any.Parts, holds: true, record),
+        FilterAnd all => !AnyPartGives(all.Parts, result: false, record),
+        FilterOr any => AnyPartGives(any.Parts, result: true, record),
         FilterNot not => !Holds(not.Part, record),
         _ => HoldsInRecord((FilterTerm)condition, record),
     };
 
-    private bool HasPart(FilterCondition[] parts, bool holds, in RecordView record)
+    private bool AnyPartGives(FilterCondition[] parts, bool result, in RecordView record)
     {
         foreach (FilterCondition part in parts)
         {
-            if (Holds(part, record) == holds) return true;
+            if (Holds(part, record) == result) return true;
         }
 
         return false;
@@ -95,7 +99,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         return mayBeEncoded && HoldsInFields(term, bytes);
     }
 
-    /// <summary>Compares what a format shows. Null if the bytes do not fit it, so that they choose one themselves.</summary>
+    /// <summary>Compares the bytes as the chosen format shows them. Returns null if the caller must guess the format.</summary>
     private bool? HoldsAsChosen(FilterTerm term, ReadOnlySpan<byte> bytes, string format)
     {
         switch (format)
@@ -103,7 +107,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
             case ValueFormats.Auto: return null;
             case ValueFormats.Text: return Compare(term, ToChars(bytes));
             case ValueFormats.Hex when term.Bytes is { } wanted:
-                return term.Operator == "~" ? bytes.IndexOf(wanted) >= 0 : IsInOrder(term, bytes.SequenceCompareTo(wanted));
+                return term.Operator == "~" ? bytes.IndexOf(wanted) >= 0 : SatisfiesOperator(term, bytes.SequenceCompareTo(wanted));
             case ValueFormats.Json when bytes is [(byte)'"', .., (byte)'"']:
                 return HoldsInJson(term, bytes) || Compare(term, ToChars(bytes));
             case ValueFormats.MessagePack when !MessagePackJson.IsLikely(bytes):
@@ -116,6 +120,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         }
     }
 
+    /// <summary>Compares bytes that are not text as a number or UUID if their length fits, or else as hex. Falls back to text.</summary>
     private bool HoldsAsGuessed(FilterTerm term, ReadOnlySpan<byte> bytes)
     {
         Span<byte> text = stackalloc byte[64];
@@ -143,7 +148,10 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         }
     }
 
-    /// <summary>Looks at the reader's value. Any element counts unless the path has an index, and anything inside the last field.</summary>
+    /// <summary>
+    /// Follows the term's path from the reader's current value. In an array, any element may match, unless the path names an index. If the
+    /// path ends at an object or array, any value within it may match.
+    /// </summary>
     /// <param name="depth">How many steps of the term's path lead here.</param>
     private bool HoldsBelow(FilterTerm term, ref Utf8JsonReader json, int depth)
     {
@@ -170,17 +178,19 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
 
                 return false;
             case JsonTokenType.Null:
-                return isAtPathEnd && term.IsNull && IsLastHit(ref json);
+                return isAtPathEnd && term.IsNull && ReportHit(ref json);
             case JsonTokenType.String:
                 Span<char> chars = CharBuffer(json.ValueSpan.Length);
-                return isAtPathEnd && !term.IsNull && Compare(term, chars[..json.CopyString(chars)]) && IsLastHit(ref json);
+                return isAtPathEnd && !term.IsNull && Compare(term, chars[..json.CopyString(chars)]) && ReportHit(ref json);
             default:
-                return isAtPathEnd && Compare(term, ToChars(json.ValueSpan)) && IsLastHit(ref json);
+                return isAtPathEnd && Compare(term, ToChars(json.ValueSpan)) && ReportHit(ref json);
         }
     }
 
-    /// <summary>One hit is enough, unless all places are wanted.</summary>
-    private bool IsLastHit(ref Utf8JsonReader json)
+    /// <summary>
+    /// Returns true to end the search. During <see cref="PlacesIn"/>, stores the value's range instead, and returns false to find more.
+    /// </summary>
+    private bool ReportHit(ref Utf8JsonReader json)
     {
         _places?.Add((int)json.TokenStartIndex..(int)json.BytesConsumed);
         return _places is null;
@@ -196,11 +206,11 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
             order = number.CompareTo(wanted);
         else if (isNumber && term.Operator[0] is '<' or '>') return false;
         else order = found.SequenceCompareTo(term.Text);
-        return IsInOrder(term, order);
+        return SatisfiesOperator(term, order);
     }
 
     /// <param name="order">Below 0 if the record's value is less than the term's text.</param>
-    private static bool IsInOrder(FilterTerm term, int order) => term.Operator switch
+    private static bool SatisfiesOperator(FilterTerm term, int order) => term.Operator switch
     {
         "<" => order < 0,
         "<=" => order <= 0,

@@ -26,7 +26,7 @@ internal sealed class ValueFormats
     public const int Whole = 1 << 30;
 
     private const int UuidBytes = 16;
-    private const int HexRow = 16;
+    private const int BytesPerHexRow = 16;
 
     public static readonly string[] All = [Text, Json, MessagePack, Integer, Float, Uuid, Hex];
 
@@ -46,7 +46,7 @@ internal sealed class ValueFormats
     public static ReadOnlySpan<byte> WithoutPrefix(ReadOnlySpan<byte> bytes) => bytes switch
     {
         [0xef, 0xbb, 0xbf, ..] when HasJsonAt(bytes, 3) => bytes[3..],
-        { Length: sizeof(long) } => bytes, // Some numbers end like [1].
+        { Length: sizeof(long) } => bytes, // A 64-bit number can look like a prefix of 5 bytes and JSON such as [1].
         [0, ..] when HasJsonAt(bytes, 5) => bytes[5..], // Confluent: an id of 4 bytes.
         [0, ..] when HasJsonAt(bytes, 9) => bytes[9..], // Apicurio: an id of 8 bytes.
         [3, 0, ..] when HasJsonAt(bytes, 18) => bytes[18..], // AWS Glue, without compression: a UUID.
@@ -58,7 +58,7 @@ internal sealed class ValueFormats
     {
         2 or 4 => Integer,
 
-        // As integers, these bytes would be above 4e18.
+        // A double of everyday size is taken as a double. As an integer, the same bytes would be beyond 4e18, which is unlikely.
         8 => Math.Abs(BinaryPrimitives.ReadDoubleBigEndian(bytes)) is > 1e-9 and < 1e15 ? Float : Integer,
         UuidBytes => Uuid,
         _ => null,
@@ -87,11 +87,12 @@ internal sealed class ValueFormats
     {
         if (text.Length <= limit) return text;
         int end = limit;
+        // A byte of the form 10xxxxxx continues a letter, so the cut moves back to the letter's first byte.
         while (end > 0 && limit - end < LetterBytesMax && (text[end] & 0xc0) == 0x80) end--;
         return text[..end];
     }
 
-    /// <param name="format">The wanted format. If the bytes do not fit it, they choose one themselves.</param>
+    /// <param name="format">The wanted format. If the bytes do not fit it, the format is guessed from the bytes.</param>
     /// <param name="limit">The text is cut after about this many bytes.</param>
     /// <param name="hasLines">True to lay JSON and hex out in lines, false for one line.</param>
     public ShownValue Show(ReadOnlySpan<byte> bytes, string format, int limit, bool hasLines)
@@ -118,7 +119,10 @@ internal sealed class ValueFormats
         return ShowScalar(bytes, FormatByLength(bytes)) ?? ShowHex(bytes, limit, hasLines);
     }
 
-    /// <summary>Avro and Protobuf have the same prefixes. The first tests spare them the exception of the reader.</summary>
+    /// <summary>
+    /// Avro and Protobuf data follow the same prefixes as JSON. The cheap tests come first, so that such data rarely causes an exception in
+    /// <see cref="IsJson"/>.
+    /// </summary>
     private static bool HasJsonAt(ReadOnlySpan<byte> bytes, int at) => bytes.Length > at
         && bytes[at..].Trim(" \t\r\n"u8) is [(byte)'{', .., (byte)'}'] or [(byte)'[', .., (byte)']']
         && IsText(bytes[at..]) && IsJson(bytes[at..]);
@@ -143,7 +147,7 @@ internal sealed class ValueFormats
     }
 
     private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int limit, bool hasLines) =>
-        MessagePackJson.TryConvert(bytes, _unpacked, limit + 1)
+        MessagePackJson.TryConvert(bytes, _unpacked, limit + 1) // One byte beyond the limit shows that the text is cut.
             ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, limit, hasLines)
             : null;
 
@@ -152,29 +156,30 @@ internal sealed class ValueFormats
     {
         _laidOut.ResetWrittenCount();
         int depth = 0;
-        bool isInText = false;
-        byte before = 0;
+        bool isInString = false;
+        byte previous = 0;
         for (int i = 0; i < json.Length && _laidOut.WrittenCount <= limit; i++)
         {
             byte letter = json[i];
-            if (isInText)
+            if (isInString)
             {
                 int length = letter == '\\' && i + 1 < json.Length ? 2 : 1;
                 _laidOut.Write(json.Slice(i, length));
                 i += length - 1;
-                isInText = letter != '"';
+                isInString = letter != '"';
                 continue;
             }
 
             if (letter is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n') continue;
-            bool opens = before is (byte)'{' or (byte)'[';
-            bool closes = letter is (byte)'}' or (byte)']';
-            if (opens != closes) depth += opens ? 1 : -1;
-            if (hasLines && (opens != closes || before == ',')) NewLine(depth);
-            else if (before is (byte)',' or (byte)':') _laidOut.Write(" "u8);
+            bool followsOpening = previous is (byte)'{' or (byte)'[';
+            bool isClosing = letter is (byte)'}' or (byte)']';
+            // Both are true for an empty {} or [], which stays on one line.
+            if (followsOpening != isClosing) depth += followsOpening ? 1 : -1;
+            if (hasLines && (followsOpening != isClosing || previous == ',')) NewLine(depth);
+            else if (previous is (byte)',' or (byte)':') _laidOut.Write(" "u8);
             _laidOut.Write(json.Slice(i, 1));
-            isInText = letter == '"';
-            before = letter;
+            isInString = letter == '"';
+            previous = letter;
         }
 
         return Cut(format, _laidOut.WrittenSpan, bytes, limit);
@@ -190,18 +195,19 @@ internal sealed class ValueFormats
     {
         StringBuilder text = new();
         int at = 0;
-        for (; at < bytes.Length && text.Length < limit; at += HexRow)
+        for (; at < bytes.Length && text.Length < limit; at += BytesPerHexRow)
         {
-            ReadOnlySpan<byte> row = bytes.Slice(at, Math.Min(HexRow, bytes.Length - at));
+            ReadOnlySpan<byte> row = bytes.Slice(at, Math.Min(BytesPerHexRow, bytes.Length - at));
             if (hasLines) text.Append(CultureInfo.InvariantCulture, $"{at:x6}  ");
             foreach (byte one in row) text.Append(CultureInfo.InvariantCulture, $"{one:x2} ");
             if (!hasLines) continue;
-            text.Append(' ', 1 + (3 * (HexRow - row.Length)));
+            text.Append(' ', 1 + (3 * (BytesPerHexRow - row.Length))); // Pads a short row: each byte takes 3 columns.
             foreach (byte one in row) text.Append(one is >= 0x20 and < 0x7f ? (char)one : '.');
             text.Append('\n');
         }
 
-        return new ShownValue(Hex, text.ToString(0, Math.Max(0, text.Length - 1)), bytes.Length, at < bytes.Length);
+        // Drops the last space or line end.
+        return new ShownValue(Hex, text.ToString(0, Math.Max(0, text.Length - 1)), bytes.Length, IsCut: at < bytes.Length);
     }
 
     private static ShownValue Cut(string format, ReadOnlySpan<byte> text, int bytes, int limit) =>

@@ -43,10 +43,10 @@ internal static class GroupDescription
         {
             // A deleted topic has no partitions. The group keeps its offsets there for a while.
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
-            int[] led = described.Led();
-            Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, led, PartitionOffsets.End);
-            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, led, PartitionOffsets.Start);
-            foreach (int partition in described.Choose(null).Union(committed[topic]).Order())
+            int[] withLeader = described.Led();
+            Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, withLeader, PartitionOffsets.End);
+            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, withLeader, PartitionOffsets.Start);
+            foreach (int partition in described.Choose(named: null).Union(committed[topic]).Order())
             {
                 TopicPartition key = new(topic, partition);
                 long? end = ends.Find(partition);
@@ -65,21 +65,24 @@ internal static class GroupDescription
             group, new DescribeGroupsRequest { Groups = [group] }, DescribeVersion, answer => answer.Groups[0].ErrorCode);
         if (classic.Groups[0].GroupState != Dead) return GroupRoster.Of(classic.Groups[0]);
 
-        // DescribeGroups does not know the newer kinds. Older brokers close the connection when they are asked about these.
-        ApiVersionsResponse served = await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), 0, answer => answer.ErrorCode);
-        ConsumerGroupDescribeResponse? consumers = await AskAsync(
+        // DescribeGroups also reports a group of a newer kind as dead, so each kind is tried with its own request. The served versions
+        // are checked first, because a broker closes the connection at a request that it does not know.
+        ApiVersionsResponse served =
+            await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), version: 0, answer => answer.ErrorCode);
+        ConsumerGroupDescribeResponse? consumers = await DescribeIfOfKindAsync(
             new ConsumerGroupDescribeRequest { GroupIds = [group] }, DescribeConsumersVersion, answer => answer.Groups[0].ErrorCode);
         if (consumers is not null) return GroupRoster.Of(consumers.Groups[0]);
 
-        ShareGroupDescribeResponse? shared = await AskAsync(
+        ShareGroupDescribeResponse? shared = await DescribeIfOfKindAsync(
             new ShareGroupDescribeRequest { GroupIds = [group] }, DescribeShareVersion, answer => answer.Groups[0].ErrorCode);
         if (shared is not null) return GroupRoster.Of(shared.Groups[0]);
 
-        StreamsGroupDescribeResponse? streams = await AskAsync(
+        StreamsGroupDescribeResponse? streams = await DescribeIfOfKindAsync(
             new StreamsGroupDescribeRequest { GroupIds = [group] }, DescribeStreamsVersion, answer => answer.Groups[0].ErrorCode);
         return streams is null ? null : GroupRoster.Of(streams.Groups[0]);
 
-        async Task<TResponse?> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
+        async Task<TResponse?> DescribeIfOfKindAsync<TResponse>(
+            IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
             where TResponse : class, IResponseMessage
         {
             if (!Serves(served, request.ApiKey, version)) return null;
@@ -100,8 +103,9 @@ internal static class GroupDescription
                 group, new OffsetFetchRequest { GroupId = group, Topics = null }, FetchVersion, answer => answer.ErrorCode));
         }
 
-        // The first version has no lag.
-        ApiVersionsResponse served = await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), 0, answer => answer.ErrorCode);
+        // Version 0 of DescribeShareGroupOffsets does not report the lag, so it is only the fallback.
+        ApiVersionsResponse served =
+            await cluster.AskCoordinatorAsync(group, new ApiVersionsRequest(), version: 0, answer => answer.ErrorCode);
         short version = Serves(served, ApiKey.DescribeShareGroupOffsets, ShareOffsetsVersion) ? ShareOffsetsVersion : (short)0;
         DescribeShareGroupOffsetsRequest request = new() { Groups = [new() { GroupId = group, Topics = null }] };
         return GroupProgress.Of(await cluster.AskCoordinatorAsync(group, request, version, answer => answer.Groups[0].ErrorCode));

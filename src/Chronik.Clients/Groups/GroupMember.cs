@@ -11,7 +11,7 @@ namespace Chronik.Clients;
 /// <param name="cluster">For this member alone. It must not stop before the member has left.</param>
 /// <param name="instance">
 /// A name that stays the same after a restart, so that the member gets its partitions back at once (static membership, KIP-345). Null for
-/// a dynamic member. If it disappears without leaving, the group waits until its session times out.
+/// a dynamic member. If a member disappears without leaving, the group waits until its session times out.
 /// </param>
 internal sealed class GroupMember(KafkaCluster cluster, string group, string topic, string? instance)
 {
@@ -27,10 +27,10 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     private const short FetchVersion = 5;
 
     // A rebalance takes as long as the slowest member of the group allows. Kafka's clients allow 5 minutes by default.
-    private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromMinutes(6);
+    private static readonly TimeSpan JoinAnswerTimeout = TimeSpan.FromMinutes(6);
 
     private readonly CoordinatorConnection _coordinator = new(cluster, group);
-    private Dictionary<string, int> _assigned = []; // If this member leads: how many partitions of each topic it has distributed.
+    private Dictionary<string, int> _assignedCounts = []; // If this member leads: how many partitions of each topic it has assigned.
     private volatile bool _hasLeft;
     private string _id = string.Empty;
     private int _generation = -1;
@@ -54,7 +54,7 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
                 GroupInstanceId = instance,
                 ProtocolType = "consumer",
                 Protocols = [new() { Name = RangeAssignor.Name, Metadata = RangeAssignor.Subscribe(topic) }],
-            }, JoinVersion, RebalanceTimeout).ConfigureAwait(false);
+            }, JoinVersion, JoinAnswerTimeout).ConfigureAwait(false);
             switch ((KafkaError)joined.ErrorCode)
             {
                 case KafkaError.MemberIdRequired:
@@ -70,8 +70,8 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
                     break;
             }
 
-            // A static member that led before its restart is not told so (KIP-814). Without a second join, no member would distribute
-            // added partitions.
+            // Only a static member is admitted without an id. If it led the group before its restart, the answer still names its old id as
+            // the leader (KIP-814). It joins a second time to learn whether it leads; otherwise no member would assign added partitions.
             bool mayHaveLed = _id.Length == 0 && joined.Leader != joined.MemberId;
             _id = joined.MemberId;
             _generation = joined.GenerationId;
@@ -92,9 +92,9 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
         if (MustRejoin((KafkaError)answer.ErrorCode)) return false;
         Require(answer.ErrorCode);
         _heartbeatAt = Stopwatch.GetTimestamp();
-        if (_assigned.Count == 0) return true;
-        Dictionary<string, int> partitionCounts = await CountPartitionsAsync(_assigned.Keys).ConfigureAwait(false);
-        bool hasCountChanged = partitionCounts.Except(_assigned).Any();
+        if (_assignedCounts.Count == 0) return true;
+        Dictionary<string, int> partitionCounts = await CountPartitionsAsync(_assignedCounts.Keys).ConfigureAwait(false);
+        bool hasCountChanged = partitionCounts.Except(_assignedCounts).Any();
         return !hasCountChanged;
     }
 
@@ -175,12 +175,15 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     private static bool MustRejoin(KafkaError error) =>
         error is KafkaError.RebalanceInProgress or KafkaError.IllegalGeneration or KafkaError.UnknownMemberId;
 
+    /// <summary>
+    /// Returns this member's partitions; null if it must join again. As the leader, first assigns the partitions of all members.
+    /// </summary>
     private async Task<int[]?> SyncAsync(JoinGroupResponse joined)
     {
         SyncGroupRequest request = new() { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance };
         bool leads = joined.Leader == _id;
-        _assigned = leads ? await CountPartitionsAsync(RangeAssignor.TopicsOf(joined.Members)).ConfigureAwait(false) : [];
-        if (leads) request.Assignments = RangeAssignor.Assign(joined.Members, _assigned);
+        _assignedCounts = leads ? await CountPartitionsAsync(RangeAssignor.TopicsOf(joined.Members)).ConfigureAwait(false) : [];
+        if (leads) request.Assignments = RangeAssignor.Assign(joined.Members, _assignedCounts);
         SyncGroupResponse synced =
             await _coordinator.AskAsync(request, SyncVersion, TimeSpan.FromMilliseconds(RebalanceMs)).ConfigureAwait(false);
         if (MustRejoin((KafkaError)synced.ErrorCode)) return null;

@@ -45,7 +45,7 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
         [
             .. group.Members.Select(member => new MemberState(
                 new MemberRow(member.MemberId, member.ClientId, member.ClientHost, Of(member.Assignment)), Of(member.TargetAssignment),
-                member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
+                IsBehind: member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
         ]));
 
         static TopicPartition[] Of(ConsumerGroupDescribeResponse.Assignment assignment) =>
@@ -61,7 +61,7 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
         ])),
     ]);
 
-    /// <summary>A task reads the partition with its number of each source topic.</summary>
+    /// <summary>A streams group assigns tasks. Task N of a subtopology reads partition N of each of its source topics.</summary>
     public static GroupRoster Of(StreamsGroupDescribeResponse.DescribedGroup group)
     {
         ILookup<string, string> sources = (group.Topology?.Subtopologies ?? [])
@@ -73,7 +73,7 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
         [
             .. group.Members.Select(member => new MemberState(
                 new MemberRow(member.MemberId, member.ClientId, member.ClientHost, Of(member.Assignment)), Of(member.TargetAssignment),
-                member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
+                IsBehind: member.MemberEpoch >= 0 && member.MemberEpoch < group.AssignmentEpoch)),
         ]));
 
         TopicPartition[] Of(StreamsGroupDescribeResponse.Assignment assignment) =>
@@ -97,6 +97,7 @@ internal sealed record GroupRoster(string Kind, string State, IReadOnlyList<Memb
             foreach (TopicPartition partition in member.Row.Partitions) owners[partition] = member.Row.Id;
         }
 
+        // Takes one more than the limit, because each member is removed from its own list below.
         string[] behind = [.. members.Where(member => member.IsBehind).Take(WaitsForMax + 1).Select(member => member.Row.Id)];
         return [.. members.Select(member => member.Row with { WaitsFor = [.. AwaitedBy(member).Take(WaitsForMax)] })];
 

@@ -35,6 +35,8 @@ internal static class RangeAssignor
                 .. members.Where(member => SubscriptionOf(member.Metadata).Contains(topic))
                     .OrderBy(member => member.GroupInstanceId ?? member.MemberId, StringComparer.Ordinal).Select(member => member.MemberId),
             ];
+            // Each reader gets equally many consecutive partitions, and the first readers get one more each for the remainder. For example,
+            // 7 partitions and 3 readers give 0-2, 3-4 and 5-6.
             for (int i = 0; i < readers.Count; i++)
             {
                 int first = i * (count / readers.Count) + Math.Min(i, count % readers.Count);

@@ -6,29 +6,33 @@ namespace Chronik.Clients;
 
 /// <summary>Reads records by their key, from a topic with key.index. Each page is linearizable. One call at a time.</summary>
 /// <remarks>
-/// With key.index=versions, a key is in its murmur2 partition. With key.index=on, producers have chosen, so all partitions are asked.
+/// A page is one answer of a broker. With key.index=versions, the records of a key are numbered from 1 (their versions), and are all in the
+/// partition that the key's murmur2 hash selects. With key.index=on, a key may be in any partition, so all partitions are asked.
 /// </remarks>
 internal sealed class KeyReader(KafkaCluster cluster, string topic)
 {
-    private const short Version = 0;
+    private const short ApiVersion = 0;
 
-    private MetadataResponse.MetadataResponseTopic? _topic;
-    private bool _hasVersions;
+    private MetadataResponse.MetadataResponseTopic? _metadata;
+    private bool _hasVersions; // Whether the topic has key.index=versions. ReadPageAsync sets this from each answer.
 
-    /// <summary>This broker is asked wherever it has an in-sync replica; null for the leaders.</summary>
+    /// <summary>The broker to ask first for partitions of which it has an in-sync replica; null to ask only the leaders.</summary>
     public int? PreferredBroker { get; init; }
 
-    /// <summary>The broker has a limit of its own.</summary>
+    /// <summary>The most records in a page. The broker may return fewer.</summary>
     public int PageRecords { get; init; } = int.MaxValue;
 
-    /// <summary>The last record, which may be a tombstone. Of several partitions, the one with the latest timestamp counts.</summary>
+    /// <summary>
+    /// The key's last record, which may be a tombstone. If several partitions have the key, returns the record with the latest timestamp.
+    /// </summary>
     /// <exception cref="ClientException">The topic has no index, or the cluster refuses.</exception>
     public async Task<KeyPage> LastAsync(ReadOnlyMemory<byte> key)
     {
         KeyPage? last = null;
-        await foreach (int partition in PartitionsAsync(key))
+        await foreach (int partition in PartitionsToAskAsync(key))
         {
-            KeyPage page = await AskAsync(new ReadKeyRequest { Partition = partition, Key = key });
+            // A request without FromOffset asks for the last record.
+            KeyPage page = await ReadPageAsync(new ReadKeyRequest { Partition = partition, Key = key });
             if (last is null || page.Timestamp > last.Timestamp) last = page;
         }
 
@@ -36,17 +40,19 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
     }
 
     /// <summary>The records from a version on, one partition after the other. A page may be empty.</summary>
-    /// <param name="fromVersion">0 also returns the records before the first version, and before a tombstone.</param>
-    /// <param name="after">Continues at the <see cref="KeyPage.Next"/> of a page.</param>
+    /// <param name="fromVersion">The first version to return. 0 returns all records, also those before version 1 or a tombstone.</param>
+    /// <param name="after">To continue an earlier read: the partition and the <see cref="KeyPage.Next"/> of its last page.</param>
     public async IAsyncEnumerable<KeyPage> HistoryAsync(
         ReadOnlyMemory<byte> key, long fromVersion = 1, (int Partition, long Offset)? after = null)
     {
-        await foreach (int partition in PartitionsAsync(key).SkipWhile(one => after is { } place && one != place.Partition))
+        await foreach (int partition in PartitionsToAskAsync(key).SkipWhile(one => after is { } place && one != place.Partition))
         {
+            // A partition's first page has offset 0, and begins at fromVersion. Later pages begin at their offset, so they send FromVersion
+            // 0, which means "any version".
             long? next = partition == after?.Partition ? after.Value.Offset : 0;
             while (next is { } from)
             {
-                KeyPage page = await AskAsync(
+                KeyPage page = await ReadPageAsync(
                     new ReadKeyRequest { Partition = partition, Key = key, FromOffset = from, FromVersion = from == 0 ? fromVersion : 0 });
                 next = page.Next;
                 yield return page;
@@ -54,27 +60,30 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
         }
     }
 
-    /// <summary>The answer about the first partition tells whether the others can have the key.</summary>
-    private async IAsyncEnumerable<int> PartitionsAsync(ReadOnlyMemory<byte> key)
+    /// <summary>
+    /// Yields the partition of the key's hash. The caller reads a page from that partition, which sets <see cref="_hasVersions"/>. The
+    /// other partitions follow only if the topic has no versions.
+    /// </summary>
+    private async IAsyncEnumerable<int> PartitionsToAskAsync(ReadOnlyMemory<byte> key)
     {
-        if (!_hasVersions || _topic is null) _topic = await cluster.TopicAsync(topic);
-        int count = _topic.Partitions.Count;
-        int home = Partitioner.PartitionOf(key.Span, count);
-        yield return home;
-        for (int i = 1; i < count && !_hasVersions; i++) yield return (home + i) % count;
+        if (!_hasVersions || _metadata is null) _metadata = await cluster.TopicAsync(topic);
+        int count = _metadata.Partitions.Count;
+        int hashedPartition = Partitioner.PartitionOf(key.Span, count);
+        yield return hashedPartition;
+        for (int i = 1; i < count && !_hasVersions; i++) yield return (hashedPartition + i) % count;
     }
 
-    private async Task<KeyPage> AskAsync(ReadKeyRequest request)
+    private async Task<KeyPage> ReadPageAsync(ReadKeyRequest request)
     {
         request.Topic = topic;
         request.MaxRecords = PageRecords;
         bool isRetry = false;
         ReadKeyResponse found = await cluster.RetryAsync(topic, async () =>
         {
-            if (isRetry) _topic = await cluster.TopicAsync(topic, [request.Partition]);
-            int broker = BrokerOf(request.Partition, mayFollow: !isRetry);
+            if (isRetry) _metadata = await cluster.TopicAsync(topic, [request.Partition]);
+            int broker = BrokerOf(request.Partition, mayAskFollower: !isRetry);
             isRetry = true;
-            ReadKeyResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(request, Version);
+            ReadKeyResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(request, ApiVersion);
             return (answer, Refusal.OfLeader(answer.ErrorCode));
         }, answer => answer.ErrorMessage);
         _hasVersions = found.HasVersions;
@@ -82,9 +91,11 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
         return new KeyPage(request.Partition, found.KeyVersion, found.EndOffset, next, found.Batches.ToArray());
     }
 
-    private int BrokerOf(int number, bool mayFollow)
+    private int BrokerOf(int number, bool mayAskFollower)
     {
-        MetadataResponse.MetadataResponsePartition partition = _topic!.Partitions.First(one => one.PartitionIndex == number);
-        return mayFollow && PreferredBroker is { } near && partition.IsrNodes.Contains(near) ? near : partition.LeaderId;
+        MetadataResponse.MetadataResponsePartition partition = _metadata!.Partitions.First(one => one.PartitionIndex == number);
+        return mayAskFollower && PreferredBroker is { } preferred && partition.IsrNodes.Contains(preferred)
+            ? preferred
+            : partition.LeaderId;
     }
 }

@@ -18,15 +18,16 @@ internal static class HangingTransactions
     /// <exception cref="ClientException">The topic does not exist, or the cluster refuses.</exception>
     public static async Task<IReadOnlyList<HangingTransaction>> FindAsync(KafkaCluster cluster, string? topic)
     {
-        List<HangingTransaction> before = await OpenAsync(cluster, topic);
-        if (before.Count == 0) return before;
+        List<HangingTransaction> openAtFirst = await ListOpenAsync(cluster, topic);
+        if (openAtFirst.Count == 0) return openAtFirst;
         HashSet<(long, TopicPartition)> known =
             [.. (await KnownTransactions.ListAsync(cluster)).SelectMany(one => one.Partitions, (one, key) => (one.ProducerId, key))];
 
-        // A transaction that has ended meanwhile is unknown to its coordinator, too. But it is no longer open in the partition.
+        // The partitions are asked a second time. A transaction that has ended normally since the first time is unknown to its
+        // coordinator, too, but it is no longer open in the partition.
         return
         [
-            .. (await OpenAsync(cluster, topic)).Intersect(before)
+            .. (await ListOpenAsync(cluster, topic)).Intersect(openAtFirst)
                 .Where(one => !known.Contains((one.ProducerId, new TopicPartition(one.Topic, one.Partition))))
                 .OrderBy(one => one.Topic, StringComparer.Ordinal).ThenBy(one => one.Partition).ThenBy(one => one.StartOffset),
         ];
@@ -42,8 +43,8 @@ internal static class HangingTransactions
             {
                 ProducerId = hanging.ProducerId,
                 ProducerEpoch = (short)hanging.ProducerEpoch,
-                CoordinatorEpoch = Math.Max(0, hanging.CoordinatorEpoch),
-                TransactionResult = false,
+                CoordinatorEpoch = Math.Max(0, hanging.CoordinatorEpoch), // The epoch is -1 until the producer has a marker here.
+                TransactionResult = false, // Abort.
                 Topics = [new() { Name = hanging.Topic, PartitionIndexes = [hanging.Partition] }],
             };
             WriteTxnMarkersResponse answer =
@@ -51,11 +52,11 @@ internal static class HangingTransactions
             return (answer, Refusal.OfLeader(answer.Markers[0].Topics[0].Partitions[0].ErrorCode));
         });
 
-    private static Task<List<HangingTransaction>> OpenAsync(KafkaCluster cluster, string? only) =>
-        cluster.RetryAsync(only ?? "transactions", async () =>
+    private static Task<List<HangingTransaction>> ListOpenAsync(KafkaCluster cluster, string? onlyTopic) =>
+        cluster.RetryAsync(onlyTopic ?? "transactions", async () =>
         {
             List<MetadataResponse.MetadataResponseTopic> topics =
-                only is null ? (await cluster.MetadataAsync(null)).Topics : [await cluster.TopicAsync(only)];
+                onlyTopic is null ? (await cluster.MetadataAsync(null)).Topics : [await cluster.TopicAsync(onlyTopic)];
             List<HangingTransaction> open = [];
             foreach ((int leader, ILookup<string, int> led) in LeadersPartitions.Of(topics))
             {
@@ -79,7 +80,7 @@ internal static class HangingTransactions
             topic.Name, partition.PartitionIndex, one.ProducerId, one.ProducerEpoch, one.CoordinatorEpoch, one.CurrentTxnStartOffset,
             TimeOf(one.LastTimestamp));
 
-    // Producers choose their timestamps.
+    // Producers choose their timestamps, so a timestamp may be out of range.
     private static DateTimeOffset? TimeOf(long ms) =>
         ms >= 0 && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 }

@@ -93,7 +93,8 @@ internal static class KnownTransactions
             TResponse answer = await (await CoordinatorAsync(cluster, id)).AskAsync(request, version);
             KafkaError error = (KafkaError)errorOf(answer);
 
-            // While the coordinator aborts the transaction, it asks the client to try again.
+            // The coordinator answers ConcurrentTransactions while it aborts the transaction. RetryAsync would not retry that error, so it
+            // is replaced by one that RetryAsync does retry.
             return (answer, error == KafkaError.ConcurrentTransactions ? KafkaError.CoordinatorLoadInProgress : error);
         });
 

@@ -9,8 +9,8 @@ namespace Chronik.Clients;
 /// </summary>
 internal static class MoveThrottle
 {
-    private static readonly string[] Rates = [BrokerConfigs.LeaderThrottledRate, BrokerConfigs.FollowerThrottledRate];
-    private static readonly string[] Lists = [TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas];
+    private static readonly string[] RateKeys = [BrokerConfigs.LeaderThrottledRate, BrokerConfigs.FollowerThrottledRate];
+    private static readonly string[] ReplicaListKeys = [TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas];
 
     /// <exception cref="ClientException">The cluster refuses, or a topic limits all its replicas already.</exception>
     public static async Task SetAsync(KafkaCluster cluster, IReadOnlyList<PartitionMove> moves, long bytesPerSecond)
@@ -18,7 +18,7 @@ internal static class MoveThrottle
         HashSet<int> brokers = [.. moves.SelectMany(move => move.From.Union(move.To))];
         foreach (IGrouping<string, PartitionMove> topic in moves.GroupBy(move => move.Topic))
         {
-            if ((await ListsAsync(cluster, topic.Key)).FirstOrDefault(list => list.Value == "*") is { } all)
+            if ((await ReadListsAsync(cluster, topic.Key)).FirstOrDefault(list => list.Value == "*") is { } all)
                 throw new ClientException($"{topic.Key} has a throttle of its own: {all.Name}=*. Reset that, or leave out --throttle.");
             ConfigChange[] lists =
             [
@@ -52,7 +52,7 @@ internal static class MoveThrottle
         }
 
         brokers.ExceptWith(moving.SelectMany(move => move.From.Union(move.To)));
-        await SetRatesAsync(cluster, brokers, null);
+        await SetRatesAsync(cluster, brokers, rate: null);
     }
 
     /// <returns>The brokers that the removed entries have named.</returns>
@@ -60,7 +60,7 @@ internal static class MoveThrottle
     {
         List<ConfigChange> changes = [];
         HashSet<string> brokers = [];
-        foreach (SettingRow list in await ListsAsync(cluster, topic))
+        foreach (SettingRow list in await ReadListsAsync(cluster, topic))
         {
             string[] all = (list.Value ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             string[] ended = [.. all.Where(entry => partitions.Contains(entry.Split(':')[0]))];
@@ -83,7 +83,7 @@ internal static class MoveThrottle
         {
             try
             {
-                await SettingsOwner.OfBroker(broker).AlterAsync(cluster, Rates.Select(key => (key, rate)));
+                await SettingsOwner.OfBroker(broker).AlterAsync(cluster, RateKeys.Select(key => (key, rate)));
             }
             catch (ConnectionLostException lost) when (lost.Connection is null)
             {
@@ -92,8 +92,8 @@ internal static class MoveThrottle
         }
     }
 
-    private static async Task<IEnumerable<SettingRow>> ListsAsync(KafkaCluster cluster, string topic) =>
-        (await TopicSettings.ReadAsync(cluster, topic)).Where(setting => Lists.Contains(setting.Name));
+    private static async Task<IEnumerable<SettingRow>> ReadListsAsync(KafkaCluster cluster, string topic) =>
+        (await TopicSettings.ReadAsync(cluster, topic)).Where(setting => ReplicaListKeys.Contains(setting.Name));
 
     private static ConfigChange Append(string list, IEnumerable<PartitionMove> moves, Func<PartitionMove, IEnumerable<int>> brokersOf) =>
         new(list, ConfigOperation.Append, string.Join(',', moves.SelectMany(brokersOf, (move, broker) => $"{move.Partition}:{broker}")));

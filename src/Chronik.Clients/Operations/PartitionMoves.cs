@@ -34,7 +34,7 @@ internal static class PartitionMoves
         return replicas;
     }
 
-    /// <summary>Adds to each wanted list of replicas where the partition is now.</summary>
+    /// <summary>Makes a move for each partition, from its current replicas to the wanted ones. Starts nothing.</summary>
     /// <exception cref="ClientException">A partition does not exist.</exception>
     public static async Task<IReadOnlyList<PartitionMove>> PlanAsync(
         KafkaCluster cluster, IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> wanted)
@@ -59,7 +59,7 @@ internal static class PartitionMoves
 
     /// <returns>Why the cluster does not cancel some of the moves.</returns>
     public static Task<Dictionary<TopicPartition, string>> CancelAsync(KafkaCluster cluster, IEnumerable<PartitionMove> moves) =>
-        AlterAsync(cluster, moves, _ => null);
+        AlterAsync(cluster, moves, _ => null); // Null in place of the replicas cancels a move.
 
     /// <summary>The moves that are under way.</summary>
     public static async Task<IReadOnlyList<PartitionMove>> ListAsync(KafkaCluster cluster)
@@ -97,9 +97,10 @@ internal static class PartitionMoves
 
         int? PercentOf(PartitionMove move)
         {
-            long? all = move.From.Max(broker => SizeOn(broker, move));
+            long? fullSize = move.From.Max(broker => SizeOn(broker, move));
             long? copied = move.To.Except(move.From).Min(broker => (long?)(SizeOn(broker, move) ?? 0));
-            return all > 0 && copied is { } bytes ? (int)Math.Min(99, bytes * 100 / all.Value) : null;
+            // A move that is still under way never shows 100%.
+            return fullSize > 0 && copied is { } bytes ? (int)Math.Min(99, bytes * 100 / fullSize.Value) : null;
         }
 
         long? SizeOn(int broker, PartitionMove move) => sizes.GetValueOrDefault(broker)?.Find(move.Key);

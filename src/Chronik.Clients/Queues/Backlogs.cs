@@ -10,17 +10,23 @@ internal static class Backlogs
 
     private const string NoLeader = "there is no leader, so the records are not counted either";
 
-    /// <summary>ApiVersions does not list DescribeWaiting, and brokers that do not know it would close the connection.</summary>
+    /// <summary>
+    /// Whether the brokers know the request DescribeWaiting; others would close the connection. ApiVersions does not list this request, so
+    /// the cluster's level decides.
+    /// </summary>
     public static async Task<bool> AreKnownAsync(KafkaCluster cluster) =>
         await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware);
 
-    /// <summary>A partition without a leader gets an entry for the schedule, with that problem.</summary>
+    /// <summary>
+    /// Lists a topic's backlogs: the records of a partition that wait for delivery. A backlog holds the dead letters of a share group, or
+    /// scheduled records if its group id is empty. A partition without a leader gets a backlog of the second kind that names this problem.
+    /// </summary>
     public static Task<List<DescribeWaitingResponse.Backlog>> ListAsync(KafkaCluster cluster, string topic, int maxRecords) =>
         cluster.RetryAsync(topic, async () =>
         {
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
             List<DescribeWaitingResponse.Backlog> all = [];
-            foreach (int leaderless in described.Choose(null).Except(described.Led()))
+            foreach (int leaderless in described.Choose(named: null).Except(described.Led()))
                 all.Add(new() { Partition = leaderless, GroupId = "", Problem = NoLeader });
             foreach (IGrouping<int, int> led in described.ByLeader(described.Led()))
             {
@@ -49,7 +55,7 @@ internal static class Backlogs
             }
             catch (ClientException e) when (e.Error == KafkaError.TopicAuthorizationFailed)
             {
-                // Describe on a topic is enough for the rest of a group's description.
+                // The caller may not read this topic. That must not fail the group's description, which needs only Describe.
             }
         }
 

@@ -10,6 +10,10 @@ internal sealed record LetterOrigin(string Topic, int Partition, long Offset)
 }
 
 /// <summary>What the headers of a dead letter say. Any producer can write to its topic, so each of them may be missing.</summary>
+/// <remarks>
+/// A dead letter reports a record that could not be processed, its origin, and may contain a copy of that record. Brokers write letters for
+/// share groups. Subscriptions of Chronik.Hosting write their own, with other header names.
+/// </remarks>
 /// <param name="Timestamp">In milliseconds since 1970.</param>
 /// <param name="HasCopy">True if the letter has the record's key and value.</param>
 internal sealed record DeadLetter(

@@ -5,7 +5,11 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Clients;
 
 /// <summary>Finds out to which topics schedules and share groups send their records.</summary>
-/// <param name="Targets">By schedule or group.</param>
+/// <remarks>
+/// A link leads from a source to a target topic. The source is a schedule (a topic with schedule.target), or a share group that has a topic
+/// for its dead letters.
+/// </remarks>
+/// <param name="Targets">The target topic of each source.</param>
 /// <param name="Warning">Null unless the caller may not see some of the settings.</param>
 internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Warning)
 {
@@ -14,7 +18,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
     private const int ResourcesAtOnce = 500;
 
     /// <param name="sources">The topics and groups to look at.</param>
-    /// <param name="created">Topics to be created. If one is missing, any topic or group may name it.</param>
+    /// <param name="created">Topics to be created. For those that do not exist yet, all links to them are read, too.</param>
     /// <exception cref="ClientException">No broker answers.</exception>
     public static async Task<DeliveryLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
     {
@@ -56,6 +60,7 @@ internal sealed record DeliveryLinks(IReadOnlyDictionary<ConfigResource, string>
         ConfigurationKeys = [source.Kind == ConfigResourceKind.Topic ? ScheduleConfigs.Target : DeadLetterConfigs.Topic],
     };
 
+    /// <summary>Lists all topics, and the groups with settings. IsHidden is true if the broker refuses the list.</summary>
     private static async Task<(ConfigResource[], bool IsHidden)> ListAsync(KafkaCluster cluster)
     {
         ListConfigResourcesRequest request = new() { ResourceTypes = [(sbyte)ConfigResourceKind.Topic, (sbyte)ConfigResourceKind.Group] };

@@ -4,14 +4,17 @@ namespace Chronik.Clients;
 /// <param name="onPage">Runs between the pages of a long read.</param>
 internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> onPage)
 {
-    private const int KeysMax = 250_000; // A topic with more keys is read again for each question.
+    private const int KeysMax = 250_000; // A topic with more keys is read again at each call of FindAsync.
 
     private readonly Dictionary<long, LastValue> _last = [];
     private readonly Dictionary<int, long> _readUpTo = [];
 
     public string Topic => topic;
 
-    /// <summary>Keys and values are parts of a <see cref="Fingerprint"/>. Of several partitions, the latest timestamp counts.</summary>
+    /// <summary>
+    /// Returns the last value of each key that the topic has. Keys and values are hashes, as in a <see cref="Fingerprint"/>. If several
+    /// partitions have a key, the record with the latest timestamp wins.
+    /// </summary>
     public async Task<Dictionary<long, long>> FindAsync(HashSet<long> keys)
     {
         if (_last.Count >= KeysMax)

@@ -1,6 +1,7 @@
 namespace Chronik.Clients;
 
 /// <summary>The dead letters that a command or an API call selects.</summary>
+/// <remarks>A letter is open until someone resends or dismisses it. Then it is handled, which <see cref="LetterMarks"/> records.</remarks>
 /// <param name="Group">Null for all groups.</param>
 internal sealed record LetterChoice(LetterRange Range, string? Group = null, bool IncludesHandled = false)
 {

@@ -11,9 +11,12 @@ internal static class LetterDismissal
         await using MarkEditor editor = await MarkEditor.OpenAsync(cluster, choice.Topic, isDry);
         editor.RequirePermission();
         await choice.RequireNamedAsync(cluster, editor.Marks);
-        (long marked, long left) = await editor.SweepAsync(choice.Range, (letter, in _) => choice.Includes(letter, editor.Marks));
-        if (!isDry) await editor.SweepAsync(range: null, (_, in _) => false); // Joins the new marks with those outside the range.
-        string[] refusals = left > 0 ? [$"{Words.Count(left, "letter")} cannot be dismissed: {PartitionMarks.Full}"] : [];
+        // A sweep reads the letters of a range, and marks those for which the function returns true.
+        (long marked, long unmarked) = await editor.SweepAsync(choice.Range, (letter, in _) => choice.Includes(letter, editor.Marks));
+        // Marks are stored as spans of offsets. This second sweep selects no letter: it only joins the new spans with those outside the
+        // range.
+        if (!isDry) await editor.SweepAsync(range: null, (_, in _) => false);
+        string[] refusals = unmarked > 0 ? [$"{Words.Count(unmarked, "letter")} cannot be dismissed: {PartitionMarks.Full}"] : [];
         return new LetterOutcome(marked > 0 ? $"{Words.Count(marked, "letter")} of {choice.Topic}" : null, Consequences, [], refusals)
             .RequireSome();
     }

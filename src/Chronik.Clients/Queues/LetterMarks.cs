@@ -3,7 +3,10 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>Which letters of a topic are handled. The offsets of a group hold these marks (docs/decisions/handled-letters.md).</summary>
+/// <summary>
+/// Which dead letters of a topic are marked as handled, that is, resent or dismissed. The other letters are open. The marks are stored in
+/// the committed offsets of a special group, and in their metadata (docs/decisions/handled-letters.md).
+/// </summary>
 internal sealed class LetterMarks(Guid topicId)
 {
     /// <summary>Groups with this prefix hold marks. They have no consumers, so their lag is no fault.</summary>
@@ -37,7 +40,7 @@ internal sealed class LetterMarks(Guid topicId)
         Refusal.Require(topic, described.ErrorCode);
         LetterMarks marks = new(described.TopicId);
         OffsetFetchRequest request =
-            new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. described.Choose(null)] }] };
+            new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. described.Choose(named: null)] }] };
         try
         {
             OffsetFetchResponse answer = await cluster.AskCoordinatorAsync(group, request, FetchVersion, one => one.ErrorCode);
