@@ -5,7 +5,9 @@ namespace Chronik.Clients;
 /// <summary>Writes the characters that a terminal would obey as escapes, such as \x1b. Clients can put them into names.</summary>
 internal static class TerminalText
 {
-    /// <summary>For a name, a cell or a line of the log: it cannot begin another row or column, or turn its neighbours around.</summary>
+    /// <summary>
+    /// For a name, a table cell or a log line. The result cannot begin a new row or column, or change the direction of text.
+    /// </summary>
     public static string Escape(string text) => Escape(text, static (all, at) => char.IsControl(all[at]) || ChangesLayout(all[at]));
 
     /// <summary>Tabs and ends of lines stay. A carriage return within a line would overwrite that line.</summary>

@@ -5,30 +5,38 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Clients;
 
 /// <summary>Chooses what to send for a letter: its copy or the original record. Refuses letters that may be forged.</summary>
+/// <remarks>
+/// A dead letter names its origin, which is the topic, partition and offset of the failed record. It may also hold a copy of that record,
+/// and is whole if the copy has all headers. A parcel is a letter together with the record to send for it.
+/// </remarks>
 internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
 {
     private const int BytesAtOnce = 8 << 20;
 
     private readonly Dictionary<string, MetadataResponse.MetadataResponseTopic> _topics = [];
 
-    /// <summary>Returns false, and changes nothing, if the original records of several letters do not fit into memory together.</summary>
+    /// <summary>
+    /// Gives each parcel its record or a refusal. Returns false, and changes no parcel, if the original records of several letters do not
+    /// fit into memory together.
+    /// </summary>
     /// <param name="parcels">All from one partition.</param>
     public async Task<bool> TryFillAsync(Parcel[] parcels)
     {
         LetterOrigin origin = parcels[0].Origin;
-        long bytes = 0;
+        long copiedBytes = 0;
         bool needsProof = await proof.IsNeededAsync(origin);
         Dictionary<long, NewRecord> originals;
         try
         {
             if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await DescribeAsync(origin.Topic);
-            _topics[origin.Topic].Choose([origin.Partition]);
-            PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
+            _topics[origin.Topic].Choose([origin.Partition]); // Throws if the topic has no such partition.
+            PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => CountAndCopy(record));
             IEnumerable<Parcel> needOriginal = parcels.Where(parcel => needsProof || !parcel.Letter.IsWhole);
             originals = await reader.PickAsync(needOriginal.Select(parcel => parcel.Origin.Offset));
         }
         catch (ClientException e) when (!e.IsTemporary)
         {
+            // If the topic could be described, the missing permission is Read.
             bool lacksRead = e.Error == KafkaError.TopicAuthorizationFailed && _topics.ContainsKey(origin.Topic);
             string refusal = needsProof && lacksRead ? $"checking it needs Read on {origin.Topic}. {proof.Advice(origin)}" : e.Message;
             foreach (Parcel parcel in parcels)
@@ -45,12 +53,12 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
             await FillAsync(parcel, originals.TryGetValue(parcel.Origin.Offset, out NewRecord found) ? found : null, needsProof);
         return true;
 
-        bool AreTooLarge() => bytes > BytesAtOnce && parcels.Length > 1;
+        bool AreTooLarge() => copiedBytes > BytesAtOnce && parcels.Length > 1;
 
-        NewRecord Copy(in RecordView record)
+        NewRecord CountAndCopy(in RecordView record)
         {
-            bytes += record.CopyBytes();
-            if (AreTooLarge()) return default;
+            copiedBytes += record.CopyBytes();
+            if (AreTooLarge()) return default; // All originals will be discarded, so copy no more.
             if (record.WhyTooLarge() is { } limit) throw new ClientException($"{limit}.");
             return record.CopyWithout(DeadLetterHeaders.Prefix);
         }

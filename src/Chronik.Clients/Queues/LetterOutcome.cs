@@ -1,8 +1,8 @@
 namespace Chronik.Clients;
 
-/// <summary>What a run has done with letters, or what a dry run would do.</summary>
-/// <param name="Summary">The object of "Send" or "Dismiss", such as "2 records back to orders"; null if there is nothing to do.</param>
-/// <param name="Consequences">The same for each run.</param>
+/// <summary>What a command has done with dead letters, or what a dry run would do.</summary>
+/// <param name="Summary">The words after "Send" or "Dismiss", such as "2 records back to orders"; null if nothing is to be done.</param>
+/// <param name="Consequences">A fixed text that tells the user the effects of the command.</param>
 /// <param name="Warnings">What else the user should know before agreeing.</param>
 /// <param name="Refusals">Why letters are left out.</param>
 internal sealed record LetterOutcome(string? Summary, string Consequences, IReadOnlyList<string> Warnings, IReadOnlyList<string> Refusals)

@@ -7,11 +7,15 @@ namespace Chronik.Clients;
 /// Checks that a dead letter is not forged. Any producer of its topic can write its headers, and the operator who sends it back can often
 /// write to more topics than that producer.
 /// </summary>
+/// <remarks>
+/// A letter's origin is the topic, partition and offset of the failed record. A letter passes if it matches the record there, if its group
+/// reads that partition, and if every user who may write letters may also read or write the origin's topic.
+/// </remarks>
 /// <param name="topic">The topic with the letters.</param>
 /// <param name="trusted">The origins for which the caller wants no proof.</param>
 internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyCollection<string> trusted)
 {
-    private const int GroupsMax = 100; // Each forged letter can name another one.
+    private const int CachedGroupsMax = 100; // Each forged letter can name another group.
 
     private readonly Dictionary<(string Group, bool NeedsSetting), (IReadOnlyList<LagRow> Reads, string? Problem)> _groups = [];
     private readonly Dictionary<string, string?> _untrustedWriters = []; // By origin.
@@ -19,15 +23,18 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
     private bool _seesRules;
     private bool? _hasAcls;
 
-    /// <summary>Without ACLs, every producer can write to the origin anyway.</summary>
+    /// <summary>
+    /// Whether letters about this origin must be checked. Without ACLs they need no check, because every producer can write to the origin
+    /// anyway. Also loads the ACLs that <c>ProblemAsync</c> uses.
+    /// </summary>
     public async Task<bool> IsNeededAsync(LetterOrigin origin)
     {
         if (trusted.Contains(origin.Topic)) return false;
-        _hasAcls ??= await HasAclsAsync();
+        _hasAcls ??= await LoadAclsAsync();
         return _hasAcls.Value;
     }
 
-    /// <summary>Why the letter may be forged, or be about an earlier topic of that name; null if all agrees.</summary>
+    /// <summary>Why the letter may be forged, or be about a deleted topic with the origin's name; null if it passes.</summary>
     /// <param name="original">The record at the letter's origin; null if there is none.</param>
     public async Task<string?> ProblemAsync(DeadLetter letter, NewRecord content, NewRecord? original)
     {
@@ -36,12 +43,13 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         if (letter.HasCopy && !AreEqual(content, record)) return $"its copy differs from the record {origin}.";
         if (letter.Group is not { Length: > 0 and <= 1_000 } group) return "its headers name no group.";
 
-        // The group of a subscription has no setting for its letters, so only the ACLs can vouch for the letter's producer.
+        // A subscription of Chronik.Hosting writes its letters itself. No setting of its group names their topic, so only the ACLs can
+        // vouch for the letter's producer.
         if (letter.IsOfSubscription && !_seesRules) return "checking the letter of a subscription needs Describe on the cluster.";
         (string, bool NeedsSetting) key = (group, !letter.IsOfSubscription);
         if (!_groups.ContainsKey(key))
         {
-            if (_groups.Count == GroupsMax) _groups.Clear();
+            if (_groups.Count == CachedGroupsMax) _groups.Clear();
             _groups[key] = await ReadGroupAsync(group, key.NeedsSetting);
         }
 
@@ -71,6 +79,7 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         return RulesFor(topic, AclOperation.Write).Where(rule => rule.Permission == AclPermission.Allow).Select(rule => rule.Principal)
             .FirstOrDefault(user => !May(user, AclOperation.Read) && !May(user, AclOperation.Write));
 
+        // True if at least one rule allows the operation, and none denies it.
         bool May(string user, AclOperation operation) => RulesFor(origin, operation)
             .Where(rule => rule.Principal == user || rule.Principal == AclRule.AnyUser)
             .Select(rule => rule.Permission).Distinct().SequenceEqual([AclPermission.Allow]);
@@ -80,6 +89,7 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         .Where(new AclFilter(AclResourceType.Topic, name, AclPatternType.Match).Matches)
         .Where(rule => rule.Operation == operation || rule.Operation == AclOperation.All);
 
+    /// <summary>Returns the partitions that the group reads, or why the group cannot vouch for a letter.</summary>
     private async Task<(IReadOnlyList<LagRow>, string?)> ReadGroupAsync(string group, bool needsSetting)
     {
         try
@@ -96,7 +106,8 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         }
     }
 
-    private async Task<bool> HasAclsAsync()
+    /// <summary>Loads the rules if the caller may see them. Returns whether the cluster uses ACLs.</summary>
+    private async Task<bool> LoadAclsAsync()
     {
         try
         {

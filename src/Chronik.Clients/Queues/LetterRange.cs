@@ -3,7 +3,10 @@ namespace Chronik.Clients;
 /// <summary>The offsets of one partition from <paramref name="From"/> up to, but without, <paramref name="End"/>.</summary>
 internal readonly record struct PartitionRange(int Partition, long From, long End);
 
-/// <summary>Some dead letters of a topic. The ends are fixed, so a record that fails again is not sent back without end.</summary>
+/// <summary>
+/// Ranges of offsets in a topic of dead letters. Their ends are fixed: if a resent record fails again, its new letter lies beyond them, so
+/// a command cannot resend the record forever.
+/// </summary>
 internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> Parts)
 {
     /// <summary>True if the user has named one letter.</summary>
@@ -25,7 +28,10 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> P
         return new(topic, [.. partitions.Select(index => new PartitionRange(index, starts[index], ends[index]))]);
     }
 
-    /// <summary>The last offsets of each partition, at most so many in all. Short partitions leave their share to the others.</summary>
+    /// <summary>
+    /// The last offsets of each partition, at most <c>count</c> in all. Each partition gets an equal share. The shortest are served first,
+    /// so that the others get the part of a share that stays unused.
+    /// </summary>
     public LetterRange Newest(long count)
     {
         List<PartitionRange> kept = [];
@@ -46,7 +52,7 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> P
     }
 
     /// <summary>Splits the range from its end, so that a reader who stops early has seen the newest letters of each partition.</summary>
-    /// <param name="first">The offsets of each partition in the first round. Each further round has twice as many.</param>
+    /// <param name="first">How many offsets of each partition the first round takes. Each further round doubles that.</param>
     public IEnumerable<LetterRange> Backwards(long first)
     {
         LetterRange rest = this;

@@ -6,7 +6,11 @@ namespace Chronik.Clients;
 internal sealed record ResendOptions(IReadOnlyCollection<string> Trusted, bool Overwrites = false, bool DismissesRefused = false);
 
 /// <summary>Writes the records of dead letters to their original partitions again, and then marks the letters as handled.</summary>
-/// <remarks>A refused letter is named and stays open. A broker that does not answer ends the run.</remarks>
+/// <remarks>
+/// A letter is open until it is marked as handled. The marks of a partition are stored in a text of limited size, so there may be no room
+/// for another one. A parcel is a letter together with the record to send for it. A refused letter is reported and stays open. A broker
+/// that does not answer ends the run.
+/// </remarks>
 internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, LetterChoice choice, ResendOptions options, bool isDry)
 {
     public const string Consequences =
@@ -15,7 +19,7 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     private const int LettersAtOnce = 64; // A crash leaves at most so many records sent without a mark.
 
     private readonly LetterOriginals _originals = new(cluster, new LetterProof(cluster, choice.Topic, options.Trusted));
-    private readonly NewerValues _newer = new(cluster, options.Overwrites, editor.RenewAsync);
+    private readonly NewerValues _newerValues = new(cluster, options.Overwrites, editor.RenewAsync);
     private readonly ParcelWriter _writer = new(cluster);
     private readonly ResendTally _tally = new();
     private long _sentAndMarked;
@@ -41,14 +45,14 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         }
         catch (ClientException e) when (!isDry)
         {
-            await MarkDuplicatesAsync().Quietly(); // Often only one origin has failed, and the next run must not repeat the others.
+            await MarkDuplicatesAsync().Quietly(); // Otherwise the next run would send the written records again.
             string open = _tally.Sent > _sentAndMarked ? $"; the letters of {_tally.Sent - _sentAndMarked} may still be open" : "";
             string uncertain = _writer.Doubtful > 0 ? $"; {_writer.Doubtful} more may be written or not" : "";
             string message = $"{e.Message.TrimEnd('.')}. Records written: {_tally.Sent}{open}{uncertain}.";
             throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
         }
 
-        List<string> warnings = [.. _newer.Warnings];
+        List<string> warnings = [.. _newerValues.Warnings];
         if (!MayMark) warnings.Add($"The letters stay open, so a second run sends them again. {editor.Denial}");
         return _tally.Finish(warnings, options.DismissesRefused).RequireSome();
     }
@@ -70,13 +74,17 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         }
     }
 
-    /// <summary>Returns false if a letter's mark would not fit. That must be known before its record is sent.</summary>
+    /// <summary>
+    /// Sends the records of the chosen letters, and marks the letters. Stops and returns false at a letter whose mark would not fit, before
+    /// its record is sent.
+    /// </summary>
     private async Task<bool> TryHandleAsync(MarkWalk walk, Parcel[] parcels)
     {
         await editor.RenewAsync();
         Parcel[] chosen = [.. parcels.Where(parcel => choice.Includes(parcel.Letter, editor.Marks))];
         if (MayMark && chosen.Length > 0 && !HasRoom())
         {
+            // The room for several marks is a worst-case estimate, so smaller portions may still fit.
             int half = parcels.Length / 2;
             return half > 0 && await TryHandleAsync(walk, parcels[..half]) && await TryHandleAsync(walk, parcels[half..]);
         }
@@ -101,16 +109,18 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         bool HasRoom() => parcels is [var only] ? walk.HasRoomFor(only.Letter) : walk.HasRoomFor(chosen.Length);
     }
 
+    /// <summary>Checks and writes the records. The results are left in the parcels, as <c>Refusal</c> or <c>IsWritten</c>.</summary>
     /// <param name="parcels">All from one partition.</param>
     private async Task SendAsync(Parcel[] parcels)
     {
         if (!await _originals.TryFillAsync(parcels))
         {
+            // The original records do not fit into memory together.
             foreach (Parcel[] half in parcels.Chunk((parcels.Length + 1) / 2)) await SendAsync(half);
             return;
         }
 
-        await _newer.CheckAsync(parcels[0].Origin.Topic, parcels);
+        await _newerValues.CheckAsync(parcels[0].Origin.Topic, parcels);
         IEnumerable<Parcel> unsent = parcels.Where(parcel => parcel.Refusal is null && !_tally.HasSent(parcel));
         Parcel[] due = [.. unsent.DistinctBy(parcel => (parcel.Origin, parcel.Fingerprint))];
         await editor.RenewAsync();
@@ -130,9 +140,9 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     /// <summary>Marks all other letters about the sent records, because their groups get these records too.</summary>
     private async Task MarkDuplicatesAsync()
     {
-        (_, long left) = MayMark ? await editor.SweepAsync(range: null, _tally.HasSent) : (0, 0);
-        if (left > 0)
-            _tally.Problems.Add($"{Words.Count(left, "other letter")} about the sent records cannot be marked: {PartitionMarks.Full}");
+        (_, long unmarked) = MayMark ? await editor.SweepAsync(range: null, _tally.HasSent) : (0, 0);
+        if (unmarked > 0)
+            _tally.Problems.Add($"{Words.Count(unmarked, "other letter")} about the sent records cannot be marked: {PartitionMarks.Full}");
         _tally.ForgetRecords();
     }
 }

@@ -6,29 +6,33 @@ namespace Chronik.Clients;
 internal delegate bool LetterTest(DeadLetter letter, in RecordView record);
 
 /// <summary>Marks a topic's dead letters as handled, under a lock. In a dry run, the marks change only in memory.</summary>
+/// <remarks>
+/// A mark is a range of offsets whose letters are handled; all other letters are open. A partition's marks are packed into a text of
+/// limited size, which is stored as the metadata of a group's committed offset.
+/// </remarks>
 internal sealed class MarkEditor : IAsyncDisposable
 {
     private readonly KafkaCluster _cluster;
-    private readonly MarkLock? _lock;
-    private readonly LetterRange _whole;
-    private readonly Dictionary<int, string> _saved = [];
+    private readonly MarkLock? _lock; // Null in a dry run, and if the caller may not change the marks.
+    private readonly LetterRange _wholeTopic;
+    private readonly Dictionary<int, string> _savedTexts = [];
 
     private MarkEditor(KafkaCluster cluster, MarkLock? held, LetterMarks marks, LetterRange whole)
     {
         _cluster = cluster;
         _lock = held;
         Marks = marks;
-        _whole = whole;
+        _wholeTopic = whole;
         foreach ((int partition, long start, _) in whole.Parts)
         {
-            _saved[partition] = marks[partition].Pack();
+            _savedTexts[partition] = marks[partition].Pack();
             marks[partition].All.Add(0, start); // Expired letters need no marks of their own.
         }
     }
 
     public LetterMarks Marks { get; }
 
-    /// <summary>Null unless the caller may not change the marks.</summary>
+    /// <summary>Why the caller may not change the marks; null if it may.</summary>
     public string? Denial { get; private init; }
 
     public static async Task<MarkEditor> OpenAsync(KafkaCluster cluster, string topic, bool isDry)
@@ -57,15 +61,15 @@ internal sealed class MarkEditor : IAsyncDisposable
         if (Denial is not null) throw new ClientException(Denial) { Error = KafkaError.GroupAuthorizationFailed };
     }
 
-    /// <summary>Long work must call this every few seconds.</summary>
+    /// <summary>Keeps the lock. Long work must call this every few seconds.</summary>
     public Task RenewAsync() => _lock?.RenewAsync() ?? Task.CompletedTask;
 
     public async Task SaveAsync(int partition)
     {
         string text = Marks[partition].Pack();
-        if (_lock is null || text == _saved.GetValueOrDefault(partition)) return;
+        if (_lock is null || text == _savedTexts.GetValueOrDefault(partition)) return;
         await _lock.CommitAsync(partition, Marks[partition].All.FirstMissing, text);
-        _saved[partition] = text;
+        _savedTexts[partition] = text;
     }
 
     /// <summary>Marks the open letters that pass a test, and joins the ranges of earlier marks.</summary>
@@ -74,27 +78,27 @@ internal sealed class MarkEditor : IAsyncDisposable
     public async Task<(long Marked, long Left)> SweepAsync(LetterRange? range, LetterTest test)
     {
         long marked = 0;
-        long left = 0;
-        foreach ((int partition, long from, long end) in (range ?? _whole).Parts)
+        long withoutRoom = 0;
+        foreach ((int partition, long from, long end) in (range ?? _wholeTopic).Parts)
         {
             MarkWalk walk = new(Marks[partition], from);
-            LetterRange open = Marks.Narrow(new(_whole.Topic, [new(partition, from, end)]));
+            LetterRange open = Marks.Narrow(new(_wholeTopic.Topic, [new(partition, from, end)]));
             await foreach (List<(DeadLetter, bool)> page in open.ReadAsync(_cluster, Read))
             {
                 await RenewAsync();
                 foreach ((DeadLetter letter, bool isWanted) in page)
                 {
-                    bool fits = isWanted && walk.HasRoomFor(letter);
-                    if (fits) marked++;
-                    else if (isWanted) left++;
-                    walk.Pass(letter, fits);
+                    bool getsMark = isWanted && walk.HasRoomFor(letter);
+                    if (getsMark) marked++;
+                    else if (isWanted) withoutRoom++;
+                    walk.Pass(letter, getsMark);
                 }
             }
 
             await SaveAsync(partition);
         }
 
-        return (marked, left);
+        return (marked, withoutRoom);
 
         (DeadLetter, bool) Read(int partition, in RecordBatchView batch, in RecordView record)
         {

@@ -5,14 +5,18 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>A lock on the marks of a topic's dead letters. Its holder is the only member of the group whose offsets store them.</summary>
+/// <summary>A lock on the marks that say which dead letters of a topic are handled.</summary>
+/// <remarks>
+/// A group's committed offsets store the marks. To take the lock, a client joins that group with a random protocol name, so that the
+/// coordinator refuses every other member. Heartbeats keep the lock, and leaving the group frees it.
+/// </remarks>
 internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDisposable
 {
     private const int SessionSeconds = 45;
     private const int RebalanceMs = 10_000;
     private const short JoinVersion = 3; // Later versions join in two steps, and the winner of a race would wait for the loser.
-    private const short MemberVersion = 1;
-    private const short CommitVersion = 4; // The last one that names its retention.
+    private const short MemberVersion = 1; // Of SyncGroup, Heartbeat and LeaveGroup.
+    private const short CommitVersion = 4; // The last version in which the client chooses how long its offsets are kept.
     private const long RetentionMs = 100 * 365 * TimeSpan.MillisecondsPerDay;
 
     private readonly string _group = LetterMarks.GroupOf(topic);
@@ -77,7 +81,7 @@ internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDispo
     {
         if (_member.Length == 0) return;
         LeaveGroupRequest leave = new() { GroupId = _group, MemberId = _member };
-        await AskAsync(leave, MemberVersion, answer => answer.ErrorCode).Quietly(); // After a failure, the session's end frees the lock.
+        await AskAsync(leave, MemberVersion, answer => answer.ErrorCode).Quietly(); // If this fails, the lock ends with the session.
     }
 
     private async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)

@@ -5,32 +5,36 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Clients;
 
 /// <summary>Refuses to send back a record that would change its key's value, in a topic that is compacted or has a key index.</summary>
-/// <remarks>Compares values, because offsets mean nothing after a topic was mirrored or created again.</remarks>
+/// <remarks>
+/// A parcel holds the record of a dead letter, and its fingerprint has hashes of that record's key and value. The check compares the
+/// value's hash with that of the key's last value in the topic. Offsets would mean nothing after a topic was mirrored or created again.
+/// </remarks>
 /// <param name="onProgress">Runs between the steps of a long check.</param>
 internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Task> onProgress)
 {
     private const string Advice = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
 
-    private readonly Dictionary<string, (bool IsCompacted, string Index)> _kinds = [];
+    private readonly Dictionary<string, (bool IsCompacted, string Index)> _topicSettings = [];
     private LastValues? _scan; // Of one topic only, to bound the memory.
 
     /// <summary>One sentence for each topic that could not be checked.</summary>
     public List<string> Warnings { get; } = [];
 
+    /// <summary>Sets the <c>Refusal</c> of each parcel whose record must not be sent.</summary>
     public async Task CheckAsync(string topic, IEnumerable<Parcel> parcels)
     {
         List<Parcel> keyed = [.. parcels.Where(parcel => parcel.Refusal is null && parcel.Record.Key is not null)];
         if (keyed.Count == 0) return;
-        if (!_kinds.ContainsKey(topic)) _kinds[topic] = await KindOfAsync(topic);
-        (bool isCompacted, string index) = _kinds[topic];
+        if (!_topicSettings.ContainsKey(topic)) _topicSettings[topic] = await ReadSettingsAsync(topic);
+        (bool isCompacted, string index) = _topicSettings[topic];
         foreach (Parcel parcel in keyed.Where(parcel => index == "versions" && HasVersionHeader(parcel)))
             parcel.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
         keyed.RemoveAll(parcel => parcel.Refusal is not null);
         if (overwrites || (!isCompacted && index == "off")) return;
         try
         {
-            Dictionary<long, long> last = await (index == "off" ? ScanAsync(topic, keyed) : LookUpAsync(topic, keyed));
-            foreach (Parcel parcel in keyed.Where(parcel => last.GetValueOrDefault(parcel.Fingerprint.Key) != parcel.Fingerprint.Value))
+            Dictionary<long, long> latest = await (index == "off" ? ScanAsync(topic, keyed) : LookUpAsync(topic, keyed));
+            foreach (Parcel parcel in keyed.Where(parcel => latest.GetValueOrDefault(parcel.Fingerprint.Key) != parcel.Fingerprint.Value))
                 parcel.Refusal = $"its key has a newer value in {topic}, or is deleted. {Advice}";
         }
         catch (ClientException e) when (!e.IsTemporary && e.Error != KafkaError.None)
@@ -47,21 +51,22 @@ internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Ta
         return _scan.FindAsync([.. parcels.Select(parcel => parcel.Fingerprint.Key)]);
     }
 
+    /// <summary>Asks the key index. Returns the hash of each key's last value, by the hash of the key.</summary>
     private async Task<Dictionary<long, long>> LookUpAsync(string topic, List<Parcel> parcels)
     {
-        Dictionary<long, long> last = [];
+        Dictionary<long, long> latest = [];
         KeyReader reader = new(cluster, topic);
         foreach (Parcel parcel in parcels)
         {
             await onProgress();
             KeyPage page = await reader.LastAsync(parcel.Record.Key!.Value);
-            page.ForEach((in record) => last[parcel.Fingerprint.Key] = Fingerprint.Of(record).Value);
+            page.ForEach((in record) => latest[parcel.Fingerprint.Key] = Fingerprint.Of(record).Value);
         }
 
-        return last;
+        return latest;
     }
 
-    private async Task<(bool, string)> KindOfAsync(string topic)
+    private async Task<(bool, string)> ReadSettingsAsync(string topic)
     {
         try
         {

@@ -80,7 +80,9 @@ internal sealed class OffsetSet
     /// <summary>The index of the first range that ends at the offset or later.</summary>
     private int FirstReaching(long offset)
     {
-        int after = ~_ranges.BinarySearch((offset, offset)); // No range is empty, so none is found.
+        // No stored range is empty, so the search never finds this one. It returns the complement of the index of the first range that
+        // begins at the offset or later.
+        int after = ~_ranges.BinarySearch((offset, offset));
         return after > 0 && _ranges[after - 1].End >= offset ? after - 1 : after;
     }
 }

@@ -10,7 +10,7 @@ namespace Chronik.Clients;
 internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, long> ByGroup, bool IsPartial, string? Doubt)
 {
     private const int LettersMax = 10_000;
-    private const int FirstRound = 500;
+    private const int FirstRoundLetters = 500;
     private const int BytesMax = 16 << 20;
 
     public long Count => ByGroup.Values.Sum();
@@ -23,8 +23,10 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
     /// <inheritdoc cref="CountAsync(KafkaCluster, string)"/>
     public static async Task<OpenLetters> CountAsync(KafkaCluster cluster, LetterRange range, LetterMarks marks)
     {
-        LetterRange all = marks.Narrow(range);
-        LetterRange newest = new(range.Topic, [.. all.Newest(LettersMax).Backwards(FirstRound).SelectMany(round => round.Parts)]);
+        LetterRange all = marks.Narrow(range); // Without the offsets that are marked as handled for all groups.
+
+        // Read backwards in growing rounds, so that the newest letters of all partitions come before the older ones use up BytesMax.
+        LetterRange newest = new(range.Topic, [.. all.Newest(LettersMax).Backwards(FirstRoundLetters).SelectMany(one => one.Parts)]);
         SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
         long bytes = 0;
         await foreach (List<DeadLetter> page in newest.ReadAsync(cluster, ReadAndMeasure))

@@ -3,12 +3,15 @@ using Chronik.Protocol.Compression;
 
 namespace Chronik.Clients;
 
-/// <summary>Writes the records of letters. If the broker refuses a batch, finds the records that are at fault.</summary>
+/// <summary>
+/// Writes the records of dead letters, and sets <c>IsWritten</c> or <c>Refusal</c> in each letter's parcel. If the broker refuses a batch,
+/// writes its records one by one to find those that are at fault.
+/// </summary>
 internal sealed class ParcelWriter(KafkaCluster cluster)
 {
     private readonly Dictionary<string, Producer> _producers = [];
 
-    /// <summary>After a failure: how many more records may be written.</summary>
+    /// <summary>After a failure: the number of records for which it is unknown whether they were written.</summary>
     public int Doubtful => _producers.Values.Sum(producer => producer.Doubtful);
 
     /// <param name="parcels">All for one partition.</param>
@@ -22,7 +25,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
         }
         catch (ClientException e) when (!e.IsTemporary && Doubtful == 0)
         {
-            _producers.Remove(parcels[0].Origin.Topic);
+            _producers.Remove(parcels[0].Origin.Topic); // A producer cannot be used after a failure.
             Parcel[] rest = [.. parcels.Where(parcel => !parcel.IsWritten)];
             bool isFinal = rest.Length == 1 || e.Error is KafkaError.TopicAuthorizationFailed or KafkaError.ClusterAuthorizationFailed;
             foreach (Parcel parcel in rest)
@@ -41,7 +44,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
             _producers[origin.Topic] = producer;
         }
 
-        long before = producer.Written;
+        long writtenBefore = producer.Written;
         try
         {
             foreach (Parcel parcel in parcels) await producer.AddAsync(parcel.Record, origin.Partition);
@@ -49,7 +52,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
         }
         finally
         {
-            foreach (Parcel parcel in parcels.Take((int)(producer.Written - before))) parcel.IsWritten = true;
+            foreach (Parcel parcel in parcels.Take((int)(producer.Written - writtenBefore))) parcel.IsWritten = true;
         }
     }
 }

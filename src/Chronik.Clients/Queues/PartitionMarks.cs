@@ -4,16 +4,22 @@ using System.Text;
 namespace Chronik.Clients;
 
 /// <summary>Which letters of one partition are handled. The text of the marks is the metadata of a committed offset.</summary>
-/// <remarks>The letters of several groups alternate, so each group has its own ranges. These say nothing about other groups.</remarks>
+/// <remarks>
+/// A mark is a range of offsets whose dead letters are handled; all other letters are open. The letters of several groups alternate, so
+/// each group has its own ranges, which say nothing about other groups. The text is <c>VERSION;TOPIC_ID;RANGES_OF_ALL</c>, followed by
+/// <c>;KEY:RANGES</c> for each group. A key is a short hash of a group's name.
+/// </remarks>
 internal sealed class PartitionMarks(Guid topicId)
 {
     /// <summary>The default of offset.metadata.max.bytes.</summary>
     public const int TextMax = 4096;
 
+    /// <summary>Tells the user why the text has no room for another mark.</summary>
     public const string Full = "too many open letters lie between handled ones. Send or dismiss the oldest open letters first.";
 
     private const string Version = "1";
-    private const int KeysMax = 1_000;
+    private const int CachedKeysMax = 1_000;
+    private const int KeyHashBytes = 6;
 
     private readonly Dictionary<string, OffsetSet> _groups = []; // By key.
     private readonly Dictionary<string, string> _keys = []; // By group, to save a hash for each letter.
@@ -50,7 +56,7 @@ internal sealed class PartitionMarks(Guid topicId)
     /// <summary>The offsets that have no open letter of this letter's group; null for none.</summary>
     public OffsetSet? OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter));
 
-    /// <summary>Marks a letter, and those of its group from an offset up to it.</summary>
+    /// <summary>Marks the letters of this letter's group, from the offset <c>from</c> up to and including this letter.</summary>
     public void AddForGroup(DeadLetter letter, long from)
     {
         string key = KeyOf(letter);
@@ -58,13 +64,13 @@ internal sealed class PartitionMarks(Guid topicId)
         _groups[key].Add(from, letter.Offset + 1);
     }
 
-    /// <summary>A short name for the letter's group, whose own name may be longer than all marks.</summary>
+    /// <summary>A short key for the letter's group, whose name alone may be longer than the text allows.</summary>
     public string KeyOf(DeadLetter letter)
     {
         string group = letter.Group ?? "";
         if (_keys.TryGetValue(group, out string? key)) return key;
-        if (_keys.Count == KeysMax) _keys.Clear();
-        key = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, 6);
+        if (_keys.Count == CachedKeysMax) _keys.Clear();
+        key = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, KeyHashBytes);
         _keys[group] = key;
         return key;
     }

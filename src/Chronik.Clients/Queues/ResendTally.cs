@@ -2,13 +2,16 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Clients;
 
-/// <summary>What a run has sent back and refused so far.</summary>
+/// <summary>
+/// Counts the dead letters that one command has sent back or refused. Remembers each sent record by its origin (topic, partition and
+/// offset) and its fingerprint (hashes of key and value), because several letters can be about one record.
+/// </summary>
 internal sealed class ResendTally
 {
     private const int CausesMax = 10;
     private const int RecordsMax = 100_000;
 
-    private readonly Dictionary<LetterOrigin, Fingerprint> _records = [];
+    private readonly Dictionary<LetterOrigin, Fingerprint> _sentRecords = [];
     private readonly SortedSet<string> _targets = new(StringComparer.Ordinal);
     private readonly List<string> _causes = [];
     private long _refused;
@@ -19,12 +22,12 @@ internal sealed class ResendTally
     public List<string> Problems { get; } = [];
 
     /// <summary>True if it is time for <see cref="ForgetRecords"/>.</summary>
-    public bool IsFull => _records.Count >= RecordsMax;
+    public bool IsFull => _sentRecords.Count >= RecordsMax;
 
     public void AddSent(Parcel parcel)
     {
         Sent++;
-        _records[parcel.Origin] = parcel.Fingerprint;
+        _sentRecords[parcel.Origin] = parcel.Fingerprint;
         _targets.Add(parcel.Origin.Topic);
     }
 
@@ -35,15 +38,18 @@ internal sealed class ResendTally
             _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {TerminalText.Escape(cause)}");
     }
 
-    /// <summary>Copies are compared too: after a topic was created again, two records can have the same origin.</summary>
+    /// <summary>
+    /// Whether the letter's record was sent already. If the letter holds a copy of the record, the fingerprints must match too: after a
+    /// topic was created again, two different records can have the same origin.
+    /// </summary>
     public bool HasSent(Parcel parcel) => Find(parcel.Letter) is { } sent && (!parcel.Letter.HasCopy || sent == parcel.Fingerprint);
 
     public bool HasSent(DeadLetter letter, in RecordView record) =>
         Find(letter) is { } sent && (!letter.HasCopy || sent == Fingerprint.Of(record));
 
-    public void ForgetRecords() => _records.Clear();
+    public void ForgetRecords() => _sentRecords.Clear();
 
-    /// <summary>Names all topics, because the headers of letters can name any topic.</summary>
+    /// <summary>The result for the user. It lists every topic that gets records, because a letter's headers can name any topic.</summary>
     public LetterOutcome Finish(List<string> warnings, bool dismissesRefused)
     {
         string? summary = Sent > 0 ? $"{Words.Count(Sent, "record")} back to {string.Join(", ", _targets)}" : null;
@@ -57,5 +63,6 @@ internal sealed class ResendTally
         return new(summary, LetterResend.Consequences, warnings, [.. _causes, .. total, .. Problems]) { Targets = _targets };
     }
 
-    private Fingerprint? Find(DeadLetter letter) => letter.Origin is { } at && _records.TryGetValue(at, out Fingerprint sent) ? sent : null;
+    private Fingerprint? Find(DeadLetter letter) =>
+        letter.Origin is { } at && _sentRecords.TryGetValue(at, out Fingerprint sent) ? sent : null;
 }

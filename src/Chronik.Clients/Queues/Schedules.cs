@@ -13,7 +13,10 @@ internal static class Schedules
     public const int ListedMax = 10_000;
     public const string TooLate = "A cancellation has no effect on a record that is delivered already.";
 
-    /// <summary>In any other topic, the headers of schedules would be ignored. Needs Read or DescribeConfigs.</summary>
+    /// <summary>
+    /// Throws unless the topic is a schedule: any other topic would ignore the headers that schedule or cancel a record. Needs Read or
+    /// DescribeConfigs.
+    /// </summary>
     /// <exception cref="ClientException">The topic has no schedule.target, or the caller may not know.</exception>
     public static async Task RequireAsync(KafkaCluster cluster, string topic)
     {
@@ -27,11 +30,11 @@ internal static class Schedules
         throw new ClientException($"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. {advice}");
     }
 
-    /// <param name="partition">Null for all, because an id may hold only within its partition.</param>
+    /// <param name="partition">Null to write a cancellation to every partition, as several may have a record with this id.</param>
     public static async Task CancelIdAsync(KafkaCluster cluster, string topic, int? partition, string id)
     {
         await RequireAsync(cluster, topic);
-        await WriteAsync(cluster, topic, partition is { } chosen ? [chosen] : null, ScheduleHeaders.Cancel, id);
+        await WriteCancellationAsync(cluster, topic, partition is { } chosen ? [chosen] : null, ScheduleHeaders.Cancel, id);
     }
 
     public static async Task CancelOffsetAsync(KafkaCluster cluster, string topic, int partition, long offset, bool isDry = false)
@@ -40,7 +43,7 @@ internal static class Schedules
         int[] chosen = (await cluster.TopicAsync(topic)).Choose([partition]);
         long end = (await PartitionOffsets.ListAsync(cluster, topic, chosen, PartitionOffsets.End))[partition];
         if (offset >= end) throw new ClientException($"{topic}-{partition} has no offset {offset}: it ends at {end}.");
-        if (!isDry) await WriteAsync(cluster, topic, chosen, ScheduleHeaders.CancelOffset, $"{offset}");
+        if (!isDry) await WriteCancellationAsync(cluster, topic, chosen, ScheduleHeaders.CancelOffset, $"{offset}");
     }
 
     private static async Task<bool> HasTargetAsync(KafkaCluster cluster, string topic)
@@ -57,12 +60,13 @@ internal static class Schedules
         }
     }
 
-    private static async Task WriteAsync(KafkaCluster cluster, string topic, int[]? partitions, string header, string value)
+    private static async Task WriteCancellationAsync(KafkaCluster cluster, string topic, int[]? partitions, string header, string value)
     {
         MetadataResponse.MetadataResponseTopic described = await cluster.TopicAsync(topic);
         Producer producer = await Producer.OpenAsync(cluster, described, CompressionType.None);
 
-        // Without a key, a cancellation would also remove the records of all keys in the other partitions.
+        // A cancellation without a key would also remove the id's records in other partitions, whatever their keys. So a cancellation for
+        // one partition gets a key, for which the header's name serves.
         ReadOnlyMemory<byte>? key = partitions is null ? null : new ReadOnlyMemory<byte>?(Encoding.UTF8.GetBytes(header));
         NewRecord cancellation = new(key, Value: null, [new(header, Encoding.UTF8.GetBytes(value))], Timestamp: null);
         foreach (int partition in described.Choose(partitions)) await producer.AddAsync(cancellation, partition);

@@ -3,11 +3,15 @@ using Chronik.Metadata;
 namespace Chronik.Clients;
 
 /// <summary>Names the schedules and groups that can no longer deliver once a topic is deleted or changed.</summary>
+/// <remarks>
+/// A link leads from a source (its key) to a target topic (its value). A source of the kind Topic is a schedule, which delivers its due
+/// records. A source of the kind Group is a share group, which delivers its dead letters.
+/// </remarks>
 internal static class StoppedDeliveries
 {
     private const int NamesMax = 10;
 
-    /// <summary>A schedule that is deleted together with its target gets no warning.</summary>
+    /// <summary>The warnings about deleting topics. A schedule that is deleted together with its target gets none.</summary>
     /// <exception cref="ClientException">No broker answers.</exception>
     public static async Task<IEnumerable<string>> WarningsAsync(KafkaCluster cluster, IEnumerable<string> topics)
     {
@@ -20,7 +24,7 @@ internal static class StoppedDeliveries
         bool IsDeleted(ConfigResource source) => source.Kind == ConfigResourceKind.Topic && deleted.Contains(source.Name);
     }
 
-    /// <summary>The same from a node's own metadata.</summary>
+    /// <summary>The warnings about deleting a topic, from a node's own metadata.</summary>
     /// <param name="sees">Whether the caller may know the name of a schedule or a group.</param>
     public static IEnumerable<string> Warnings(MetadataImage image, string topic, Func<ConfigResource, bool> sees)
     {
@@ -30,7 +34,10 @@ internal static class StoppedDeliveries
         if (sources[false].Any()) yield return $"Without {topic}, schedules or groups that you may not see cannot deliver.";
     }
 
-    /// <summary>For the changes that a broker accepts, because they may stop only some records, or are meant to stop letters.</summary>
+    /// <summary>
+    /// The warnings about changing a target's settings. A broker does not refuse these changes, because they may stop only some records, or
+    /// are meant to stop dead letters.
+    /// </summary>
     /// <param name="changes">A value of null resets its setting.</param>
     public static async Task<string[]> WarningsAsync(KafkaCluster cluster, string topic, IEnumerable<(string Name, string? Value)> changes)
     {

@@ -15,6 +15,10 @@ internal sealed record WaitingList<T>(
     long Total, IReadOnlyList<WaitingRow<T>> Rows, IReadOnlyList<string> Problems, bool IsIncomplete, int? Searched = null);
 
 /// <summary>Where the next records of a schedule are, as its leaders say. Reads those records.</summary>
+/// <remarks>
+/// A place is the partition, offset and due time of a waiting record. A backlog is a leader's report about one partition. A schedule's
+/// backlog has an empty group id; the other backlogs are about the dead letters of groups.
+/// </remarks>
 /// <param name="partitions">How many partitions the topic has.</param>
 internal sealed class WaitingPlaces(KafkaCluster cluster, string topic, int partitions, List<DescribeWaitingResponse.Backlog> backlogs)
 {
@@ -22,7 +26,10 @@ internal sealed class WaitingPlaces(KafkaCluster cluster, string topic, int part
     public IEnumerable<Place> Next =>
         backlogs.SelectMany(one => one.Next, (one, due) => new Place(one.Partition, due.Offset, due.DueMs)).OrderBy(one => one.Due);
 
-    /// <summary>A new leader may name no backlog yet. A problem without records means that the log was not read.</summary>
+    /// <summary>
+    /// True if a partition is not counted. A new leader may report no backlog yet. And if a backlog has a problem but no waiting records,
+    /// its leader has not read the log.
+    /// </summary>
     private bool IsIncomplete => backlogs.Count < partitions || backlogs.Exists(one => one is { Problem: not null, Waiting: 0 });
 
     /// <param name="count">How many places each partition names at most.</param>

@@ -43,6 +43,6 @@ internal sealed record BatchResult(int Partition, int Count, BatchOutcome Outcom
 
     public bool IsConnectionLost { get; init; }
 
-    /// <summary>True if the batch is written, or may be.</summary>
+    /// <summary>True if the batch was written, or if that cannot be ruled out.</summary>
     public bool MayBeWritten { get; init; }
 }

@@ -9,15 +9,18 @@ namespace Chronik.Clients;
 /// Writes records to a topic, each once, and in order within a partition. Each partition has one batch at a time. After a temporary problem
 /// that batch is sent again, with the same sequence numbers, while the other partitions continue.
 /// </summary>
-/// <remarks>The caller adds records, and calls <see cref="SendAsync"/> until no batch is left. One call at a time.</remarks>
+/// <remarks>
+/// The caller adds records, and calls <see cref="SendAsync"/> until no batch is left. One call at a time. A batch is sealed before its
+/// first attempt: from then on its bytes stay the same.
+/// </remarks>
 internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, ProducerOptions options)
 {
-    private const short Version = 8;
+    private const short ProduceVersion = 8;
     private const short InitVersion = 1;
     private const int LargestBatch = 1_000_000;
 
     private readonly Dictionary<int, PartitionBatch> _batches = [];
-    private ProducerIdentity? _identity; // The newest one.
+    private ProducerIdentity? _identity; // The newest producer id. Partitions may still use older ones.
 
     public TopicInfo Topic { get; private set; } = topic;
 
@@ -29,7 +32,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     {
         get
         {
-            TimeSpan? delay = _batches.Values.Where(batch => batch.Count > 0).Min(batch => (TimeSpan?)batch.Delay);
+            TimeSpan? delay = _batches.Values.Where(batch => batch.Count > 0).Min(batch => (TimeSpan?)batch.BackoffLeft);
             return delay < TimeSpan.Zero ? TimeSpan.Zero : delay;
         }
     }
@@ -47,7 +50,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         Topic = current;
     }
 
-    /// <summary>Asks for a new producer id, once. <see cref="SendAsync"/> does that by itself when it needs one.</summary>
+    /// <summary>Asks for a new producer id, without retries. <see cref="SendAsync"/> does that by itself when it needs one.</summary>
     /// <exception cref="ConnectionLostException">No broker answers.</exception>
     public async Task<KafkaError> InitAsync()
     {
@@ -80,17 +83,18 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public async Task<IReadOnlyList<BatchResult>> SendAsync()
     {
         List<PartitionBatch> due =
-            [.. _batches.Values.Where(batch => batch.Count > 0 && batch.Delay <= TimeSpan.Zero).OrderBy(batch => batch.ArrivedAt)];
+            [.. _batches.Values.Where(batch => batch.Count > 0 && batch.BackoffLeft <= TimeSpan.Zero).OrderBy(batch => batch.ArrivedAt)];
         PartitionBatch[] withoutId = [.. due.Where(batch => batch.NeedsIdentity)];
-        if (withoutId.Length > 0 && await IdentifyAsync(withoutId) is { } failures) return failures;
+        if (withoutId.Length > 0 && await AssignProducerIdAsync(withoutId) is { } failures) return failures;
         List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendToLeaderAsync(led.Key, led)));
         return [.. results.SelectMany(one => one)];
     }
 
+    // Null if any broker takes the batch, because it forwards requests; -1 if the partition has no leader.
     private int? LeaderOf(PartitionBatch batch) => Topic.Leaders?.GetValueOrDefault(batch.Partition, -1);
 
-    // Returns null when the batches have a producer id.
-    private async Task<List<BatchResult>?> IdentifyAsync(PartitionBatch[] batches)
+    // Returns null on success, and otherwise a failed result for each batch.
+    private async Task<List<BatchResult>?> AssignProducerIdAsync(PartitionBatch[] batches)
     {
         const string Problem = "The broker assigns no producer id.";
         try
@@ -102,7 +106,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         }
         catch (ConnectionLostException lost)
         {
-            return RetryAfter(lost, batches);
+            return RetryAfterLoss(lost, batches);
         }
     }
 
@@ -128,24 +132,25 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         try
         {
             ClientConnection connection = await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyAsync());
-            ProduceResponse response = await connection.AskAsync(RequestFor(sent), Version);
+            ProduceResponse response = await connection.AskAsync(RequestFor(sent), ProduceVersion);
             ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
                 response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
             results.AddRange(sent.Select(batch => ResultOf(batch, answers[batch.Partition].FirstOrDefault())));
         }
         catch (ConnectionLostException lost)
         {
-            results.AddRange(RetryAfter(lost, sent));
+            results.AddRange(RetryAfterLoss(lost, sent));
         }
 
         return results;
     }
 
-    // The answers to such batches would look temporary: a broker closes the connection if a request is far too large.
+    // Refuses a batch that is too large, or for a missing partition. If it were sent, the failure would look temporary: a broker closes the
+    // connection if a request is far too large. Seals the batch to measure it.
     private BatchResult? RefuseIfUnsendable(PartitionBatch batch)
     {
         if (batch.Partition >= Topic.PartitionCount) return Refuse(batch, KafkaError.UnknownTopicOrPartition, message: null);
-        if (batch.IsSealed) return null;
+        if (batch.IsSealed) return null; // Its size was checked before the first attempt.
         int bytes = batch.Seal().Length;
         if (Topic.MaxMessageBytes is not { } limit || bytes <= limit) return null;
         return Refuse(batch, KafkaError.MessageTooLarge, $"the batch has {bytes} bytes, {limit} are allowed (max.message.bytes)");
@@ -175,6 +180,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             return Retry(batch, options.Backoff) with { Error = KafkaError.NetworkException, Message = "The answer omits the partition." };
         KafkaError error = Refusal.OfLeader(answer.ErrorCode);
         if (error.IsRetriable()) return Retry(batch, options.Backoff) with { Error = error, Message = answer.ErrorMessage };
+
+        // With a DoubtfulCount, the batch reuses the sequence number of a withdrawn batch, so the duplicate may be that other batch.
         bool isWritten = error == KafkaError.None || (error == KafkaError.DuplicateSequenceNumber && batch.DoubtfulCount is null);
         if (!isWritten) return Refuse(batch, error, answer);
         BatchResult written = new(batch.Partition, batch.Count, BatchOutcome.Written) { Offset = answer.BaseOffset, MayBeWritten = true };
@@ -182,14 +189,14 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         return written;
     }
 
-    private List<BatchResult> RetryAfter(ConnectionLostException lost, IEnumerable<PartitionBatch> batches)
+    private List<BatchResult> RetryAfterLoss(ConnectionLostException lost, IEnumerable<PartitionBatch> batches)
     {
         cluster.Forget(lost);
         List<BatchResult> results = [];
         foreach (PartitionBatch batch in batches)
         {
             // Brokers close idle connections, so the first retry does not wait.
-            TimeSpan backoff = batch.Retries is null ? TimeSpan.Zero : options.Backoff;
+            TimeSpan backoff = batch.RetryLimit is null ? TimeSpan.Zero : options.Backoff;
             results.Add(Retry(batch, backoff) with { IsConnectionLost = true, Message = lost.Message });
         }
 
@@ -198,10 +205,10 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
 
     private BatchResult Retry(PartitionBatch batch, TimeSpan backoff)
     {
-        batch.Retries ??= options.DeliveryTimeout is { } limit
+        batch.RetryLimit ??= options.DeliveryTimeout is { } limit
             ? new RetryTimeout(limit, batch.ArrivedAt)
             : cluster.NewRetryTimeout(batch.ArrivedAt);
-        BatchOutcome outcome = batch.Retries.AllowsRetry() ? BatchOutcome.Retrying : BatchOutcome.TimedOut;
+        BatchOutcome outcome = batch.RetryLimit.AllowsRetry() ? BatchOutcome.Retrying : BatchOutcome.TimedOut;
         BatchResult result = new(batch.Partition, batch.Count, outcome) { MayBeWritten = batch.IsSealed };
         if (outcome == BatchOutcome.Retrying) batch.BackOff(backoff);
         else batch.Abandon();
@@ -219,8 +226,11 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         {
             Error = error,
             Message = message,
-            WasSentBefore = batch.Retries is not null || batch.DoubtfulCount is not null,
+            WasSentBefore = batch.RetryLimit is not null || batch.DoubtfulCount is not null,
         };
+
+        // Both calls empty the batch. If an earlier attempt may have written several records, Withdraw keeps the sequence number and sets
+        // DoubtfulCount. The broker then takes the resent records only if that attempt was not written, so resending is safe.
         if (options.ResendsGoodRecords && result.IsAboutRecords) batch.Withdraw();
         else batch.Abandon();
         return result with { MayResend = !result.WasSentBefore || batch.DoubtfulCount is not null };

@@ -21,20 +21,24 @@ internal sealed record ProducerIdentity(long Id, short Epoch, long AssignedAt)
 internal sealed class PartitionBatch(int partition, CompressionType compression, ProducerIdentity? identity)
 {
     private const int RecordOverhead = 32; // For lengths and deltas.
+    private const int Utf8BytesPerCharMax = 3;
 
     private readonly RecordBatchBuilder _builder = new() { Compression = compression, BaseSequence = 0 };
     private ProducerIdentity? _identity = identity;
-    private byte[]? _sealed;
+    private byte[]? _sealedBytes;
     private long _notBefore; // The end of a backoff.
 
-    /// <summary>After <see cref="Withdraw"/>: the size of a batch with this sequence number that may be written; otherwise null.</summary>
+    /// <summary>
+    /// After <see cref="Withdraw"/>: the number of records in the withdrawn batch, which the broker may have written under the current
+    /// sequence number. Otherwise null.
+    /// </summary>
     public int? DoubtfulCount { get; private set; }
 
     public int Partition => partition;
 
     public int Count => _builder.Count;
 
-    public bool IsSealed => _sealed is not null;
+    public bool IsSealed => _sealedBytes is not null;
 
     /// <summary>True if the batch needs a new producer id before it is sealed.</summary>
     public bool NeedsIdentity => !IsSealed && (_identity is null || (_identity.IsExpired && DoubtfulCount is null));
@@ -42,17 +46,18 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <summary>The Stopwatch timestamp at which the first record arrived; null if the caller did not say.</summary>
     public long? ArrivedAt { get; private set; }
 
-    /// <summary>Null until the batch has failed.</summary>
-    public RetryTimeout? Retries { get; set; }
+    /// <summary>Limits how long the batch is retried; null until an attempt has failed.</summary>
+    public RetryTimeout? RetryLimit { get; set; }
 
     /// <summary>The rest of the backoff; zero or less if the batch may be sent now.</summary>
-    public TimeSpan Delay => Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), _notBefore);
+    public TimeSpan BackoffLeft => Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), _notBefore);
 
     /// <summary>An upper bound of the size of a batch that has only this record.</summary>
     public static int SizeOf(in NewRecord record)
     {
         int bytes = RecordBatchView.HeaderSize + RecordOverhead + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
-        foreach ((string name, byte[]? value) in record.Headers) bytes += RecordOverhead + 3 * name.Length + (value?.Length ?? 0);
+        foreach ((string name, byte[]? value) in record.Headers)
+            bytes += RecordOverhead + Utf8BytesPerCharMax * name.Length + (value?.Length ?? 0);
         return bytes;
     }
 
@@ -68,7 +73,7 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <param name="arrivedAt">The Stopwatch timestamp at which the records arrived.</param>
     public bool TryAdd(ReadOnlySpan<NewRecord> records, int maxBytes, long? arrivedAt = null)
     {
-        // The broker would take a batch as large as the withdrawn one for its duplicate.
+        // With as many records as the withdrawn batch, this one would have the same sequence numbers, and look like a duplicate.
         bool wouldEqualWithdrawn = Count + 1 == DoubtfulCount;
         if (IsSealed || wouldEqualWithdrawn) return false;
         if (Count == 0) ArrivedAt = arrivedAt;
@@ -89,11 +94,11 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <summary>Returns the bytes to send.</summary>
     public byte[] Seal()
     {
-        if (_sealed is not null) return _sealed;
+        if (_sealedBytes is not null) return _sealedBytes;
         _builder.ProducerId = _identity!.Id;
         _builder.ProducerEpoch = _identity.Epoch;
-        _sealed = _builder.Build();
-        return _sealed;
+        _sealedBytes = _builder.Build();
+        return _sealedBytes;
     }
 
     public void BackOff(TimeSpan time) => _notBefore = Stopwatch.GetTimestamp() + (long)(time.TotalSeconds * Stopwatch.Frequency);
@@ -101,7 +106,7 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <summary>The batch was written. The next one continues its sequence numbers.</summary>
     public void Complete()
     {
-        _builder.BaseSequence = (int)(((long)_builder.BaseSequence + Count) & int.MaxValue);
+        _builder.BaseSequence = (int)(((long)_builder.BaseSequence + Count) & int.MaxValue); // Sequence numbers wrap around to 0.
         DoubtfulCount = null;
         Clear();
     }
@@ -113,13 +118,15 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         Clear();
     }
 
-    /// <summary>
-    /// A retry was refused for a bad record, but the first attempt may be written. The next batch is smaller, and has the same sequence
-    /// number. So the broker takes it only if that attempt is not written.
-    /// </summary>
+    /// <summary>Empties a batch that was refused for a bad record, so that the caller can add the good records again.</summary>
+    /// <remarks>
+    /// If the refused attempt was a retry, an earlier attempt may have been written. The next batch is then smaller, and starts at the same
+    /// sequence number, so the broker takes it only if no earlier attempt was written. Without such a doubt, or if no smaller batch is
+    /// possible, the batch is abandoned.
+    /// </remarks>
     public void Withdraw()
     {
-        if (Retries is not null) DoubtfulCount = Count;
+        if (RetryLimit is not null) DoubtfulCount = Count;
         if (DoubtfulCount > 1) Clear();
         else Abandon();
     }
@@ -127,7 +134,7 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     private void Clear()
     {
         _builder.Clear();
-        _sealed = null;
-        Retries = null;
+        _sealedBytes = null;
+        RetryLimit = null;
     }
 }

@@ -13,12 +13,13 @@ namespace Chronik.Clients;
 internal sealed class Producer
 {
     private const short ConfigsVersion = 2;
+    private const sbyte TopicResourceType = 2;
     private const int RequestBytes = 100 << 20; // Kafka's default for socket.request.max.bytes.
 
     private readonly KafkaCluster _cluster;
     private readonly IdempotentProducer _producer;
     private readonly bool _isCompressed;
-    private int _keyless;
+    private int _keylessPartition;
     private int _unflushed;
     private bool _isInDoubt;
 
@@ -27,8 +28,8 @@ internal sealed class Producer
         _cluster = cluster;
         _producer = producer;
         _isCompressed = isCompressed;
-        _keyless = Random.Shared.Next(Topic.PartitionCount);
-        ChooseKeyless();
+        _keylessPartition = Random.Shared.Next(Topic.PartitionCount);
+        ChooseKeylessPartition();
     }
 
     /// <summary>How many records are written. These are always the first ones that were added.</summary>
@@ -37,7 +38,10 @@ internal sealed class Producer
     /// <summary>Where the last written batch begins; null before the first one. The offset is -1 if the broker did not name it.</summary>
     public (int Partition, long Offset)? Last { get; private set; }
 
-    /// <summary>How many of the following records may be written: an answer was lost, or only some partitions have succeeded.</summary>
+    /// <summary>
+    /// How many records after the <see cref="Written"/> ones may or may not have been written: an answer was lost, or only some partitions
+    /// have succeeded.
+    /// </summary>
     public int Doubtful => _isInDoubt ? _unflushed : 0;
 
     /// <summary>The most bytes of a record. With compression, text may be larger than max.message.bytes allows.</summary>
@@ -85,21 +89,21 @@ internal sealed class Producer
             await Task.Delay(delay, _cluster.Stop);
             if (failed.Length > 0) _producer.Update(Topic with { Leaders = LeadersOf(await _cluster.TopicAsync(Topic.Name, failed)) });
             IReadOnlyList<BatchResult> results = await SendAsync();
-            Account(results);
+            TrackResultsOrThrow(results);
             failed = [.. results.Where(one => one.Outcome == BatchOutcome.Retrying).Select(one => one.Partition)];
         }
 
         Written += _unflushed;
         _unflushed = 0;
         _isInDoubt = false;
-        ChooseKeyless();
+        ChooseKeylessPartition();
     }
 
     public static async Task<int?> MaxMessageBytesAsync(KafkaCluster cluster, string topic)
     {
         DescribeConfigsResponse configs = await cluster.AskAnyAsync(new DescribeConfigsRequest
         {
-            Resources = [new() { ResourceType = 2, ResourceName = topic, ConfigurationKeys = ["max.message.bytes"] }],
+            Resources = [new() { ResourceType = TopicResourceType, ResourceName = topic, ConfigurationKeys = ["max.message.bytes"] }],
         }, ConfigsVersion);
         string? limit = configs.Results.SelectMany(result => result.Configs).FirstOrDefault()?.Value;
         return int.TryParse(limit, NumberStyles.None, CultureInfo.InvariantCulture, out int bytes) ? bytes : null;
@@ -108,14 +112,15 @@ internal sealed class Producer
     private static Dictionary<int, int> LeadersOf(MetadataResponse.MetadataResponseTopic topic) =>
         topic.Partitions.ToDictionary(partition => partition.PartitionIndex, partition => partition.LeaderId);
 
-    private int PartitionOf(NewRecord record) => record.Key is { } key ? Partitioner.PartitionOf(key.Span, Topic.PartitionCount) : _keyless;
+    private int PartitionOf(NewRecord record) =>
+        record.Key is { } key ? Partitioner.PartitionOf(key.Span, Topic.PartitionCount) : _keylessPartition;
 
     // The next records without a key go to the next partition that has a leader.
-    private void ChooseKeyless()
+    private void ChooseKeylessPartition()
     {
         int count = Topic.PartitionCount;
-        _keyless = Enumerable.Range(_keyless + 1, count).Select(next => next % count)
-            .FirstOrDefault(next => Topic.Leaders!.GetValueOrDefault(next, -1) >= 0, (_keyless + 1) % count);
+        _keylessPartition = Enumerable.Range(_keylessPartition + 1, count).Select(next => next % count)
+            .FirstOrDefault(next => Topic.Leaders!.GetValueOrDefault(next, -1) >= 0, (_keylessPartition + 1) % count);
     }
 
     private async Task<IReadOnlyList<BatchResult>> SendAsync()
@@ -131,7 +136,7 @@ internal sealed class Producer
         }
     }
 
-    private void Account(IReadOnlyList<BatchResult> results)
+    private void TrackResultsOrThrow(IReadOnlyList<BatchResult> results)
     {
         _isInDoubt |= results.Any(result => result.MayBeWritten);
         if (results.LastOrDefault(result => result.Outcome == BatchOutcome.Written) is { } last) Last = (last.Partition, last.Offset);

@@ -16,7 +16,9 @@ internal static class RecordParts
         return record.HeaderCount > HeadersMax ? $"the record has {record.HeaderCount} headers, and at most {HeadersMax} are copied" : null;
     }
 
-    /// <summary>About the memory of a copy, with its objects.</summary>
+    /// <summary>
+    /// Estimates the memory of a copy: the record's bytes, and 100 bytes of overhead for each header, the key and the value.
+    /// </summary>
     public static long CopyBytes(this in RecordView record) => record.Bytes + (100L * (record.HeaderCount + 2));
 
     /// <summary>The text of the last header with this name, cut at 4 KiB; null if there is none.</summary>

@@ -103,7 +103,8 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
             };
     }
 
-    // The numbers are those of Kafka's ConfigSource.
+    // The numbers are those of Kafka's ConfigSource: 1, 7 and 8 are set for a topic, a metrics subscription and a group; 2 is set for one
+    // broker, and 3 for all brokers; 4 comes from the broker's configuration file; 5 is the default.
     private string SourceOf(sbyte source) => (source, Kind) switch
     {
         (1 or 7 or 8, _) => OwnSource,

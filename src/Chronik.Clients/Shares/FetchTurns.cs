@@ -1,20 +1,23 @@
 namespace Chronik.Clients;
 
 /// <summary>
-/// Lets a member fetch from one leader at a time. If it asked all at once, it would get more jobs than it can begin. Those would wait
-/// although other members are idle, and lose a delivery at each stop. Thread-safe.
+/// Lets a member of a share group fetch from one leader at a time. Each leader has a reader, and the readers take turns. Thread-safe.
 /// </summary>
+/// <remarks>
+/// If the member asked all leaders at once, it would acquire more records (jobs) than it can begin. Those records would wait although other
+/// members are idle, and each would use up a delivery attempt whenever this member stops.
+/// </remarks>
 /// <param name="changed">Called when another reader may be next.</param>
 internal sealed class FetchTurns(Action changed)
 {
-    private const int AloneWaitMs = 500;
-    private const int RoundMs = 200;
+    private const int SingleLeaderWaitMs = 500;
+    private const int AllLeadersWaitMs = 200; // Divided equally among the leaders.
 
     // A reader loses its turn after this time, so that a silent or throttling leader does not stop the other readers.
     private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(1);
 
     private readonly OrderedDictionary<ShareLeaderReader, Deadline> _queue = [];
-    private readonly Dictionary<ShareLeaderReader, bool> _hadJobs = [];
+    private readonly Dictionary<ShareLeaderReader, bool> _hadJobs = []; // Whether each reader's last fetch brought records.
 
     /// <summary>Puts a reader in line, or keeps it there. Returns true if it may fetch.</summary>
     /// <param name="waitMs">How long its leader may wait for records; not at all while another leader has some.</param>
@@ -24,8 +27,10 @@ internal sealed class FetchTurns(Action changed)
         {
             _queue[reader] = Deadline.In(TurnTimeout);
             _hadJobs.TryAdd(reader, false);
-            waitMs = _hadJobs.Count == 1 ? AloneWaitMs : RoundMs / _hadJobs.Count;
+            waitMs = _hadJobs.Count == 1 ? SingleLeaderWaitMs : AllLeadersWaitMs / _hadJobs.Count;
             if (_hadJobs.Any(other => other.Value && other.Key != reader)) waitMs = 0;
+
+            // The reader may fetch if all readers ahead of it have timed out.
             ShareLeaderReader next = _queue.First(entry => entry.Key == reader || !entry.Value.HasPassed).Key;
             return next == reader;
         }

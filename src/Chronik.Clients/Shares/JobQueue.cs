@@ -1,9 +1,13 @@
 namespace Chronik.Clients;
 
 /// <summary>
-/// The jobs of one member, between the readers of its leaders and the application. A job whose lock is lost stays known: if its record
-/// comes again, the job gets the new lock, and does not run twice. Thread-safe.
+/// The jobs of one member of a share group. A job is an acquired record. One reader for each leader adds jobs. The application takes them,
+/// and ends each with an answer (an acknowledgement), which the reader sends. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A job's lock is the leader's acquisition lock on the record, and its holder is the reader whose session has that lock. A begun job whose
+/// lock is lost stays known: if its record comes again, the job gets the new lock, and does not run twice.
+/// </remarks>
 internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 {
     private const int PostponedMax = 1000;
@@ -13,11 +17,11 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     private readonly Signal _changed = new();
     private readonly Dictionary<JobKey, Job> _jobs = [];
     private readonly Queue<Job> _waiting = new();
-    private Deadline _stuckAt; // Waiting jobs keep their locks as long as others begin.
-    private long _acquired;
+    private Deadline _nextBeginDeadline; // MaxLockTime after a job last began. Until then, no waiting job is given up.
+    private long _acquired; // The jobs that count against MaxTotal.
     private int _running;
     private int _postponed;
-    private bool _wantsJobs;
+    private bool _wantsJobs; // True while the application waits for a job.
     private bool _isClosed;
 
     /// <summary>How many records a reader should acquire. Other members can do the jobs that this one cannot begin.</summary>
@@ -50,6 +54,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         {
             int waitingBefore = _waiting.Count;
             Job? job = _running < options.MaxJobs ? BeginNext() : null;
+
+            // Wake the readers only if Room may have grown: the application has just begun to wait, or BeginNext has dropped waiting jobs.
             if (job is null && (!_wantsJobs || waitingBefore > _waiting.Count)) _changed.Set();
             _wantsJobs = job is null;
             changed = _changed.Next;
@@ -87,7 +93,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             job.State = JobState.Ended;
             job.Answer = answer;
             job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
-            if (job.Holder is null) Unlock(job);
+            if (job.Holder is null) LoseLock(job);
             _changed.Set();
         }
     }
@@ -103,7 +109,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 warn($"{options.Topic}: {PostponedMax} records cannot be deserialized at the moment, so this member takes no more");
             job.State = JobState.Postponed;
             job.PostponedFor += pause;
-            if (job.Holder is null) Unlock(job);
+            if (job.Holder is null) LoseLock(job);
             _changed.Set();
         }
 
@@ -126,7 +132,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 Job job = isKnown ? known! : fresh;
                 _jobs[fresh.Key] = job;
                 job.Holder = holder;
-                Extend(job, lockTime);
+                ExtendLock(job, lockTime);
                 if (isKnown) continue;
                 _acquired++;
                 Enqueue(job);
@@ -134,7 +140,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
-    /// <summary>The answers and renewals that a reader must send now.</summary>
+    /// <summary>Gives up the overdue jobs, and returns the answers and renewals that a reader must send now.</summary>
     /// <param name="holdsAny">Whether the reader has any lock.</param>
     public List<(Job Job, JobAnswer Type)> FindDue(ShareLeaderReader holder, out bool holdsAny, out Task changed)
     {
@@ -160,19 +166,21 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            if (type == JobAnswer.Renew) Extend(job, lockTime);
+            if (type == JobAnswer.Renew) ExtendLock(job, lockTime);
             else Forget(job);
         }
     }
 
-    /// <summary>The leader has refused an answer or a renewal. A group may forbid renewals, so that lock may still hold.</summary>
+    /// <summary>
+    /// The leader has refused an answer or a renewal. After a refused renewal the lock may still hold, because a group may forbid renewals.
+    /// </summary>
     public void Refuse(ShareLeaderReader holder, Job job, JobAnswer type)
     {
         lock (_lock)
         {
             if (job.Holder != holder) return;
             if (type == JobAnswer.Renew) job.RenewAt = Deadline.Never;
-            else Unlock(job);
+            else LoseLock(job);
         }
     }
 
@@ -183,11 +191,11 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         lock (_lock)
         {
             foreach (Job job in _jobs.Values.Where(job => job.Holder == holder).ToList())
-                if (partition is null || job.Record.Partition == partition) Unlock(job);
+                if (partition is null || job.Record.Partition == partition) LoseLock(job);
         }
     }
 
-    private static void Extend(Job job, TimeSpan lockTime)
+    private static void ExtendLock(Job job, TimeSpan lockTime)
     {
         job.RenewAt = Deadline.In(lockTime / RenewalsPerLock);
         job.LockEnd = Deadline.In(lockTime);
@@ -207,24 +215,25 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         while (_waiting.TryDequeue(out Job? job))
         {
-            if (job.LockEnd.HasPassed) Unlock(job);
-            if (job.Holder is null) _acquired--;
+            if (job.LockEnd.HasPassed) LoseLock(job);
+            if (job.Holder is null) _acquired--; // The job never runs, so another record may take its place.
             if (job.Holder is null || job.Answer is not null) continue;
             _running++;
             job.State = JobState.Running;
             job.GiveUpAt = Deadline.In(options.MaxLockTime);
-            _stuckAt = job.GiveUpAt;
+            _nextBeginDeadline = job.GiveUpAt;
             return job;
         }
 
         return null;
     }
 
+    // For an overdue job: forgets it if its lock is lost, and releases its record unless it has an answer or may still begin.
     private void GiveUp(Job job)
     {
         if (job.Holder is null) Forget(job);
         if (job.Answer is not null) return;
-        bool mayStillBegin = job.State != JobState.Running && !_stuckAt.HasPassed;
+        bool mayStillBegin = job.State != JobState.Running && !_nextBeginDeadline.HasPassed;
         if (mayStillBegin) return;
         job.Answer = JobAnswer.Release;
         warn($"{options.Topic}-{job.Record.Partition}: the record at offset {job.Record.Offset} has no answer after "
@@ -232,7 +241,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     }
 
     // Only work that has begun, or has a final answer, is worth remembering.
-    private void Unlock(Job job)
+    private void LoseLock(Job job)
     {
         job.Holder = null;
         if (job.State is JobState.Waiting or JobState.Postponed || job.Answer == JobAnswer.Release) Forget(job);

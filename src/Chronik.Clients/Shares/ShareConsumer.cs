@@ -1,24 +1,25 @@
 namespace Chronik.Clients;
 
 /// <summary>
-/// Keeps a member in its share group, and runs a reader for each leader of its partitions. The actor, the service and the command all take
-/// their work from its <see cref="Jobs"/>.
+/// Keeps a member in its share group, and runs a reader for each leader of its partitions. The readers put the acquired records into <see
+/// cref="Jobs"/>, from which the application takes its work.
 /// </summary>
 /// <param name="timeout">How long to wait for an answer.</param>
 /// <param name="report">Gets each failure, on any thread. The member always tries again, so the caller decides when to stop.</param>
 internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptions options, Action<string> warn, Action<Exception> report)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1); // Short, because heartbeats also bring new partitions.
+    private static readonly TimeSpan HeartbeatPauseMax = TimeSpan.FromSeconds(1); // Short, because heartbeats bring new partitions.
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<(int Leader, Guid Topic), (ShareLeaderReader Reader, Task Running)> _readers = [];
-    private volatile ShareLeaderReader[] _readersIfComplete = []; // The readers, if each partition has one.
-    private int _hasFailed;
+    private volatile ShareLeaderReader[] _readersIfComplete = []; // All readers; empty while a partition has no reader.
+    private int _hasFailed; // 1 after a failure, so that the leaders are looked up again.
 
     public ShareOptions Options => options;
 
     public JobQueue Jobs { get; } = new(options, warn);
 
+    /// <summary>Lets one reader fetch at a time.</summary>
     public FetchTurns Turns => LazyInitializer.EnsureInitialized(ref field, () => new FetchTurns(Jobs.Wake));
 
     /// <summary>True if no leader has a record for this member at the moment.</summary>
@@ -32,7 +33,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         report(failure);
     }
 
-    /// <summary>After the stop, sends the last answers and leaves the group.</summary>
+    /// <summary>Runs until it is stopped. Then sends the last acknowledgements, and leaves the group.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using CancellationTokenSource abort = new();
@@ -42,18 +43,18 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         TopicLeaders leaders = new(cluster, options.Topic, timeout);
         while (!stop.IsCancellationRequested)
         {
-            TimeSpan pause = Interval;
+            TimeSpan pause = HeartbeatPauseMax;
             if (Interlocked.Exchange(ref _hasFailed, 0) == 1) leaders.Invalidate();
 
-            // Each step has its own attempt, because leaders serve a member also while its coordinator is away.
+            // The second step runs even if the heartbeat fails, because leaders serve a member also while its coordinator is away.
             await AttemptAsync(async () => pause = await member.HeartbeatAsync(), stop);
             await AttemptAsync(async () =>
             {
                 ILookup<int, int> byLeader = await leaders.GroupAsync(member.Partitions);
-                foreach (int partition in byLeader.SelectMany(led => led)) leaders.Succeed(partition);
-                Assign(cluster, member, byLeader, stop);
+                foreach (int partition in byLeader.SelectMany(led => led)) leaders.Succeed(partition); // It no longer counts as failing.
+                UpdateReaders(cluster, member, byLeader, stop);
             }, stop);
-            await Task.Delay(pause < Interval ? pause : Interval, stop).Quietly();
+            await Task.Delay(pause < HeartbeatPauseMax ? pause : HeartbeatPauseMax, stop).Quietly();
         }
 
         await Task.WhenAll(_readers.Values.Select(one => one.Running));
@@ -76,7 +77,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         }
     }
 
-    private void Assign(KafkaCluster cluster, ShareGroupMember member, ILookup<int, int> byLeader, CancellationToken stop)
+    private void UpdateReaders(KafkaCluster cluster, ShareGroupMember member, ILookup<int, int> byLeader, CancellationToken stop)
     {
         Guid topicId = member.TopicId;
         foreach (((int Leader, Guid Topic) key, (ShareLeaderReader reader, Task running)) in _readers)
@@ -94,7 +95,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         bool isComplete = byLeader.Sum(led => led.Count()) == member.Partitions.Count;
         _readersIfComplete = isComplete ? [.. _readers.Values.Select(one => one.Reader)] : [];
 
-        // The session ends with its connection, so the pool must not lend that one to a heartbeat.
+        // A share session ends with its connection. So the reader borrows a connection for its whole life, and shares it with no heartbeat.
         async Task ReadAsync(ShareLeaderReader reader, int leader)
         {
             ClientConnection connection = await cluster.Pool.BorrowAsync(cluster.AddressOf(leader));

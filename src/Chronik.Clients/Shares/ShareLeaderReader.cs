@@ -5,10 +5,14 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Clients;
 
 /// <summary>Acquires records from one leader, renews their locks, and sends their answers.</summary>
+/// <remarks>
+/// A job is an acquired record, and its answer is the acknowledgement. A member of a share group has one reader for each leader. The
+/// readers take turns, so that only one fetches at a time.
+/// </remarks>
 internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 {
     private const int ErrorBackoffMs = 500;
-    private const int BusyWaitMs = 100; // Answers and renewals wait behind a fetch.
+    private const int BusyWaitMs = 100; // Short, because answers and renewals cannot be sent while a fetch waits.
 
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(1);
 
@@ -28,13 +32,13 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     {
         while (true)
         {
-            bool isLast = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
-            List<(Job Job, JobAnswer Type)> due = _jobs.FindDue(this, out bool holdsAny, out Task changed);
-            if (due.Count > 0) await SendAsync(fetcher, due);
-            if (isLast || (Partitions.Length == 0 && !holdsAny)) break;
+            bool isLastRound = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
+            List<(Job Job, JobAnswer Type)> due = _jobs.FindDue(this, out bool holdsLocks, out Task changed);
+            if (due.Count > 0) await SendAnswersAsync(fetcher, due);
+            if (isLastRound || (Partitions.Length == 0 && !holdsLocks)) break;
             bool isReady = Partitions.Length > 0 && _backoffEnd.HasPassed;
             if (isReady && consumer.Turns.IsNext(this, out int waitMs) && _jobs.Room is > 0 and int room)
-                await FetchAsync(fetcher, room, holdsAny ? Math.Min(waitMs, BusyWaitMs) : waitMs);
+                await FetchAsync(fetcher, room, holdsLocks ? Math.Min(waitMs, BusyWaitMs) : waitMs);
             else await changed.WaitAsync(TimeSpan.FromMilliseconds(BusyWaitMs), stop).Quietly();
         }
 
@@ -43,6 +47,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 
     private async Task FetchAsync(ShareFetcher fetcher, int room, int waitMs)
     {
+        // A slow reader usually loses its turn. With MaxTotal it must keep it: two fetches at once could acquire too many records.
         if (consumer.Options.MaxTotal is not null) consumer.Turns.Hold(this);
         ShareFetchResponse response = await fetcher.FetchAsync(Partitions, room, waitMs);
         ShareFetchResponse.PartitionData[] all = [.. response.Responses.SelectMany(topic => topic.Partitions)];
@@ -54,6 +59,8 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
         if (gaps.Count > 0) await fetcher.AcknowledgeAsync(gaps);
 
         ShareFetchResponse.PartitionData? failed = all.FirstOrDefault(one => one.ErrorCode != 0);
+
+        // After a fetch without jobs, pause if it failed or if the leader was not allowed to wait. Otherwise the loop would spin.
         int backoffMs = waitMs == 0 ? BusyWaitMs : 0;
         if (failed is not null) backoffMs = ErrorBackoffMs;
         _backoffEnd = Deadline.In(TimeSpan.FromMilliseconds(Math.Max(response.ThrottleTimeMs, hasJobs ? 0 : backoffMs)));
@@ -69,22 +76,24 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     private List<Job> JobsOf(ShareFetchResponse.PartitionData data, List<ShareAnswer> gaps)
     {
         int partition = data.PartitionIndex;
-        Dictionary<long, int> deliveries = [];
+        Dictionary<long, int> deliveryCounts = [];
         foreach (ShareFetchResponse.AcquiredRecords range in data.AcquiredRecords)
             for (long offset = range.FirstOffset; offset <= range.LastOffset; offset++)
-                deliveries[offset] = range.DeliveryCount;
+                deliveryCounts[offset] = range.DeliveryCount;
         List<Job> jobs = [];
         new FetchedPartition(partition, From: 0, (data.Records as MemoryRecords)?.Memory ?? default).Read((in _, in record) =>
         {
-            if (deliveries.Remove(record.Offset.Value, out int count)) jobs.Add(new Job(topicId, ReadRecord.Of(partition, record), count));
-            return deliveries.Count > 0;
+            if (deliveryCounts.Remove(record.Offset.Value, out int count))
+                jobs.Add(new Job(topicId, ReadRecord.Of(partition, record), count));
+            return deliveryCounts.Count > 0;
         });
-        gaps.AddRange(deliveries.Keys.Select(offset => new ShareAnswer(partition, offset, JobAnswer.Gap)));
+        gaps.AddRange(deliveryCounts.Keys.Select(offset => new ShareAnswer(partition, offset, JobAnswer.Gap)));
         return jobs;
     }
 
-    // A partition takes all answers of a request or none. So after one lost lock, the others are sent again in halves.
-    private async Task SendAsync(ShareFetcher fetcher, IReadOnlyList<(Job Job, JobAnswer Type)> due)
+    // A partition takes all answers of a request or none, so one lost lock fails them all. They are then sent again in halves, until the
+    // answer with the lost lock is alone.
+    private async Task SendAnswersAsync(ShareFetcher fetcher, IReadOnlyList<(Job Job, JobAnswer Type)> due)
     {
         Dictionary<int, KafkaError> errors =
             await fetcher.AcknowledgeAsync([.. due.Select(one => new ShareAnswer(one.Job.Key.Partition, one.Job.Key.Offset, one.Type))]);
@@ -96,7 +105,8 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
                     foreach ((Job job, JobAnswer type) in answers) _jobs.Confirm(job, type, _lockTime);
                     break;
                 case KafkaError.InvalidRecordState when answers.Count() > 1:
-                    foreach ((Job, JobAnswer)[] half in answers.Chunk((answers.Count() + 1) / 2)) await SendAsync(fetcher, half);
+                    foreach ((Job, JobAnswer)[] half in answers.Chunk((answers.Count() + 1) / 2))
+                        await SendAnswersAsync(fetcher, half);
                     break;
                 case KafkaError.InvalidRecordState:
                     Refuse(answers.First().Job, answers.First().Type);

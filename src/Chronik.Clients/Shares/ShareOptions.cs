@@ -7,6 +7,9 @@ internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, Tim
 {
     public static readonly TimeSpan DefaultMaxLockTime = TimeSpan.FromMinutes(5);
 
-    /// <summary>How many records the member acquires in all; null for no limit. An unwanted record would use up a delivery.</summary>
+    /// <summary>
+    /// How many records the member acquires in all; null for no limit. A record that is acquired but not processed would use up one of its
+    /// delivery attempts.
+    /// </summary>
     public long? MaxTotal { get; init; }
 }

@@ -56,7 +56,10 @@ internal static class PartitionOffsets
             return (offsets, KafkaError.None);
         });
 
-    /// <summary>True if one of the logs has reached an offset. After a recovery, a log is longer than <see cref="End"/> says.</summary>
+    /// <summary>
+    /// True if the log of one of the partitions has reached an offset. Asking for <see cref="End"/> is not enough: brokers hide the offsets
+    /// that a recovery has skipped until a record follows them.
+    /// </summary>
     public static Task<bool> HasReachedAsync(KafkaCluster cluster, string topic, IReadOnlyCollection<int> partitions, long offset) =>
         cluster.RetryAsync(topic, async () =>
         {

@@ -10,8 +10,8 @@ internal readonly record struct Position
         "start, end, an offset, -N (the last N of each partition), 15m, 2h or 3d (that long ago), or a time such as 2026-12-24T18:00, "
         + "which is local time unless a zone follows (Z, +01:00)";
 
-    private static readonly DateTimeOffset EarliestGuess = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly DateTimeOffset LatestGuess = new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset EarliestLikelyTime = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset LatestLikelyTime = new(2100, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private enum Kind
     {
@@ -29,6 +29,10 @@ internal readonly record struct Position
 
     private Kind Form { get; init; }
 
+    /// <summary>
+    /// Depending on <see cref="Form"/>: a timestamp, an offset, or a number of records before the end. As in ListOffsets, negative
+    /// timestamps stand for the start and the end.
+    /// </summary>
     private long Value { get; init; }
 
     /// <exception cref="ClientException">The text is not a position.</exception>
@@ -42,6 +46,7 @@ internal readonly record struct Position
                 return End;
         }
 
+        // Math.Max keeps long.MinValue from overflowing in Math.Abs.
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
             return new() { Form = number < 0 ? Kind.Last : Kind.Offset, Value = Math.Abs(Math.Max(number, -long.MaxValue)) };
         if (DurationOf(text) is { } ago) return At(now - ago);
@@ -77,7 +82,8 @@ internal readonly record struct Position
         {
             foreach (long factor in (long[])[1, 1000])
             {
-                if (number < EarliestGuess.ToUnixTimeMilliseconds() / factor || number > LatestGuess.ToUnixTimeMilliseconds() / factor)
+                if (number < EarliestLikelyTime.ToUnixTimeMilliseconds() / factor
+                    || number > LatestLikelyTime.ToUnixTimeMilliseconds() / factor)
                     continue;
                 return $" If it is a time, write {LocalTime.Format(number * factor, isForPeople: false)}";
             }
@@ -94,7 +100,7 @@ internal readonly record struct Position
         Dictionary<int, long> ends = await ListAsync(PartitionOffsets.End);
         if (Form == Kind.Timestamp)
         {
-            Dictionary<int, long> found = await ListAsync(value);
+            Dictionary<int, long> found = await ListAsync(value); // -1 for a partition without a record from that time on.
             return found.ToDictionary(one => one.Key, one => one.Value < 0 ? ends[one.Key] : one.Value);
         }
 
