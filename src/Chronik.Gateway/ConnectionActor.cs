@@ -30,8 +30,8 @@ internal sealed class ConnectionActor : UntypedActor
     private readonly List<Request> _sent = [];
     private ITimer? _timer;
     private long _timerDue;
-    private int _unsent;
-    private bool _exclusive;
+    private int _unsentResponses;
+    private bool _lastStartedRunsAlone;
     private bool _inputEnded;
     private bool _closing;
 
@@ -55,7 +55,7 @@ internal sealed class ConnectionActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        _connection.Quota.Begin();
+        _connection.Quota.Begin(); // The time until End counts for the client's request quota.
         try
         {
             switch (message)
@@ -64,7 +64,7 @@ internal sealed class ConnectionActor : UntypedActor
                     request.HasArrived = true;
                     _waiting.Enqueue(request);
                     break;
-                case Request or SendProgress:
+                case Request or SendProgress: // A request comes a second time when it is answered. Advance, below, does the work.
                     break;
                 case TimerFired:
                     _timer?.Dispose();
@@ -105,7 +105,7 @@ internal sealed class ConnectionActor : UntypedActor
 
         _connection.Quota.End();
         if (_closing) AbandonRequests();
-        bool isAllSent = _waiting.Count == 0 && _running.Count == 0 && _unsent == 0;
+        bool isAllSent = _waiting.Count == 0 && _running.Count == 0 && _unsentResponses == 0;
         if (_inputEnded && !_sender.InFlight && (_closing || isAllSent)) Context.Stop(Self);
     }
 
@@ -126,11 +126,11 @@ internal sealed class ConnectionActor : UntypedActor
     {
         while (_waiting.TryPeek(out Request? next) && !_closing)
         {
-            bool alone = _running.Count == 0 && _unsent == 0;
-            bool overlaps = next.Key == (short)ApiKey.Produce && !_exclusive;
-            if (!alone && !overlaps) return;
+            bool isIdle = _running.Count == 0 && _unsentResponses == 0;
+            bool mayOverlap = next.Key == (short)ApiKey.Produce && !_lastStartedRunsAlone;
+            if (!isIdle && !mayOverlap) return;
             _waiting.Dequeue();
-            _exclusive = next.Key != (short)ApiKey.Produce;
+            _lastStartedRunsAlone = next.Key != (short)ApiKey.Produce;
             _running.Enqueue(next);
             Start(next);
         }
@@ -176,10 +176,12 @@ internal sealed class ConnectionActor : UntypedActor
             request.Close("the request failed");
         }
 
-        if (!request.HandlerReturned() && request.Deadline is { } deadline) ExpireAt(deadline.DueAt);
+        // HandlerReturned records that the handler's call is over, and returns true if the request is done already.
+        if (!request.HandlerReturned() && request.Deadline is { } deadline) SetTimerBy(deadline.DueAt);
     }
 
-    private void ExpireAt(long due)
+    // Makes sure that the timer fires at this timestamp or earlier.
+    private void SetTimerBy(long due)
     {
         if (_timer is not null && _timerDue <= due) return;
         _timer?.Dispose();
@@ -202,7 +204,7 @@ internal sealed class ConnectionActor : UntypedActor
             else next = Math.Min(next, deadline.DueAt);
         }
 
-        if (next < long.MaxValue) ExpireAt(next);
+        if (next < long.MaxValue) SetTimerBy(next);
     }
 
     private void LogNoRoom()
@@ -238,7 +240,7 @@ internal sealed class ConnectionActor : UntypedActor
             }
 
             _sender.Enqueue(first);
-            _unsent++;
+            _unsentResponses++;
         }
 
         _sent.Clear();
@@ -250,20 +252,23 @@ internal sealed class ConnectionActor : UntypedActor
         {
             foreach (Request request in _sent)
             {
-                _unsent--;
+                _unsentResponses--;
                 request.RecordMetrics();
                 request.Release();
             }
         }
 
         if (_sent.Count > 0) _connection.Touch();
-        if (_unsent == 0 && !_closing && _running.TryPeek(out Request? next) && next is { IsDone: true, CloseReason: { } reason })
+
+        // A request that closes the connection does so only after all earlier responses were sent.
+        if (_unsentResponses == 0 && !_closing
+            && _running.TryPeek(out Request? next) && next is { IsDone: true, CloseReason: { } reason })
         {
             next.NotifyAnswered();
             Close(reason);
         }
 
-        bool isAllSent = _running.Count == 0 && _unsent == 0;
+        bool isAllSent = _running.Count == 0 && _unsentResponses == 0;
         if (isAllSent && _connection.Login is { HasFailed: true }) Close("the client could not log in again");
         return isAllSent;
     }

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Chronik.Gateway;
 
-/// <summary>Decides which connections are served, by the limits of the process, of Kafka's keys and of quotas. Thread-safe.</summary>
+/// <summary>Decides which connections are served, by the limits of the process, of Kafka's settings and of quotas. Thread-safe.</summary>
 /// <param name="services">The node's settings and quotas.</param>
 /// <param name="files">How many connections the process has file descriptors for now; null for no such limit.</param>
 /// <param name="openFiles">The process's limit of open files, for messages.</param>
@@ -18,8 +18,8 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, int> _open = []; // By address.
-    private bool _isFull; // True after the warning, until there is room again.
+    private readonly Dictionary<string, int> _openByHost = []; // The number of open connections.
+    private bool _hasWarnedFull; // True after the warning, until there is room again.
     private long? _warnedAt; // Of the last warning about a single address.
 
     private ConnectionSettings Settings => services.Settings.Connections;
@@ -35,17 +35,17 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         int max = Settings.MaxOf(host);
         lock (_lock)
         {
-            int others = _open.GetValueOrDefault(host);
+            int others = _openByHost.GetValueOrDefault(host);
             if (others < max)
             {
                 long waitMs = services.Quotas.CountConnection(host);
                 if (waitMs > 0) return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(waitMs, LongestWait.TotalMilliseconds)));
-                _open[host] = others + 1;
+                _openByHost[host] = others + 1;
                 return new Admission(IsServed: true, TimeSpan.Zero, host);
             }
         }
 
-        Warn(connection, max);
+        WarnAboutAddress(connection, max);
         return Admission.Refused(TimeSpan.Zero);
     }
 
@@ -55,32 +55,33 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         if (admission.Host is not { } host) return;
         lock (_lock)
         {
-            if (_open[host] == 1) _open.Remove(host);
-            else _open[host]--;
+            if (_openByHost[host] == 1) _openByHost.Remove(host);
+            else _openByHost[host]--;
         }
     }
 
     private bool IsExempt(ConnectionContext connection) => connection.Features.Get<InProcess>() is not null
         || (Settings.ExemptListener is { } exempt && connection.Features.Get<ListenerInfo>()?.Name == exempt);
 
+    /// <summary>Whether the node has more connections than its lowest limit allows. Logs a warning when that begins.</summary>
     private bool IsFull(ConnectionContext connection, long open)
     {
         int max = services.Limits.MaxConnections;
         Bound lowest = new(GatewayLimits.MaxConnectionsKey, max, max);
-        if (files?.Invoke() is { } withFiles && withFiles < lowest.Max) lowest = new("ulimit -n", withFiles, openFiles);
+        if (files?.Invoke() is { } maxByFiles && maxByFiles < lowest.Max) lowest = new("ulimit -n", maxByFiles, openFiles);
         if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = new("max.connections", Settings.Max, Settings.Max);
         if (open <= lowest.Max)
         {
-            if (_isFull) Volatile.Write(ref _isFull, false);
+            if (_hasWarnedFull) Volatile.Write(ref _hasWarnedFull, false);
             return false;
         }
 
-        if (!Interlocked.Exchange(ref _isFull, true))
+        if (!Interlocked.Exchange(ref _hasWarnedFull, true))
             Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Max, lowest.Key, lowest.Limit);
         return true;
     }
 
-    private void Warn(ConnectionContext connection, int max)
+    private void WarnAboutAddress(ConnectionContext connection, int max)
     {
         lock (_lock)
         {

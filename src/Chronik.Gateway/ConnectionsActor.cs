@@ -26,8 +26,10 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        double shortest = Math.Min(_services.Limits.MaxIdle.TotalSeconds, _services.Limits.RequestMemoryPatience.TotalSeconds);
-        Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, TimeSpan.FromSeconds(Math.Min(LongestSweepSeconds, shortest / 2)));
+        double timeout = Math.Min(_services.Limits.MaxIdle.TotalSeconds, _services.Limits.RequestMemoryPatience.TotalSeconds);
+
+        // Checks at least twice within the shorter of the two timeouts.
+        Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, TimeSpan.FromSeconds(Math.Min(LongestSweepSeconds, timeout / 2)));
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
@@ -56,12 +58,14 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     private void CloseIdleAndSlow()
     {
         GatewayLimits limits = _services.Limits;
-        bool isShort = _services.RequestMemory.IsShort;
-        _services.AnswerMemory.Sweep();
+        bool isMemoryShort = _services.RequestMemory.IsShort;
+        _services.AnswerMemory.Sweep(); // If memory for answers is short, closes the connections that have held it too long.
         foreach (KafkaConnection open in _open.Values)
         {
             if (open.Idle > limits.MaxIdle) open.CloseIdle();
-            if (!isShort || open.Arriving <= limits.RequestMemoryPatience) continue;
+
+            // Arriving is how long the current request has been coming in while it holds memory.
+            if (!isMemoryShort || open.Arriving <= limits.RequestMemoryPatience) continue;
             Log.TooSlow(
                 _services.Log, open.Remote, limits.RequestMemoryPatience, GatewayLimits.MaxRequestMemoryKey, _services.RequestMemory.Limit);
             open.Abort("the request arrived too slowly while memory was short");

@@ -9,7 +9,8 @@ namespace Chronik.Gateway.Access;
 /// Thread-safe.
 /// </summary>
 /// <remarks>
-/// Clients repeat what fails, so the same refusal is logged once a minute. They also choose the names, so there is a limit for all of them.
+/// Clients repeat what fails, so the same refusal is logged once a minute. Clients can also invent any number of resource
+/// names, so the number of refusals that are logged in a minute is limited too.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AuditLog(ILogger log, TimeProvider time)
@@ -24,8 +25,8 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<(string Principal, string Host, AclOperation, AclResourceType, string Name)> _refused = [];
-    private long _since = time.GetTimestamp();
+    private readonly HashSet<(string Principal, string Host, AclOperation, AclResourceType, string Name)> _loggedRefusals = [];
+    private long _intervalStart = time.GetTimestamp();
     private long _omitted; // How many refusals were not logged because there were too many.
 
     /// <summary>The reason is an <see cref="AclDecision"/> or a text. It becomes a text only if the refusal is logged.</summary>
@@ -37,22 +38,22 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         string shown = Sanitize(name, NameMax);
         lock (_lock)
         {
-            if (time.GetElapsedTime(_since) >= Interval)
+            if (time.GetElapsedTime(_intervalStart) >= Interval)
             {
                 if (_omitted > 0) LogLeft(log, _omitted);
-                _refused.Clear();
+                _loggedRefusals.Clear();
                 _omitted = 0;
-                _since = time.GetTimestamp();
+                _intervalStart = time.GetTimestamp();
             }
 
-            if (_refused.Contains((principal, client.Host, operation, type, shown))) return;
-            if (_refused.Count == RefusalsMax)
+            if (_loggedRefusals.Contains((principal, client.Host, operation, type, shown))) return;
+            if (_loggedRefusals.Count == RefusalsMax)
             {
                 _omitted++;
                 return;
             }
 
-            _refused.Add((principal, client.Host, operation, type, shown));
+            _loggedRefusals.Add((principal, client.Host, operation, type, shown));
         }
 
         string outcome = isOnlyLogged ? "would be refused" : "refused";
@@ -65,7 +66,7 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     internal void Changed(Client client, string change) =>
         LogChanged(log, Sanitize(client.Principal.Text, NameMax), client.Host, Sanitize(change, ChangeMax));
 
-    /// <summary>Without control characters and in bounds, a name cannot spoil the log.</summary>
+    /// <summary>Shortens a client's text and replaces its control characters, so that it cannot spoil the log.</summary>
     private static string Sanitize(string text, int max)
     {
         string start = text.Length > max ? text[..max] + "…" : text;

@@ -36,14 +36,14 @@ internal static class ConfigAccess
         if (string.IsNullOrEmpty(target)) return null;
         if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
 
-        bool copiesRecords = resource.Type == AclResourceType.Group && CopiesAfter(access.Metadata, change);
+        bool copiesRecords = resource.Type == AclResourceType.Group && CopiesRecordsAfter(access.Metadata, change);
         if (!copiesRecords || access.Allows(AclOperation.Read, resource)) return null;
         return new ItemResult(resource.Error, $"this also needs Read on the group, because of {DeadLetterConfigs.Copies}");
     }
 
     private static TopicImage? TopicOf(MetadataImage image, AclResource topic) => image.Topics.GetValueOrDefault(topic.Name);
 
-    private static bool CopiesAfter(MetadataImage image, ConfigReplacement change)
+    private static bool CopiesRecordsAfter(MetadataImage image, ConfigReplacement change)
     {
         string? value = image.ConfigsOf(change.Resource).GetValueOrDefault(DeadLetterConfigs.Copies);
         foreach ((string key, string? wanted) in change.Configs)

@@ -21,7 +21,8 @@ internal sealed class CreationAccess(AccessControl control, MetadataImage image,
         TargetNames targetNames = new(image.Security.Acls, Allows);
         if (targetNames.Refusal(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
 
-        // The controller must not get the topic even if it exists here: it may be deleted there by now.
+        // If the topic exists, this node reports that itself. Leaving it to the controller is unsafe: the topic may be deleted there by
+        // now, and the controller would then create it.
         return image.Topics.ContainsKey(topic.Name)
             ? new(KafkaError.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.")
             : new(KafkaError.TopicAuthorizationFailed, reason);

@@ -3,7 +3,11 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Access;
 
-/// <summary>Adds the <see cref="LetterAuthor"/> to each change of a group's dead letters. A client cannot set or remove it.</summary>
+/// <summary>Signs each change of a group's dead letter configs: adds a config that names the client as their author.</summary>
+/// <remarks>
+/// A dead letter includes the original record only while its <see cref="LetterAuthor"/> may read that record. So a client cannot set or
+/// remove the author itself. A client that no ACL can limit is not recorded.
+/// </remarks>
 internal sealed class LetterSigning(AccessControl control, MetadataImage image, Client client)
 {
     public ConfigAlteration Sign(ConfigAlteration alteration)
@@ -38,7 +42,8 @@ internal sealed class LetterSigning(AccessControl control, MetadataImage image, 
     {
         if (image.Level < DeadLetterConfigs.AuthorKey.Since || !control.Limits(client)) return null;
 
-        // If one config is removed, no records are copied. An author would then only keep a group without configs listed.
+        // Records are copied only if both configs are set, so no author is needed once either is removed. A leftover author would make the
+        // group appear in the list of groups that have configs.
         bool removesConfig = values.Any(string.IsNullOrEmpty);
         return removesConfig ? null : LetterAuthor.Of(client);
     }

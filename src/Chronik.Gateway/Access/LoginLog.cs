@@ -7,7 +7,7 @@ namespace Chronik.Gateway.Access;
 
 /// <summary>Says who logged in and who could not, and why. Never passwords or tokens. Thread-safe.</summary>
 /// <remarks>
-/// Clients reconnect many times a second after a failure, so the same line is logged once a minute. They also choose the names in it, so
+/// Clients reconnect many times a second after a failure, so the same line is logged once a minute. Clients also choose their names, so
 /// failures from one address that differ only in names and numbers are the same line.
 /// </remarks>
 internal sealed partial class LoginLog(ILogger log, TimeProvider time)
@@ -30,7 +30,10 @@ internal sealed partial class LoginLog(ILogger log, TimeProvider time)
         if (!IsRepeated((client.Host, NameOrNumber().Replace(reason, "")))) LogFailed(log, client.Host, reason);
     }
 
-    /// <summary>A name may contain quotes itself. The digits of SCRAM-SHA-256 tell mechanisms apart.</summary>
+    /// <summary>
+    /// Matches from the first quote to the last, because a name may contain quotes itself. Matches a number only after a space, so that
+    /// SCRAM-SHA-256 and SCRAM-SHA-512 stay different.
+    /// </summary>
     [GeneratedRegex(@"'.*'|(?<= )-?[0-9]+")]
     private static partial Regex NameOrNumber();
 

@@ -12,7 +12,7 @@ namespace Chronik.Gateway.Access;
 internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataImage metadata, Client client, short version)
     where TResponse : class, IResponseMessage
 {
-    private List<Action<TResponse>>? _changes;
+    private List<Action<TResponse>>? _answerChanges;
     private List<object>? _denied;
 
     public short Version => version;
@@ -28,13 +28,13 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     /// <summary>The error that refuses the whole request.</summary>
     public KafkaError Refusal { get; private set; }
 
-    /// <summary>The answer to a request that is refused in a form of its own.</summary>
+    /// <summary>The complete answer to a refused request, if the handler has built one instead of naming an error.</summary>
     public TResponse? Answer { get; private set; }
 
-    /// <summary>True when the client may do nothing of what the request asks for.</summary>
+    /// <summary>True if filtering has removed all items of the request.</summary>
     public bool IsEmpty { get; private set; }
 
-    /// <summary>Every client may make this request.</summary>
+    /// <summary>Declares that the request needs no permission.</summary>
     public void None() => IsDecided = true;
 
     /// <summary>Refuses the whole request unless the client has a permission.</summary>
@@ -60,7 +60,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
         Answer = answer;
     }
 
-    /// <summary>Whether the client has a permission.</summary>
+    /// <summary>Whether the client has a permission. Asking also sets <see cref="IsDecided"/>.</summary>
     /// <param name="operation">What it does.</param>
     /// <param name="resource">With what.</param>
     /// <param name="isAudited">False when a refusal only leads to another check, or to a shorter answer.</param>
@@ -128,18 +128,18 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     /// <summary>Whether an item was marked.</summary>
     public bool IsDenied(object item) => _denied is not null && _denied.Exists(denied => ReferenceEquals(denied, item));
 
-    /// <summary>Changes the answer before the client gets it.</summary>
+    /// <summary>Registers a change that <see cref="Complete"/> applies to the answer before the client gets it.</summary>
     public void Change(Action<TResponse> change)
     {
         IsDecided = true;
-        (_changes ??= []).Add(change);
+        (_answerChanges ??= []).Add(change);
     }
 
-    /// <summary>Carries the changes out, once.</summary>
+    /// <summary>Applies the registered changes to the answer, once.</summary>
     public void Complete(TResponse answer)
     {
-        List<Action<TResponse>> changes = _changes ?? [];
-        _changes = null;
+        List<Action<TResponse>> changes = _answerChanges ?? [];
+        _answerChanges = null;
         foreach (Action<TResponse> change in changes) change(answer);
     }
 

@@ -18,6 +18,7 @@ public sealed class GatewayMetrics : IDisposable
     /// <summary>The most clients with series of their own, for each quota. Clients choose their client ids.</summary>
     private const int ClientsMax = 100;
 
+    /// <summary>The order matters: the first two are byte rates, and the last is a percentage of a processor's time.</summary>
     private static readonly (string Key, string Type)[] MeasuredQuotas =
     [
         (QuotaKeys.ProducerByteRate, "Produce"), (QuotaKeys.ConsumerByteRate, "Fetch"), (QuotaKeys.RequestPercentage, "Request"),
@@ -51,6 +52,8 @@ public sealed class GatewayMetrics : IDisposable
             _meter, "chronik.gateway.errors", "{error}",
             "Client errors by reason: handler (a request failed), closed (the broker closed a connection), framing (not Kafka's protocol), "
             + "connections (above the connection limit).", "reason");
+
+        // Of creates a series, so that it is reported as 0 before its first event. The loops below do the same.
         foreach (string reason in (string[])["handler", "closed", "framing", "connections"]) _errors.Of(reason);
         _throttled = new CounterFamily(
             _meter, "chronik.gateway.throttled", "{pause}",
@@ -156,19 +159,20 @@ public sealed class GatewayMetrics : IDisposable
     /// <summary>Counts partitions by error code; one atomic add each.</summary>
     private sealed class PartitionResults(ApiKey api)
     {
-        private const int Lowest = (int)KafkaError.UnknownServerError;
+        private const int LowestErrorCode = (int)KafkaError.UnknownServerError;
 
-        private readonly long[] _counts = new long[256];
+        private readonly long[] _counts = new long[256]; // By error code, shifted so that the lowest code, -1, has index 0.
 
-        public long Errors => _counts.Sum() - Volatile.Read(ref _counts[(int)KafkaError.None - Lowest]);
+        public long Errors => _counts.Sum() - Volatile.Read(ref _counts[(int)KafkaError.None - LowestErrorCode]);
 
-        public void Add(short error) => Interlocked.Increment(ref _counts[Math.Clamp(error - Lowest, 0, _counts.Length - 1)]);
+        public void Add(short error) =>
+            Interlocked.Increment(ref _counts[Math.Clamp(error - LowestErrorCode, 0, _counts.Length - 1)]);
 
         public IEnumerable<Measurement<long>> Measure()
         {
             for (int i = 0; i < _counts.Length; i++)
             {
-                KafkaError error = (KafkaError)(i + Lowest);
+                KafkaError error = (KafkaError)(i + LowestErrorCode);
                 long count = Volatile.Read(ref _counts[i]);
                 if (count > 0 || error == KafkaError.None)
                     yield return new Measurement<long>(count, new("api", api.ToString()), new("error", error.ToString()));

@@ -32,7 +32,7 @@ internal sealed record FatalAnswer(KafkaError Error, string RequestSummary)
         or KafkaError.StreamsInvalidTopology or KafkaError.StreamsInvalidTopologyEpoch or KafkaError.StreamsTopologyFenced
         or KafkaError.InvalidRequest or KafkaError.UnsupportedVersion or KafkaError.UnknownServerError;
 
-    /// <summary>Null unless the answer is fatal; then nothing is allocated. Not for Produce.</summary>
+    /// <summary>Returns null, without allocating, if the answer is not fatal. Does not examine answers to Produce.</summary>
     public static FatalAnswer? Of(IRequestMessage request, IResponseMessage response)
     {
         KafkaError error = ErrorOf(request.ApiKey, response);
@@ -56,7 +56,7 @@ internal sealed record FatalAnswer(KafkaError Error, string RequestSummary)
         _ => (short)KafkaError.None,
     });
 
-    /// <summary>Later versions are for brokers, which pass the error on in the answer to Produce.</summary>
+    /// <summary>Examines only versions up to 3. Later ones are for brokers, which pass the error on in their answer to Produce.</summary>
     private static short FatalCodeOf(AddPartitionsToTxnResponse response)
     {
         foreach (AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult topic in response.ResultsByTopicV3AndBelow)

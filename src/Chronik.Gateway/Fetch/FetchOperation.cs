@@ -17,7 +17,10 @@ internal readonly record struct FetchScope(List<FetchItem> Items, FetchSession? 
 /// One fetch, from its start to its answer. Reads the available records. If the client wants more, waits for a partition's high watermark,
 /// the confirmation of a follower read, or the timeout, and reads again.
 /// </summary>
-/// <remarks>Runs on its connection's thread. Only <see cref="Wake"/> is called on others, and just posts a message.</remarks>
+/// <remarks>
+/// A follower read is confirmed when the leader has said how far the follower may be read (ReadIndex). A fetch runs on its connection's
+/// thread. Only <see cref="Wake"/> is called on other threads, and just posts a message.
+/// </remarks>
 internal sealed class FetchOperation(
     GatewayServices services, FetchRequest body, Request request, FetchScope scope, RequestAccess<FetchResponse>? access)
     : IFetchWaiter, IConnectionWork, IDisposable, IDeadLetterSuppression
@@ -78,7 +81,7 @@ internal sealed class FetchOperation(
         Reader.ReadAll(_results);
         if (Reader.IsForwarding)
         {
-            // The link wakes this fetch when the leader has answered or was lost.
+            // Some partitions were forwarded to their leaders. This fetch is woken when a leader has answered or was lost.
             foreach (FetchResult result in _results) result.Data.Records?.Dispose();
             return false;
         }
@@ -90,16 +93,18 @@ internal sealed class FetchOperation(
             return false;
         }
 
-        // If this fetch has waited for the full time, the next one must not: the partition may have no leader.
+        // The connection's next fetch waits longer for the partitions that this one leaves unconfirmed. But if this fetch has already
+        // waited for the full time, the next one must not: such a partition may have no leader.
         bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
         request.Connection.LeftUnconfirmed = hasWaitedFully ? null : Reader.Unconfirmed;
         End();
-        request.Complete(request.Connection.Quota.MaySend(request, Reader.Bytes) ? Respond() : RespondWithPause());
+        request.Complete(request.Connection.Quota.MaySend(request, Reader.Bytes) ? Respond() : RespondThrottled());
         return true;
     }
 
-    // Clients ignore a new session in an answer without partitions, so it is closed. They open another one after their pause.
-    private FetchResponse RespondWithPause()
+    // An answer without partitions, for a client above its quota. Clients ignore a new session in such an answer, so that session is
+    // closed. They open another one after their pause.
+    private FetchResponse RespondThrottled()
     {
         foreach (FetchResult result in _results) result.Data.Records?.Dispose();
         FetchSession? session = scope.Session;
@@ -118,11 +123,14 @@ internal sealed class FetchOperation(
         TimeSpan wait = isEnough ? TimeSpan.Zero : requested;
         if (Reader.HasOtherLeader && wait > followerMax) wait = followerMax;
         if (Reader.Unconfirmed is null) return wait;
-        TimeSpan grace = services.Limits.FollowerFetchGrace;
+
+        // The wait for a confirmation is short, unless there is nothing else to send, or a partition is starving: the previous fetch has
+        // left it unconfirmed too.
+        TimeSpan confirmationWait = services.Limits.FollowerFetchGrace;
         bool isStarving = request.Connection.LeftUnconfirmed is { } left && Reader.Unconfirmed.Overlaps(left);
         bool hasNothingToSend = !Reader.MustAnswer && Reader.Bytes == 0;
-        if (isStarving || hasNothingToSend || grace > followerMax) grace = followerMax;
-        return grace > wait ? grace : wait;
+        if (isStarving || hasNothingToSend || confirmationWait > followerMax) confirmationWait = followerMax;
+        return confirmationWait > wait ? confirmationWait : wait;
     }
 
     // Wakes this fetch when a partition has more than was just read; at once if it has more already.
@@ -174,7 +182,7 @@ internal sealed class FetchOperation(
             lock (session.Gate)
             {
                 foreach (FetchResult result in _results)
-                    if (HasChanged(result) || !scope.IsIncremental) Add(response, result);
+                    if (UpdateSession(result) || !scope.IsIncremental) Add(response, result);
             }
         }
 
@@ -182,8 +190,9 @@ internal sealed class FetchOperation(
         return response;
     }
 
-    // In a session, partitions without changes are left out of the response.
-    private bool HasChanged(FetchResult result)
+    // Stores the partition's offsets in the session, and returns whether the client has anything new to learn about it. A partition with
+    // records moves to the end of the session's order, so that the next fetch serves the others first.
+    private bool UpdateSession(FetchResult result)
     {
         if (result.IsPending) return false;
         FetchItem item = result.Item;

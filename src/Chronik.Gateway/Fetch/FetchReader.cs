@@ -14,11 +14,15 @@ using Chronik.Storage;
 namespace Chronik.Gateway.Fetch;
 
 /// <summary>Reads the partitions of a fetch: from local leaders or followers, from other nodes, or from the object store.</summary>
+/// <remarks>
+/// <c>ReadAll</c> runs again each time that a waiting fetch wakes, and leaves its findings in this class's properties. A view is the state
+/// of a partition at one moment. A confirmation is the outcome of a ReadIndex request, which a follower needs before a safe read.
+/// </remarks>
 internal sealed class FetchReader(FetchOperation operation)
 {
     private const short FirstVersionWithRacks = 11; // Older consumers cannot be sent to a follower.
     private const short FirstVersionPastEmptyBatches = 12; // kafkajs and kafka-go use older ones.
-    private const short JournalVersion = 13;
+    private const short JournalVersion = 13; // This and the next are the versions of Fetch that Chronik.Journal uses.
     private const short OldJournalVersion = 11;
 
     private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
@@ -28,7 +32,7 @@ internal sealed class FetchReader(FetchOperation operation)
     /// <summary>Bytes of records that were found.</summary>
     public int Bytes { get; private set; }
 
-    /// <summary>True if the client may not advance past an empty batch.</summary>
+    /// <summary>True if the client might be unable to advance past an empty batch.</summary>
     public bool IsOlderClient => Request.Version < FirstVersionPastEmptyBatches;
 
     /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
@@ -126,10 +130,10 @@ internal sealed class FetchReader(FetchOperation operation)
         {
             HasOtherLeader = true;
             if (Services.Settings.FollowerReads == FollowerReadPolicy.Safe && isConfirmed != true)
-                return AwaitConfirmation(index, item, data, partition, isConfirmed);
+                return RequestConfirmation(index, item, data, partition, isConfirmed);
         }
 
-        Describe(item, view, data);
+        SetOffsets(item, view, data);
         bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
         bool diverges = canCompareEpochs && Diverges(item, view, data, out error);
         if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
@@ -143,19 +147,20 @@ internal sealed class FetchReader(FetchOperation operation)
         };
     }
 
-    // Chronik.Journal must see the real high watermark: it learns that from a read by key, and fetches until it has reached it.
-    // It fetches indexed topics without a session, in one of two versions.
+    // The client Chronik.Journal must see the real high watermark: it learns that offset from a read by key, and fetches until it is there.
+    // Its fetches are recognised by a topic with a key index, by their version, and by the lack of a session.
     private bool MayBeJournal(PartitionView view) =>
         view.Keys is not null && Request.Version is JournalVersion or OldJournalVersion && Body.SessionEpoch < 0;
 
-    // A hidden jump is a range of offsets without records, from the end that consumers see to the high watermark.
-    // For a consumer inside a hidden jump, the partition ends at its position. Clients report the end only if the two are equal.
-    private void Describe(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
+    // After a recovery, a log can end with a jump: offsets without records, from ShownEnd to the high watermark. A consumer before the jump
+    // is told that the partition ends at ShownEnd. A consumer inside the jump is told that it ends at the consumer's own offset, because
+    // clients report the end only if those two offsets are equal.
+    private void SetOffsets(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
         bool showsJump = MayBeJournal(view) || !Services.Node.Metadata.HidesJumps();
-        long reached = showsJump ? long.MaxValue : item.Offset.Value;
-        data.HighWatermark = Math.Clamp(reached, view.ShownEnd().Value, view.HighWatermark.Value);
-        data.LastStableOffset = Math.Clamp(reached, view.ShownStableEnd().Value, view.LastStableOffset.Value);
+        long consumerOffset = showsJump ? long.MaxValue : item.Offset.Value; // MaxValue is clamped to the real ends.
+        data.HighWatermark = Math.Clamp(consumerOffset, view.ShownEnd().Value, view.HighWatermark.Value);
+        data.LastStableOffset = Math.Clamp(consumerOffset, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;
     }
 
@@ -191,20 +196,21 @@ internal sealed class FetchReader(FetchOperation operation)
             FileRecords? records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst);
             while (records is null)
             {
-                // Only the object store has records before the local log. If it has none at this offset, it names the next one to try.
+                // Only the object store has records before the local log. Remote.Read puts them into data when they have arrived.
+                // It returns an offset only if the read must continue there.
                 if (from >= view.Log.LogStartOffset) return;
                 if (Remote.Read(index, from, limit, partition, room, data) is not { } next) return;
                 from = next;
                 records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst);
             }
 
-            if (Body.IsolationLevel == FetchOperation.ReadCommitted && IsOutdated(view))
+            if (Body.IsolationLevel == FetchOperation.ReadCommitted && MayHaveLostMarkers(view))
             {
                 PartitionView newer = partition.View;
                 if (!ReferenceEquals(newer.Transactions, view.Transactions))
                 {
                     records.Dispose();
-                    Describe(Items[index], newer, data);
+                    SetOffsets(Items[index], newer, data);
                     ReadRecords(index, from, partition, newer, data);
                     return;
                 }
@@ -223,7 +229,7 @@ internal sealed class FetchReader(FetchOperation operation)
 
     // Compaction may have removed markers since the view was made. A reader that is told of an aborted transaction without a marker would
     // also skip later records of its producer.
-    private static bool IsOutdated(PartitionView view) =>
+    private static bool MayHaveLostMarkers(PartitionView view) =>
         view.Transactions.Aborted is [var first, ..] && first.LastOffset < view.Log.Cleaning.TombstonesTo;
 
     // The aborted transactions must come from the same view as the batches. The next fetch reports those after these batches.
@@ -236,12 +242,13 @@ internal sealed class FetchReader(FetchOperation operation)
             data.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.FirstOffset.Value });
     }
 
-    // Null when no confirmation was requested for this replica.
+    // Null if no confirmation was requested for this replica, or if it is not answered yet. False if it was refused.
     private bool? IsConfirmed(int index, Partition partition) =>
         _confirmations?[index] is { } confirmation && ReferenceEquals(confirmation.Partition, partition) ? confirmation.IsCurrent : null;
 
-    // Without a confirmation in time, the partition returns no records: the local high watermark may be outdated.
-    private FetchResult AwaitConfirmation(
+    // A result without records, because the local high watermark may be outdated. Requests the confirmation, once. If it was refused, the
+    // fetch stops waiting.
+    private FetchResult RequestConfirmation(
         int index, FetchItem item, FetchResponse.PartitionData data, Partition partition, bool? isConfirmed)
     {
         if (isConfirmed is null)
@@ -290,11 +297,12 @@ internal sealed class FetchReader(FetchOperation operation)
         NodeId replica, FetchItem item, FetchResponse.PartitionData data, Partition partition, PartitionView view)
     {
         MustAnswer = true;
-        Describe(item, view, data);
+        SetOffsets(item, view, data);
         data.PreferredReadReplica = replica.Value;
         return new FetchResult(item, data, partition, view.HighWatermark);
     }
 
+    // Answers a partition with an error. But if the error is only that another node leads, first tries to forward the read to that node.
     private FetchResult Refuse(int index, FetchItem item, FetchResponse.PartitionData data, KafkaError error)
     {
         PartitionLocation? location = PartitionLookup.HintsAtLeader(error) ? Locate(item.Key) : null;
@@ -314,7 +322,7 @@ internal sealed class FetchReader(FetchOperation operation)
 
     private sealed class Confirmation(FetchOperation operation, Partition partition) : IReadSink
     {
-        private const int Open = 0;
+        private const int Unanswered = 0;
         private const int Granted = 1;
         private const int Refused = 2;
 
@@ -327,7 +335,7 @@ internal sealed class FetchReader(FetchOperation operation)
 
         public void Confirmed(bool isCurrent)
         {
-            Interlocked.CompareExchange(ref _state, isCurrent ? Granted : Refused, Open);
+            Interlocked.CompareExchange(ref _state, isCurrent ? Granted : Refused, Unanswered);
             operation.Wake();
         }
     }

@@ -10,8 +10,9 @@ namespace Chronik.Gateway.Fetch;
 
 /// <summary>Forwards a fetch to the leaders of its partitions, once.</summary>
 /// <remarks>
-/// When one leader has all partitions, it waits as long as the client allows. Otherwise each leader answers at once, so that none delays
-/// the others. Only the client's next fetch sees records that arrive there later.
+/// Each time that the fetch reads its partitions, it calls <c>Begin</c>, then <c>Read</c> for each partition that another node must serve,
+/// then <c>Send</c>. When one leader has all partitions, that leader may wait for records. Otherwise each leader answers at once, so that
+/// none delays the others. Records that reach a leader after its answer are left for the client's next fetch.
 /// </remarks>
 internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operation)
 {
@@ -20,7 +21,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     private readonly bool _forwards = operation.Services.Settings.Forward && !Forwarder.IsForwarded(operation.Request.ClientId);
     private Dictionary<NodeId, List<int>>? _toForward; // Indexes in Items, by leader, for the current read.
     private LeaderResult?[]? _results; // By index in Items.
-    private int _answered;
+    private int _answeredPartitions;
 
     /// <summary>Partitions without an answer.</summary>
     public int Pending { get; private set; }
@@ -37,11 +38,14 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     public void Begin()
     {
         Pending = 0;
-        _answered = 0;
+        _answeredPartitions = 0;
         CountResultMemory();
     }
 
-    // Null when no other leader can be asked, or when that leader was lost.
+    /// <summary>
+    /// Returns the leader's answer for a partition, and adds it to the reader's totals. Until that answer arrives, returns a pending
+    /// result; the first call queues the partition for <c>Send</c>. Null if no other leader can be asked, or if that leader was lost.
+    /// </summary>
     public FetchResult? Read(int index, FetchItem item, FetchResponse.PartitionData data, NodeId leader)
     {
         if (!_forwards || !leader.IsSome || leader == Services.Node.Id) return null;
@@ -61,7 +65,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
 
         if (result.Data is not { } answered) return null;
         if (answered.ErrorCode != 0 || answered.PreferredReadReplica >= 0 || answered.DivergingEpoch.Epoch >= 0) reader.MustAnswer = true;
-        _answered++;
+        _answeredPartitions++;
         reader.HasOtherLeader = true;
         if (answered.Records is { } records) reader.TryCount(records);
         return new FetchResult(item, answered, null, KafkaOffset.Unknown) { Diverges = answered.DivergingEpoch.Epoch >= 0 };
@@ -70,7 +74,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     /// <summary>Sends requests to the leaders that were not asked yet.</summary>
     public void Send()
     {
-        if (_answered == Items.Count) reader.MustAnswer = true; // All leaders have answered, so waiting brings no more.
+        if (_answeredPartitions == Items.Count) reader.MustAnswer = true; // All leaders have answered, so waiting brings no more.
         if (_toForward is not { } byLeader) return;
         _toForward = null;
         _results ??= new LeaderResult?[Items.Count];

@@ -13,17 +13,18 @@ namespace Chronik.Gateway.Fetch;
 /// unavailable, the client gets an answer at its own timeout, and asks again.
 /// </summary>
 /// <remarks>
-/// While the memory for such records is full, a partition waits for a later fetch. But a fetch that gets none of them forces the read
-/// of one partition, so that every client makes progress.
+/// A part is the piece of a stored object that one read loads into memory. While the memory for parts is full, reads are refused, and their
+/// partitions wait for a later fetch. But a fetch that gets no remote records at all forces one read, which may evict other parts, so that
+/// every client makes progress.
 /// </remarks>
 internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
 {
-    private Reading?[]? _readings; // By index in Items.
+    private PartRead?[]? _readings; // By index in Items.
     private RefusedRead? _firstRefused;
     private bool _hasRecords;
-    private Reading? _forcedReading;
+    private PartRead? _forcedReading;
 
-    /// <summary>Adds the records that have arrived from the store.</summary>
+    /// <summary>Starts to read the part with an offset. If the part has arrived, puts its records into <c>data</c>.</summary>
     /// <param name="index">The index in Items.</param>
     /// <param name="from">An offset that is no longer in this replica's log.</param>
     /// <param name="room">Bytes that the response can still take.</param>
@@ -37,8 +38,8 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
             return null;
         }
 
-        _readings ??= new Reading?[operation.Items.Count];
-        if (_readings[index] is { } later && later.Offset > from) return later.Offset; // This fetch has skipped the parts before it.
+        _readings ??= new PartRead?[operation.Items.Count];
+        if (_readings[index] is { } later && later.Offset > from) return later.Offset; // This fetch has already skipped ahead.
         if (partition.View.Remote.FindFrom(from) is not { } range) return null; // This replica does not know the range yet.
         if (_readings[index] is not { } reading || reading.Offset != from)
         {
@@ -48,7 +49,7 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
                 return null;
             }
 
-            reading = new Reading(from, started);
+            reading = new PartRead(from, started);
             _readings[index] = reading;
             if (!started.IsCompleted) WakeAfter(started);
         }
@@ -60,6 +61,8 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         ReadOnlyMemory<byte> batches = content.Read(from, limit, room, atLeastOneBatch: reader.Bytes == 0, out KafkaOffset next);
         if (batches.IsEmpty) return null;
         store.ReadAhead(partition, range, next);
+
+        // Some older clients do not get past a lone empty batch, so skip it for them.
         if (batches.Length == EmptyBatch.Bytes && next < limit && reader.IsOlderClient)
         {
             if (_forcedReading == reading) _forcedReading = null; // The next part may have to be forced, too.
@@ -76,7 +79,7 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         if (!_hasRecords && _forcedReading is null && _firstRefused is var (index, partition, range, offset))
         {
             Task<RangeRead> started = operation.Services.Node.RemoteReader!.ReadPartAsync(partition, range, offset);
-            _readings![index] = new Reading(offset, started);
+            _readings![index] = new PartRead(offset, started);
             _forcedReading = _readings[index];
             WakeAfter(started);
         }
@@ -101,5 +104,5 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
     /// <summary>A read that did not start because the memory for remote records was full.</summary>
     private readonly record struct RefusedRead(int Index, Partition Partition, RemoteRange Range, KafkaOffset Offset);
 
-    private sealed record Reading(KafkaOffset Offset, Task<RangeRead> Read);
+    private sealed record PartRead(KafkaOffset Offset, Task<RangeRead> Read);
 }

@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Forwarding;
 
 /// <summary>
 /// A connection to another node's Kafka port, for one client connection. Requests arrive and are answered in the order in which they were
-/// sent. The first failure ends the link. Each call is answered exactly once, also then.
+/// sent. The first failure ends the link. Each call is answered exactly once, even after a failure.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -31,7 +31,7 @@ internal sealed class ForwardLink : IDisposable
     private readonly Channel<ForwardedCall> _calls = Channel.CreateUnbounded<ForwardedCall>(new() { SingleReader = true });
     private readonly Queue<ForwardedCall> _inFlight = new(); // Sent, or about to be. Guarded by its own lock.
     private readonly CancellationTokenSource _closing = new();
-    private ForwardedCall? _writing; // A request without an answer (acks=0) that is being sent.
+    private ForwardedCall? _writingWithoutAcks; // A request without an answer (acks=0) that is being sent.
     private Stream? _tls;
     private int _correlationId;
     private bool _hasSentWithoutAcks;
@@ -109,12 +109,12 @@ internal sealed class ForwardLink : IDisposable
         Stream stream = _tls ?? new NetworkStream(_socket);
         string clientId = Forwarder.ClientIdOf(_services.Node.Id);
         SaslLogin steps = new(login, clientId);
-        byte[] size = new byte[sizeof(int)];
+        byte[] lengthPrefix = new byte[sizeof(int)];
         while (steps.NextRequest() is { } request)
         {
             await stream.WriteAsync(request, cancellation).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(size, cancellation).ConfigureAwait(false);
-            byte[] answer = SaslLogin.BufferFor(size);
+            await stream.ReadExactlyAsync(lengthPrefix, cancellation).ConfigureAwait(false);
+            byte[] answer = SaslLogin.BufferFor(lengthPrefix);
             await stream.ReadExactlyAsync(answer, cancellation).ConfigureAwait(false);
             steps.Read(answer);
         }
@@ -127,7 +127,7 @@ internal sealed class ForwardLink : IDisposable
         await foreach (ForwardedCall call in _calls.Reader.ReadAllAsync(_closing.Token).ConfigureAwait(false))
         {
             call.SentAt = Stopwatch.GetTimestamp();
-            if (!call.ExpectsAnswer) _writing = call;
+            if (!call.ExpectsAnswer) _writingWithoutAcks = call;
             else lock (_inFlight) _inFlight.Enqueue(call);
             using KafkaWriter writer = new();
             RequestFrame.Write(writer, call.Message, call.Version, ++_correlationId, Forwarder.ClientIdOf(_services.Node.Id));
@@ -149,22 +149,22 @@ internal sealed class ForwardLink : IDisposable
 
             if (call.ExpectsAnswer) continue;
             _hasSentWithoutAcks = true;
-            _writing = null;
+            _writingWithoutAcks = null;
             call.Answered(ForwardedCall.NoAnswer);
         }
     }
 
     private async Task ReadAsync()
     {
-        byte[] size = new byte[sizeof(int)];
+        byte[] lengthPrefix = new byte[sizeof(int)];
         while (true)
         {
-            await FillAsync(size).ConfigureAwait(false);
-            int length = BinaryPrimitives.ReadInt32BigEndian(size);
+            await ReceiveExactlyAsync(lengthPrefix).ConfigureAwait(false);
+            int length = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
             if (length < sizeof(int) || length > _services.Limits.MaxRequestBytes)
                 throw new IOException($"a response cannot have {length} bytes");
             byte[] frame = new byte[length];
-            await FillAsync(frame).ConfigureAwait(false);
+            await ReceiveExactlyAsync(frame).ConfigureAwait(false);
             ForwardedCall call;
             lock (_inFlight) call = _inFlight.Dequeue();
             IResponseMessage? response = null;
@@ -179,7 +179,7 @@ internal sealed class ForwardLink : IDisposable
         }
     }
 
-    private async Task FillAsync(Memory<byte> bytes)
+    private async Task ReceiveExactlyAsync(Memory<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
@@ -217,7 +217,7 @@ internal sealed class ForwardLink : IDisposable
             _inFlight.Clear();
         }
 
-        if (_writing is not null) lost.Add(_writing);
+        if (_writingWithoutAcks is not null) lost.Add(_writingWithoutAcks);
         while (_calls.Reader.TryRead(out ForwardedCall? call)) lost.Add(call);
         foreach (ForwardedCall call in lost) call.Answered(null);
         if (_hasSentWithoutAcks) _lostWithoutAcks();

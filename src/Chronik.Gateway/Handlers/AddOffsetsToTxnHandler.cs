@@ -12,8 +12,8 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class AddOffsetsToTxnHandler(GatewayServices services)
     : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(services, ApiKey.AddOffsetsToTxn)
 {
-    private const short AddVersion = 4;
-    private const short FencedSince = 2;
+    private const short AddPartitionsVersion = 4;
+    private const short FirstVersionWithProducerFenced = 2;
 
     protected override void Authorize(AddOffsetsToTxnRequest body, RequestAccess<AddOffsetsToTxnResponse> access)
     {
@@ -25,7 +25,7 @@ internal sealed class AddOffsetsToTxnHandler(GatewayServices services)
     {
         if (body.GroupId.Length == 0) return Answer(KafkaError.InvalidGroupId);
         if (Services.Node.OffsetsPartitionOf(body.GroupId) is null)
-            await Services.Node.FindGroupCoordinatorAsync(body.GroupId).ConfigureAwait(false); // Creates the topic.
+            await Services.Node.FindGroupCoordinatorAsync(body.GroupId).ConfigureAwait(false); // Creates the offsets topic.
         if (Services.Node.OffsetsPartitionOf(body.GroupId) is not { } partition) return Answer(KafkaError.CoordinatorNotAvailable);
         AddPartitionsToTxnRequest add = new()
         {
@@ -41,10 +41,10 @@ internal sealed class AddOffsetsToTxnHandler(GatewayServices services)
             ],
         };
         IResponseMessage? answer =
-            await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, add, AddVersion).ConfigureAwait(false);
+            await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, add, AddPartitionsVersion).ConfigureAwait(false);
         if (answer is not AddPartitionsToTxnResponse added) return Answer(KafkaError.NotCoordinator);
         KafkaError error = (KafkaError)added.ResultsByTransaction[0].TopicResults[0].ResultsByPartition[0].PartitionErrorCode;
-        return Answer(TransactionResponses.ForClient(error, request.Version, FencedSince));
+        return Answer(TransactionResponses.ForClient(error, request.Version, FirstVersionWithProducerFenced));
     }
 
     protected override AddOffsetsToTxnResponse Failure(AddOffsetsToTxnRequest body, Request request, KafkaError error) => Answer(error);

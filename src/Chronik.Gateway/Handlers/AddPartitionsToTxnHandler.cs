@@ -16,7 +16,7 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
     : TransactionHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(services, ApiKey.AddPartitionsToTxn)
 {
     private const short FirstVersionWithBatches = 4;
-    private const short FencedSince = 2;
+    private const short FencedSince = 2; // The first version whose clients know the error PRODUCER_FENCED.
 
     protected override void Authorize(AddPartitionsToTxnRequest body, RequestAccess<AddPartitionsToTxnResponse> access)
     {

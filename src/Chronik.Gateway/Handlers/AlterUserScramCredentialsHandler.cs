@@ -15,7 +15,7 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(services, ApiKey.AlterUserScramCredentials)
 {
-    // Tools send the request to the controller, whichever broker they were given. So the text names this one.
+    // Tools send the request to the controller, whichever broker they were given. So the text says which broker has refused.
     private string UnencryptedMessage => "A password must not cross a network without encryption: connect to a listener with TLS, "
         + $"or from the machine of broker {Services.Node.Id}.";
 
@@ -94,8 +94,9 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     }
 
     /// <summary>
-    /// A request can change only one mechanism of a user, so a new password also deletes the <see cref="FirstPassword"/> of the other one,
-    /// unless that could lock the user out. Returns null, or why the deletion has failed.
+    /// Deletes the user's credential for the other SCRAM mechanism if it still holds the <see cref="FirstPassword"/>, with which the
+    /// cluster was created. A request can change only one mechanism of a user, so that password would otherwise stay valid. Keeps the
+    /// credential if deleting it could lock the user out. Returns null, or why the deletion has failed.
     /// </summary>
     private async Task<UserResult?> EndFirstPasswordAsync(ScramUser changed, KafkaConnection connection)
     {

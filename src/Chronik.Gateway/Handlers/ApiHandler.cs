@@ -13,7 +13,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>Serves one API of Kafka's protocol. One instance serves all connections.</summary>
 internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 {
-    /// <summary>In place of operations: the client did not ask for them.</summary>
+    /// <summary>Kafka's value for a response's authorized operations if the client did not ask for them.</summary>
     protected const int OperationsOmitted = int.MinValue;
 
     public ApiKey Key { get; } = key;
@@ -32,7 +32,9 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 
     public bool Serves(short version) => version >= MinVersion && version <= MaxVersion;
 
-    /// <summary>The text for an error in responses whose client shows nothing else; null when the client has one.</summary>
+    /// <summary>
+    /// An error message for the responses of which clients show only the message; null if they have their own text for the error.
+    /// </summary>
     protected static string? TextOf(KafkaError error) =>
         error == KafkaError.ClusterAuthorizationFailed ? "Cluster authorization failed." : null;
 
@@ -44,7 +46,7 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
     protected int ClusterOperationsOf(Request request) =>
         MayDescribe(request, AclResource.Cluster, isAudited: true) ? OperationsOf(request, AclResource.Cluster) : 0;
 
-    /// <summary>Whether a client may see a resource. Nothing tells the client that there are others.</summary>
+    /// <summary>Whether a client may see a resource. Lists leave out the other resources without an error.</summary>
     protected bool MayDescribe(Request request, in AclResource resource, bool isAudited = false) =>
         Services.Access.Allows(request.Connection.Client, AclOperation.Describe, resource.Type, resource.Name, isAudited);
 
@@ -114,7 +116,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
 
         if (!answer.IsCompletedSuccessfully)
         {
-            _ = AwaitAsync(answer, body, request, access);
+            _ = CompleteLaterAsync(answer, body, request, access);
             return;
         }
 
@@ -127,8 +129,8 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
     protected abstract ValueTask<TResponse> HandleAsync(TRequest body, Request request);
 
     /// <summary>
-    /// The response with an error for everything in the request; null when the API has no such response. Without an error it answers a
-    /// request of which nothing is left.
+    /// The response with an error for everything in the request; null when the API has no such response. Also called with
+    /// <c>KafkaError.None</c> if the ACLs have removed all items of the request: the refused items are then added to the empty response.
     /// </summary>
     protected abstract TResponse? Failure(TRequest body, Request request, KafkaError error);
 
@@ -144,7 +146,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         request.Complete(answer);
     }
 
-    private async Task AwaitAsync(ValueTask<TResponse> answer, TRequest body, Request request, RequestAccess<TResponse>? access)
+    private async Task CompleteLaterAsync(ValueTask<TResponse> answer, TRequest body, Request request, RequestAccess<TResponse>? access)
     {
         TResponse response;
         try

@@ -28,7 +28,9 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     public const string StreamsVersion = "streams.version";
 
     private const short OldestVersion = 0;
-    private const short FirstVersionWithZero = 4;
+    private const short FirstVersionWithZero = 4; // From this version on, a feature may have the minimum version 0.
+
+    // The values of the four features above.
     private const short NewestTransactions = 2;
     private const short NewestGroups = 1;
     private const short FirstShares = 1;
@@ -36,8 +38,8 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     private const short NewestStreams = 1;
 
     /// <summary>
-    /// The answer to a version, and the version that it has. An unknown version gets error 35 in version 0, with the versions of
-    /// ApiVersions, so that the client can ask again.
+    /// The response to a request, and the version in which to encode it. An unknown version gets UNSUPPORTED_VERSION in version 0,
+    /// with the supported versions of ApiVersions, so that the client can ask again.
     /// </summary>
     public (ApiVersionsResponse Response, short Version) Answer(short version) => Serves(version)
         ? (Describe(version), version)

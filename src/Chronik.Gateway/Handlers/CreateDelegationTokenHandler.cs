@@ -24,14 +24,15 @@ internal sealed class CreateDelegationTokenHandler(GatewayServices services)
         if (owner.Type != Principal.UserType) return Failure(KafkaError.InvalidPrincipalType);
         long now = NowMs;
 
-        // Only new tokens make the list longer, so this is the time to shorten it.
+        // Expired tokens are removed here, because only this request adds tokens to the metadata.
         long expiryMs = ClusterClock.ExpiryMsOf(Services.Time);
         if (Services.Node.Metadata.Security.Tokens.Values.Any(existing => existing.ExpiresMs < expiryMs))
             await SubmitAsync(new RemoveExpiredTokens(expiryMs)).ConfigureAwait(false);
-        long max = now + (body.MaxLifetimeMs > 0 ? Math.Min(body.MaxLifetimeMs, Settings.MaxLifetimeMs) : Settings.MaxLifetimeMs);
+        long lifetimeEndMs =
+            now + (body.MaxLifetimeMs > 0 ? Math.Min(body.MaxLifetimeMs, Settings.MaxLifetimeMs) : Settings.MaxLifetimeMs);
         DelegationToken token = new(
             owner.Text, client.Principal.Text, [.. body.Renewers.Select(renewer => $"{renewer.PrincipalType}:{renewer.PrincipalName}")],
-            now, max, Math.Min(max, now + Settings.ExpiryMs));
+            now, lifetimeEndMs, Math.Min(lifetimeEndMs, now + Settings.ExpiryMs));
         string id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         ItemResult result = await SubmitAsync(new CreateToken(id, token)).ConfigureAwait(false);
         if (result.Error != KafkaError.None) return Failure(result.Error);

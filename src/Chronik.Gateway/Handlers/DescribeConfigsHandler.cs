@@ -14,7 +14,8 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access)
     {
-        // Every client may use the schema registry.
+        // Chronik's tools ask for the addresses of the HTTP port and of the schema registry as if they were configs.
+        // Every client may ask for the registry's address.
         if (HttpPortRequest.Is(body, HttpPortRequest.RegistryKey))
         {
             access.None();
@@ -25,7 +26,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
         if (HttpPortRequest.Is(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
         access.Filter(
             body.Resources, AclOperation.DescribeConfigs, asked => AclResource.OfConfigs(asked.ResourceType, asked.ResourceName),
-            (answer, asked, error) => answer.Results.Add(Refused(asked, error, null)));
+            (answer, asked, error) => answer.Results.Add(EmptyResult(asked, error, null)));
     }
 
     protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest body, Request request)
@@ -33,7 +34,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
         DescribeConfigsResponse response = new();
         foreach (DescribeConfigsRequest.DescribeConfigsResource asked in body.Resources)
         {
-            DescribeConfigsResponse.DescribeConfigsResult result = Refused(asked, KafkaError.None, null);
+            DescribeConfigsResponse.DescribeConfigsResult result = EmptyResult(asked, KafkaError.None, null);
             (IReadOnlyList<ConfigDescription> configs, KafkaError error, string? message) = Find(asked);
             result.ErrorCode = (short)error;
             result.ErrorMessage = message;
@@ -54,7 +55,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
     }
 
     protected override DescribeConfigsResponse Failure(DescribeConfigsRequest body, Request request, KafkaError error) =>
-        new() { Results = [.. body.Resources.Select(asked => Refused(asked, error, null))] };
+        new() { Results = [.. body.Resources.Select(asked => EmptyResult(asked, error, null))] };
 
     private (IReadOnlyList<ConfigDescription> Configs, KafkaError Error, string? Message) Find(
         DescribeConfigsRequest.DescribeConfigsResource asked)
@@ -111,7 +112,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
     private static DescribeConfigsResponse.DescribeConfigsSynonym Describe(ConfigSynonym synonym) =>
         new() { Name = synonym.Name, Value = synonym.Value, Source = (sbyte)synonym.Source };
 
-    private static DescribeConfigsResponse.DescribeConfigsResult Refused(
+    private static DescribeConfigsResponse.DescribeConfigsResult EmptyResult(
         DescribeConfigsRequest.DescribeConfigsResource asked, KafkaError error, string? message) =>
         new() { ErrorCode = (short)error, ErrorMessage = message, ResourceType = asked.ResourceType, ResourceName = asked.ResourceName };
 }

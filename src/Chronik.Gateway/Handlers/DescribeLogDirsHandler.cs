@@ -14,7 +14,7 @@ internal sealed class DescribeLogDirsHandler(GatewayServices services)
 {
     protected override void Authorize(DescribeLogDirsRequest body, RequestAccess<DescribeLogDirsResponse> access)
     {
-        // Before version 3 there is no field for the error.
+        // A refusal must not name the folder, as Failure does. Versions before 3 have no field for the error, and get an empty answer.
         if (!access.Allows(AclOperation.Describe, AclResource.Cluster))
             access.Refuse(new DescribeLogDirsResponse { ErrorCode = (short)KafkaError.ClusterAuthorizationFailed });
     }

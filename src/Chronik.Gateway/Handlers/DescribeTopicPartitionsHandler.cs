@@ -28,7 +28,7 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
             ? image.Topics.Keys.Where(name => MayDescribe(request, AclResource.Topic(name)))
             : body.Topics.Select(topic => topic.Name).Distinct(StringComparer.Ordinal);
         string first = body.Cursor?.TopicName ?? "";
-        int room = Math.Clamp(body.ResponsePartitionLimit, 1, Services.Limits.DescribePartitions);
+        int partitionsLeft = Math.Clamp(body.ResponsePartitionLimit, 1, Services.Limits.DescribePartitions);
         DescribeTopicPartitionsResponse response = new();
         PartitionStates states = new(Services.Node, request.Connection.Brokers, knowsListenerNotFound: true);
         foreach (string name in asked.Where(name => string.CompareOrdinal(name, first) >= 0).Order(StringComparer.Ordinal))
@@ -41,12 +41,12 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
             }
 
             int from = body.Cursor is { } cursor && cursor.TopicName == name ? Math.Max(0, cursor.PartitionIndex) : 0;
-            int count = Math.Clamp(topic.Partitions.Length - from, 0, room);
+            int count = Math.Clamp(topic.Partitions.Length - from, 0, partitionsLeft);
             if (count > 0 || topic.Partitions.Length == 0)
                 response.Topics.Add(Describe(topic, from, count, states, OperationsOf(request, AclResource.Topic(name))));
-            room -= count;
-            if (from + count >= topic.Partitions.Length && room > 0) continue;
-            response.NextCursor = Next(topic, from + count, asked);
+            partitionsLeft -= count;
+            if (from + count >= topic.Partitions.Length && partitionsLeft > 0) continue;
+            response.NextCursor = NextPageCursor(topic, from + count, asked);
             if (response.NextCursor is not null) break;
         }
 
@@ -57,7 +57,7 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
         new() { Topics = [.. body.Topics.Select(topic => Refused(topic.Name, error))] };
 
     // The next page starts in this topic, or at the next name. Null after the last page.
-    private static DescribeTopicPartitionsResponse.PageCursor? Next(TopicImage topic, int partition, IEnumerable<string> asked)
+    private static DescribeTopicPartitionsResponse.PageCursor? NextPageCursor(TopicImage topic, int partition, IEnumerable<string> asked)
     {
         if (partition < topic.Partitions.Length) return new() { TopicName = topic.Name, PartitionIndex = partition };
         string? next = asked.Where(name => string.CompareOrdinal(name, topic.Name) > 0).Min(StringComparer.Ordinal);

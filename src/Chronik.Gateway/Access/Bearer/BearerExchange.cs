@@ -22,13 +22,14 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
 
     private static readonly JsonWebTokenHandler Handler = new();
 
-    /// <summary>No shared secrets: the keys are public.</summary>
+    /// <summary>Only asymmetric algorithms: the keys are public, so with HMAC anybody could sign a token.</summary>
     private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
 
     /// <inheritdoc/>
     public SaslStep Next(ReadOnlySpan<byte> token, Users users)
     {
-        // n,a=user,^Aauth=Bearer TOKEN^Akey=value^A^A
+        // The message is "n,a=USER,^Aauth=Bearer TOKEN^Akey=value^A^A", where ^A is the separator. In its header, "n" means no channel
+        // binding, and the optional "a=USER" is the authorization id.
         string[] parts = Encoding.UTF8.GetString(token).Split(Separator);
         string? auth = parts.FirstOrDefault(part => part.StartsWith(AuthKey, StringComparison.Ordinal))?[AuthKey.Length..];
         string[] header = parts[0].Split(',');
@@ -63,11 +64,12 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         TokenValidationResult result = Handler.ValidateTokenAsync(token, wanted).GetAwaiter().GetResult();
         if (!result.IsValid)
         {
+            // If the issuer's keys could not be loaded, a token with an unknown key may still be valid.
             bool lacksKey = !known.Keys.Any(key => key.KeyId == token.Kid);
             return lacksKey && known.Problem is { } problem ? SaslStep.Undecided(problem) : SaslStep.Fail(WhyInvalid(result.Exception));
         }
 
-        // As a text, a list or an object would give many users the same name.
+        // The claim must be a string. Converting a list or an object to text would give many users the same name.
         token.TryGetPayloadValue(rules.NameClaim, out object? claim);
         if (claim is not string user || user.Length == 0) return SaslStep.Fail($"the token has no subject ({rules.NameClaim})");
         if (token.IssuedAt == DateTime.MinValue) return SaslStep.Fail("the token has no time of issue (iat)");
@@ -77,7 +79,7 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         return SaslStep.Complete([], new SaslIdentity(Principal.OfUser(user), expires));
     }
 
-    /// <summary>The exceptions have parts of the token in their texts.</summary>
+    /// <summary>The reason for a refusal. The exception's own message is not used, because it contains parts of the token.</summary>
     private string WhyInvalid(Exception? failure) => failure switch
     {
         SecurityTokenExpiredException => "the token has expired",

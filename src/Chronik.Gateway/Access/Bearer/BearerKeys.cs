@@ -33,7 +33,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     private readonly Lock _lock = new();
     private volatile Loaded _loaded = new([], null);
     private Task _loading = Task.CompletedTask;
-    private long? _unknownKeyAt;
+    private long? _unknownKeyLoadAt;
 
     /// <summary>The time between two loads. A key that the issuer has withdrawn is accepted for so long.</summary>
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(5);
@@ -50,7 +50,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         TimeSpan? backoff = null;
         while (!stopping.IsCancellationRequested)
         {
-            await Load().ConfigureAwait(false);
+            await StartOrJoinLoad().ConfigureAwait(false);
             if (stopping.IsCancellationRequested) return;
             Loaded loaded = _loaded;
             if (loaded.Problem is null && backoff is not null) log(LogLevel.Information, $"the keys of {location} are loaded");
@@ -76,22 +76,25 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         Task loading;
         lock (_lock)
         {
-            bool mayAsk = _unknownKeyAt is not { } at || time.GetElapsedTime(at) > UnknownKeyInterval;
-            if (mayAsk) _unknownKeyAt = time.GetTimestamp();
-            loading = mayAsk ? Load() : _loading;
+            bool mayAsk = _unknownKeyLoadAt is not { } at || time.GetElapsedTime(at) > UnknownKeyInterval;
+            if (mayAsk) _unknownKeyLoadAt = time.GetTimestamp();
+            loading = mayAsk ? StartOrJoinLoad() : _loading;
         }
 
-        // Each waiting login holds a thread.
+        // Each waiting login blocks a thread, so logins do not wait if the last load has failed.
         bool isDone = loading.Wait(before.Problem is null ? RequestTimeout : TimeSpan.Zero);
         Loaded now = _loaded;
         return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
     }
 
-    /// <summary>Tells an empty key set, which withdraws all keys, from an error in JSON, which the library also reads as empty.</summary>
+    /// <summary>
+    /// True if the JSON has an array "keys". An empty array withdraws all keys. Other JSON, such as a server's error message, must not do
+    /// that, although the library reads it as an empty key set too.
+    /// </summary>
     private static bool ListsKeys(string text) =>
         JsonElement.Parse(text).TryGetProperty("keys", out JsonElement keys) && keys.ValueKind == JsonValueKind.Array;
 
-    private Task Load()
+    private Task StartOrJoinLoad()
     {
         lock (_lock)
         {
