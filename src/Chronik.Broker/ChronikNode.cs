@@ -166,7 +166,7 @@ public sealed class ChronikNode : IBrokerNode
 
     public StorageStatus Storage => _parts.Storage;
 
-    /// <summary>Says so while this node's disk is far slower than those of the other nodes; otherwise null.</summary>
+    /// <summary>A warning while this node's disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem => _parts.Node.Disks[Id]?.Problem;
 
     /// <summary>How far this machine's clock is ahead of the other nodes.</summary>
@@ -199,6 +199,7 @@ public sealed class ChronikNode : IBrokerNode
     public async Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
     {
         TimeSpan left = timeout;
+        // The copy may use half of the timeout, so that the command keeps at least the other half.
         if (command is DeleteTopics deletion) left -= await CopyLastRecordsAsync(deletion, timeout / 2).ConfigureAwait(false);
         try
         {
@@ -326,7 +327,7 @@ public sealed class ChronikNode : IBrokerNode
     public Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement question, TimeSpan timeout) =>
         _parts.Requests.AskAsync(node, question, timeout);
 
-    /// <summary>The first partitions in an order that this node leads.</summary>
+    /// <summary>Sorts the partitions that this node leads, and returns the first ones.</summary>
     /// <param name="most">How many at most.</param>
     /// <param name="order">The order.</param>
     /// <param name="filter">A part of the name (TOPIC-NUMBER); empty for all.</param>
@@ -340,7 +341,9 @@ public sealed class ChronikNode : IBrokerNode
     /// <summary>Null when this node does not lead the partition.</summary>
     public LedPartition? DescribeLed(PartitionId group) => new LedPartitions(_parts.Partitions).Describe(group);
 
-    /// <summary>Returns the time that it has taken, which is at most <paramref name="most"/>.</summary>
+    /// <summary>
+    /// Copies the topics' last records to the object store before the deletion. Returns the time taken, at most <paramref name="most"/>.
+    /// </summary>
     private async Task<TimeSpan> CopyLastRecordsAsync(DeleteTopics deletion, TimeSpan most)
     {
         if (_parts.Node.ObjectStore?.Options.FlushTimeout is not { } allowed) return TimeSpan.Zero;

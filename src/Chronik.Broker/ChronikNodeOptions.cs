@@ -54,8 +54,9 @@ public sealed record ChronikNodeOptions
     public Func<IReadOnlyList<ScramChanged>> FirstUsers { get; init; } = () => [];
 
     /// <summary>
-    /// A longer metadata log is restated, if most of it is outdated. A low value causes frequent writes. A high value slows down each
-    /// start, which reads about 1,000,000 records a second.
+    /// If the metadata log has more records than this, and most are outdated, the controller writes the current state anew so that the
+    /// older records can be deleted. A low value causes frequent writes. A high value slows down each start, which reads about 1,000,000
+    /// records a second.
     /// </summary>
     internal long MetadataLogRecords { get; init; } = 10_000;
 }

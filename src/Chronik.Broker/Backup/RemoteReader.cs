@@ -20,16 +20,16 @@ public sealed class RemoteReader : IDisposable
     // A client that waits gets a small part, because it may want only one record. Reading ahead grows to whole objects.
     private const int MostAwaitedBytes = 4 << 20;
     private const int MostAheadBytes = 16 << 20;
-    private const int Growth = 4;
+    private const int ReadAheadGrowthFactor = 4;
 
     // After a failure the same part is not requested again for this time.
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(1);
-    private static readonly RangeRead Stopping = new(null, "the node is stopping", 0);
+    private static readonly RangeRead NodeStopping = new(null, "the node is stopping", At: 0);
 
     private readonly IObjectStore _store;
     private readonly ObjectStoreStatus _status;
     private readonly TimeProvider _time;
-    private readonly RangeReader _ranges;
+    private readonly RangeReader _rangeReader;
     private readonly ObjectStoreThreads _threads = new("chronik-remote-read", MostThreads);
     private readonly Lock _lock = new();
     private readonly PartCache _cache;
@@ -41,7 +41,7 @@ public sealed class RemoteReader : IDisposable
         _store = store;
         _status = status;
         _time = time;
-        _ranges = new RangeReader(options, store, time, logger);
+        _rangeReader = new RangeReader(options, store, time, logger);
         _cache = new PartCache(options.CacheBytes, time);
     }
 
@@ -60,35 +60,38 @@ public sealed class RemoteReader : IDisposable
         TaskCompletionSource<RangeRead> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         bool runs = _threads.TryRun(() =>
         {
-            RangeRead read = _ranges.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range));
+            RangeRead read = _rangeReader.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range));
             _status.ReadForClients(read.Bytes);
             result.SetResult(read);
         });
-        return runs ? result.Task : Task.FromResult(Stopping);
+        return runs ? result.Task : Task.FromResult(NodeStopping);
     }
 
-    /// <summary>Notes how far a client has come. From the middle of its part on, reads the next one if memory allows it.</summary>
+    /// <summary>
+    /// Releases a part that the client has read to its end. Once the client has passed the middle of the part, also starts to download the
+    /// next part, if memory allows.
+    /// </summary>
     /// <param name="reached">The offset after the batches that the client got from this range.</param>
     public void ReadAhead(Partition partition, RemoteRange range, KafkaOffset reached)
     {
         PartitionView view = partition.Published;
-        KafkaOffset local = view.Log.LogStartOffset;
+        KafkaOffset localLogStart = view.Log.LogStartOffset;
         lock (_lock)
         {
             if (_cache.Find(partition.Id, range, new KafkaOffset(reached.Value - 1)) is not { } part) return;
-            if (reached >= part.Next || reached >= local) _cache.Release(part);
+            if (reached >= part.Next || reached >= localLogStart) _cache.Release(part);
             bool isBeforeMiddle = reached - part.First < (part.Next - part.First) / 2;
             if (isBeforeMiddle || view.Remote.FindFrom(part.Next) is not { } following) return;
-            KafkaOffset from = Within(following, part.Next);
-            if (from >= local || Use(partition, following, from) is not null) return;
-            int mostBytes = (int)Math.Min(Growth * part.Bytes, MostAheadBytes);
-            if (_cache.SizeFor(following, mostBytes, isEarly: true) is { } bytes) Start(partition, following, from, bytes);
+            KafkaOffset from = AtLeastFirstOf(following, part.Next);
+            if (from >= localLogStart || UseCachedPart(partition, following, from) is not null) return;
+            int mostBytes = (int)Math.Min(ReadAheadGrowthFactor * part.Bytes, MostAheadBytes);
+            if (_cache.SizeFor(following, mostBytes, isEarly: true) is { } bytes) StartDownload(partition, following, from, bytes);
         }
     }
 
     public void Dispose()
     {
-        _ranges.Dispose();
+        _rangeReader.Dispose();
         _threads.Dispose();
     }
 
@@ -98,17 +101,21 @@ public sealed class RemoteReader : IDisposable
     /// </summary>
     internal Task<RangeRead> ReadPartAsync(Partition partition, RemoteRange range, KafkaOffset from)
     {
-        lock (_lock) return TryReadPart(partition, range, from) ?? Start(partition, range, Within(range, from), PartCache.LeastPartBytes);
+        lock (_lock)
+            return TryReadPart(partition, range, from)
+                ?? StartDownload(partition, range, AtLeastFirstOf(range, from), PartCache.LeastPartBytes);
     }
 
     /// <summary>As <see cref="ReadPartAsync"/>, but null if memory is short.</summary>
     internal Task<RangeRead>? TryReadPart(Partition partition, RemoteRange range, KafkaOffset from)
     {
-        from = Within(range, from);
+        from = AtLeastFirstOf(range, from);
         lock (_lock)
         {
-            if (Use(partition, range, from) is { } known) return known.Result.Task;
-            return _cache.SizeFor(range, MostAwaitedBytes, isEarly: false) is { } bytes ? Start(partition, range, from, bytes) : null;
+            if (UseCachedPart(partition, range, from) is { } known) return known.Result.Task;
+            return _cache.SizeFor(range, MostAwaitedBytes, isEarly: false) is { } bytes
+                ? StartDownload(partition, range, from, bytes)
+                : null;
         }
     }
 
@@ -117,16 +124,19 @@ public sealed class RemoteReader : IDisposable
     {
         lock (_lock)
         {
-            if (_cache.Find(partition.Id, range, Within(range, offset)) is { } part) _cache.Release(part);
+            if (_cache.Find(partition.Id, range, AtLeastFirstOf(range, offset)) is { } part) _cache.Release(part);
         }
     }
 
-    private static KafkaOffset Within(RemoteRange range, KafkaOffset offset) => offset > range.First ? offset : range.First;
+    private static KafkaOffset AtLeastFirstOf(RemoteRange range, KafkaOffset offset) => offset > range.First ? offset : range.First;
 
     private static bool IsDeleted(Partition partition, RemoteRange range) => partition.Published.LogStartOffset >= range.Next;
 
-    /// <summary>The part with an offset; null if it must be read.</summary>
-    private CachedPart? Use(Partition partition, RemoteRange range, KafkaOffset offset)
+    /// <summary>
+    /// Finds the cached part that holds the offset, and marks it as used; null if it must be downloaded. A part whose download has failed
+    /// is returned during <see cref="FailurePause"/>, and removed from the cache afterwards.
+    /// </summary>
+    private CachedPart? UseCachedPart(Partition partition, RemoteRange range, KafkaOffset offset)
     {
         if (_cache.Find(partition.Id, range, offset) is not { } part) return null;
         Task<RangeRead> read = part.Result.Task;
@@ -139,14 +149,14 @@ public sealed class RemoteReader : IDisposable
 
         if (_time.GetElapsedTime(read.Result.At) < FailurePause) return part;
         _cache.Remove(part);
-        return Use(partition, range, offset);
+        return UseCachedPart(partition, range, offset);
     }
 
-    private Task<RangeRead> Start(Partition partition, RemoteRange range, KafkaOffset from, int bytes)
+    private Task<RangeRead> StartDownload(Partition partition, RemoteRange range, KafkaOffset from, int bytes)
     {
         CachedPart part = new(partition.Id, range, from, bytes);
-        if (!_threads.TryRun(() => Load(partition, part))) return Task.FromResult(Stopping);
-        _cache.Add(part); // In time, because Load begins with the lock.
+        if (!_threads.TryRun(() => Load(partition, part))) return Task.FromResult(NodeStopping);
+        _cache.Add(part); // Load cannot finish before this line: it needs the lock, which the caller holds.
         _status.Cached(_cache.Bytes);
         return part.Result.Task;
     }
@@ -154,11 +164,11 @@ public sealed class RemoteReader : IDisposable
     private void Load(Partition partition, CachedPart part)
     {
         RemoteRange range = part.Key.Range;
-        RangeIndex before;
-        lock (_lock) before = _indexes.Of(partition.Id, range);
-        RangePartReader reader = new(_store, partition.Id, range, before, partition.Published.Epochs.EpochAt, Reserve);
+        RangeIndex knownIndex;
+        lock (_lock) knownIndex = _indexes.Of(partition.Id, range);
+        RangePartReader reader = new(_store, partition.Id, range, knownIndex, partition.Published.Epochs.EpochAt, Reserve);
         RangePart? found = null;
-        RangeRead read = _ranges.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range), cancellation =>
+        RangeRead read = _rangeReader.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range), cancellation =>
         {
             found = reader.Read(part.First, part.WantedBytes, cancellation);
             return found?.Content;
@@ -166,7 +176,7 @@ public sealed class RemoteReader : IDisposable
         _status.ReadForClients(reader.DownloadedBytes);
         lock (_lock)
         {
-            _indexes.Keep(partition.Id, range, before, reader.Index);
+            _indexes.Keep(partition.Id, range, knownIndex, reader.Index);
             _cache.Finish(part, found);
             _status.Cached(_cache.Bytes);
             part.Result.SetResult(read with { Next = part.Next });

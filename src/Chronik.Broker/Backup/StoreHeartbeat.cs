@@ -11,13 +11,13 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
 {
     public const int WatchedIntervals = 3; // An election or a slow request may delay a heartbeat.
     private const int PollsInInterval = 5;
-    private const int DeletedTogether = 30;
+    private const int HeartbeatsPerCleaning = 30;
     private const long Never = long.MinValue;
 
     private long _writtenAt = Never;
-    private long _count;
-    private long _cleanAt; // Old heartbeats are deleted when the count passes it.
-    private volatile StoreTime? _read;
+    private long _heartbeatCount;
+    private long _cleanAfterCount;
+    private volatile StoreTime? _lastStoreTime;
 
     public bool IsDue
     {
@@ -28,9 +28,12 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
         }
     }
 
-    public bool IsCleaningDue => Volatile.Read(ref _count) > Volatile.Read(ref _cleanAt);
+    public bool IsCleaningDue => Volatile.Read(ref _heartbeatCount) > Volatile.Read(ref _cleanAfterCount);
 
-    /// <summary>Watches the store for some intervals. False at once if the owner has never written one, as below level 6.</summary>
+    /// <summary>
+    /// True if the cluster that owns the store writes a new heartbeat within <see cref="WatchedIntervals"/> intervals. False at once if it
+    /// has never written a heartbeat, as below level 6.
+    /// </summary>
     public static async Task<bool> IsOwnerAliveAsync(
         IObjectStore store, int owner, TimeProvider time, TimeSpan interval, CancellationToken cancellation)
     {
@@ -49,7 +52,7 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
     /// <param name="epoch">The controller's.</param>
     public void Write(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        string key = StoreKeys.Heartbeat(ownership.Number, epoch, Interlocked.Increment(ref _count));
+        string key = StoreKeys.Heartbeat(ownership.Number, epoch, Interlocked.Increment(ref _heartbeatCount));
         store.TryCreate(key, ReadOnlyMemory<byte>.Empty, cancellation);
         Volatile.Write(ref _writtenAt, time.GetTimestamp());
     }
@@ -60,7 +63,7 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
         List<string> older =
             [.. store.List(StoreKeys.HeartbeatsOf(ownership.Number), cancellation).Select(found => found.Key).SkipLast(1)];
         if (older.Count > 0) store.Delete(older, cancellation);
-        Volatile.Write(ref _cleanAt, Volatile.Read(ref _count) + DeletedTogether);
+        Volatile.Write(ref _cleanAfterCount, Volatile.Read(ref _heartbeatCount) + HeartbeatsPerCleaning);
     }
 
     /// <summary>A time that the store's clock has reached; null before the first heartbeat.</summary>
@@ -70,9 +73,9 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
     /// <summary>The same, with at most about one request in each interval.</summary>
     public DateTimeOffset? ReadStoreTime(CancellationToken cancellation)
     {
-        if (_read is { } known && time.GetElapsedTime(known.ReadAt) < interval) return known.Time;
+        if (_lastStoreTime is { } known && time.GetElapsedTime(known.ReadAt) < interval) return known.Time;
         StoreTime read = new(time.GetTimestamp(), ReadStoreTime(store, ownership.Number, cancellation));
-        _read = read;
+        _lastStoreTime = read;
         return read.Time;
     }
 

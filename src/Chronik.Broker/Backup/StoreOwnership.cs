@@ -13,12 +13,12 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
 {
     private readonly Lock _lock = new();
     private volatile NumberedOwner? _latest;
-    private volatile NumberedOwner? _own; // It outlasts a replacement, so that a job that still runs acts for this cluster only.
+    private volatile NumberedOwner? _own; // Kept when this cluster is replaced, so that running jobs never use the new owner's number.
 
     /// <summary>This cluster's number among the owners; 0 if it has never owned the store.</summary>
     public int Number => _own?.Number ?? 0;
 
-    /// <summary>As of the last request.</summary>
+    /// <summary>True if this cluster was the owner when the store was last read.</summary>
     public bool IsOwner => _latest?.Owner.ClusterId == clusterId();
 
     /// <summary>The restore plan of this cluster; null if it was not restored, or has never owned the store.</summary>
@@ -34,14 +34,15 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
         : $"{store.Name} belongs to cluster {owner?.ClusterId}, so this cluster copies nothing there. If that "
             + "cluster is lost, run 'chronik cluster restore'. Otherwise set chronik.remote.store to another store.";
 
-    /// <summary>The objects of former clusters have at most this epoch.</summary>
+    /// <summary>The highest leader epoch that the partition's objects from earlier owners of the store can have.</summary>
     public int FormerEpochOf(PartitionId id, PartitionView view) => Math.Max(view.Config.RestoredEpoch, Plan?.FormerEpochOf(id) ?? 0);
 
     /// <summary>True when the store belongs to this cluster. An empty store gets this cluster as its first owner.</summary>
     public bool Confirm(CancellationToken cancellation)
     {
-        if (_latest is null) FindLatest(cancellation);
-        while (_latest is { } latest && TryRead(latest.Number + 1, cancellation) is { } next) Note(next, isAfresh: false);
+        if (_latest is null) ReadLatestOrClaimEmpty(cancellation);
+        while (_latest is { } latest && TryRead(latest.Number + 1, cancellation) is { } next)
+            SetLatest(next, mayGoBack: false);
         return IsOwner;
     }
 
@@ -49,20 +50,25 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     public void Check(CancellationToken cancellation)
     {
         if (_latest is not (int number, StoredOwner owner)) return;
-        // A cluster that finds the store empty takes the first number. The later objects have plans, which can be large.
+        // Object 1 is read, because another cluster that found the store empty may have written it. For a later object it is enough that it
+        // exists; it holds a restore plan, which can be large.
         if (number == 1 && TryRead(1, cancellation) is { } first)
         {
-            Note(first, isAfresh: false);
+            SetLatest(first, mayGoBack: false);
             return;
         }
 
         if (number > 1 && store.Exists(StoreKeys.Owner(number), cancellation)) return;
-        bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(number), cancellation).Any();
-        bool isWrittenAgain = IsOwner && isFree && owner.TryWrite(store, number, cancellation);
-        if (!isWrittenAgain) FindLatest(cancellation);
+        bool isEmptyOrHasOwnersData =
+            StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(number), cancellation).Any();
+        bool isWrittenAgain = IsOwner && isEmptyOrHasOwnersData && owner.TryWrite(store, number, cancellation);
+        if (!isWrittenAgain) ReadLatestOrClaimEmpty(cancellation);
     }
 
-    /// <summary>Makes all nodes of this cluster leave the store as it is. A restore or a take-over can still take it.</summary>
+    /// <summary>
+    /// Writes a next owner without a cluster id, so that all nodes of this cluster stop writing and deleting. A restore or a take-over can
+    /// still take the store.
+    /// </summary>
     public void Close(string cause, CancellationToken cancellation)
     {
         new StoredOwner { Format = StoredJson.FormatAt(level()), ClusterId = "", Closed = cause }
@@ -70,23 +76,26 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
         Confirm(cancellation);
     }
 
-    private void FindLatest(CancellationToken cancellation)
+    private void ReadLatestOrClaimEmpty(CancellationToken cancellation)
     {
         int latest = StoreKeys.LatestOwner(store, cancellation);
         int format = level() >= FeatureLevel.Verifiable ? StoredJson.FormatWithChecksum : StoredJson.Format;
         if (latest == 0) new StoredOwner { Format = format, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
-        Note(TryRead(Math.Max(1, latest), cancellation), isAfresh: true);
+        SetLatest(TryRead(Math.Max(1, latest), cancellation), mayGoBack: true);
     }
 
     private NumberedOwner? TryRead(int number, CancellationToken cancellation) =>
         StoredOwner.Read(store, number, cancellation) is { } owner ? new(number, owner) : null;
 
-    /// <param name="isAfresh">True if the store may be another one. Otherwise a late answer must not bring an earlier owner back.</param>
-    private void Note(NumberedOwner? found, bool isAfresh)
+    /// <param name="mayGoBack">
+    /// True to accept a lower number than the known one, because the store may have been emptied or exchanged. Otherwise a lower number
+    /// is a late answer, and is ignored.
+    /// </param>
+    private void SetLatest(NumberedOwner? found, bool mayGoBack)
     {
         lock (_lock)
         {
-            if (!isAfresh && found?.Number < _latest?.Number) return;
+            if (!mayGoBack && found?.Number < _latest?.Number) return;
             if (found?.Owner.ClusterId == clusterId()) _own = found;
             _latest = found;
         }

@@ -14,22 +14,26 @@ internal sealed class StoreWarnings(BackupContext context)
     private (LeaderEpoch Epoch, long CheckedSince)? _probedFor;
     private StoreTraits? _traits;
 
-    private (LeaderEpoch Epoch, long CheckedSince)? Wanted =>
+    /// <summary>
+    /// A probe is due whenever this pair changes: the controller's epoch, and the timestamp at which the latest hourly check of the store
+    /// began. Null unless this node is the controller.
+    /// </summary>
+    private (LeaderEpoch Epoch, long CheckedSince)? WantedProbe =>
         context.Partitions.Find(PartitionId.Metadata)?.Published is { IsLeader: true } view ? (view.Epoch, context.CheckedSince) : null;
 
-    /// <summary>Call it in each scan, because a topic may get key.erase.ms at any time.</summary>
+    /// <summary>Updates the warnings. Call it in each scan of the scheduler, because a topic may get key.erase.ms at any time.</summary>
     public void Observe()
     {
-        List<string> warnings = Wanted is null || _traits is null ? [] : [.. WarningsOf(_traits)];
+        List<string> warnings = WantedProbe is null || _traits is null ? [] : [.. WarningsOf(_traits)];
         foreach (string warning in warnings.Except(context.Status.Warnings)) context.Logger.Warning("{0}", warning);
         context.Status.Warnings = warnings;
     }
 
     public Job? NextProbe()
     {
-        if (Wanted is not { } wanted || wanted == _probedFor) return null;
+        if (WantedProbe is not { } wanted || wanted == _probedFor) return null;
         StoreTraits? found = null;
-        return new Job(Probe) { Succeeded = Note };
+        return new Job(Probe) { Succeeded = KeepResult };
 
         bool Probe(CancellationToken cancellation)
         {
@@ -37,7 +41,7 @@ internal sealed class StoreWarnings(BackupContext context)
             return true;
         }
 
-        void Note()
+        void KeepResult()
         {
             _traits = found;
             _probedFor = wanted;

@@ -28,12 +28,13 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     /// <summary>Released versions find each other by this name: never change it.</summary>
     public const string Name = "forming";
 
-    // A member that hears nothing new for this many intervals greets less often. A node that starts greets the others itself.
+    // A round is one tick of the timer on which this node greets other nodes with Hello. After this many rounds without a message, a node
+    // that belongs to a cluster greets less often. That delays nobody, because a node that starts greets the others itself.
     private const int RoundsUntilSlow = 20;
     private const int SlowFactor = 4;
 
     private readonly ClusterBootstrapSetup _setup;
-    private readonly BareFrames _bare = BareFrames.Of(Context.System);
+    private readonly BareFrames _bareFrames = BareFrames.Of(Context.System);
     private readonly IActorRef _partitions;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeBootstrap _bootstrap;
@@ -93,7 +94,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
             facts.Id, facts.Directory,
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.ControlName}"),
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.BulkName}"),
-            facts.Protocol.Max, _bare.To(address));
+            facts.Protocol.Max, _bareFrames.To(address));
     }
 
     void IBootstrapEffects.Disconnect(Address address, NodeId node)

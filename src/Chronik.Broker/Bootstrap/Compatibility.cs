@@ -5,7 +5,8 @@ using Chronik.Storage;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>Decides which nodes can share a cluster with this one, and which of two incompatible nodes exits.</summary>
-internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes met)
+/// <remarks><c>facts</c> is another node's introduction. A node is formed once its data directory belongs to a cluster.</remarks>
+internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes knownNodes)
 {
     /// <summary>
     /// The feature levels that this node offers: at least the cluster's level. So a node that is too old sees that it cannot join, in every
@@ -42,24 +43,26 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes met)
         if (!facts.Protocol.Overlaps(SupportedLevels))
         {
             return Identity.IsFormed && facts.Protocol.Max < Identity.Level
-                ? (TooOld(facts.Id, facts.Protocol, Identity.Level), false)
-                : ($"node {facts.Id} speaks {FeatureLevel.Name} {facts.Protocol}, node {Identity.NodeId} {SupportedLevels}", false);
+                ? (TooOld(facts.Id, facts.Protocol, Identity.Level), IsOtherCluster: false)
+                : ($"node {facts.Id} speaks {FeatureLevel.Name} {facts.Protocol}, node {Identity.NodeId} {SupportedLevels}",
+                    IsOtherCluster: false);
         }
 
         if (facts.Id == Identity.NodeId)
-            return ($"node id {facts.Id} is taken by the node at {setup.Self.Host}:{setup.Self.Port}", false);
-        ClusterMembers members = met.Members;
-        foreach (NodeInfo other in met.Facts)
+            return ($"node id {facts.Id} is taken by the node at {setup.Self.Host}:{setup.Self.Port}", IsOtherCluster: false);
+        ClusterMembers members = knownNodes.Members;
+        foreach (NodeInfo other in knownNodes.Facts)
         {
             if (other.Id != facts.Id || other.Address == facts.Address) continue;
-            // This node has replaced the other one, which will learn that soon.
+            // Of the two nodes with this id, the arriving node is the registered one. The other will soon learn that it was replaced.
             if (members.Has(facts) && !members.Has(other)) continue;
             if (setup.Node.Peers.IsAlive(other.Id) || !Identity.IsFormed)
-                return ($"node id {facts.Id} is taken by the node at {other.HostPort()}", false);
+                return ($"node id {facts.Id} is taken by the node at {other.HostPort()}", IsOtherCluster: false);
         }
 
         return facts.IsFormed && Identity.IsFormed && facts.ClusterId != Identity.ClusterId
-            ? ($"the data directory of node {facts.Id} belongs to cluster {facts.ClusterId}, this is cluster {Identity.ClusterId}", true)
+            ? ($"the data directory of node {facts.Id} belongs to cluster {facts.ClusterId}, this is cluster {Identity.ClusterId}",
+                IsOtherCluster: true)
             : null;
     }
 
@@ -75,7 +78,8 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes met)
         // Both belong to one cluster: the node that is too old for it exits.
         if (self.IsFormed && self.ClusterId == other.ClusterId && other.Protocol.Max < Identity.Level) return false;
         // Both have the same id: the registered one stays.
-        ClusterMembers members = met.Members;
+        ClusterMembers members = knownNodes.Members;
+        // This node's id is registered with another data directory, so this node has been replaced.
         if (members.Find(self.Id) is not null && !members.Has(self)) return true;
         int order = (self.IsFormed, self.AgeMs).CompareTo((other.IsFormed, other.AgeMs));
         return order < 0 || (order == 0 && string.CompareOrdinal(self.Address, other.Address) > 0);
@@ -88,12 +92,15 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes met)
     public string? WrongClusterReason()
     {
         IEnumerable<KnownNode> foreignSeeds =
-            met.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null).Select(node => node.Value);
+            knownNodes.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null)
+                .Select(node => node.Value);
         if (foreignSeeds.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
-        int own = 1 + met.Facts.Count(facts => facts.IsFormed);
+        int ownClusterSize = 1 + knownNodes.Facts.Count(facts => facts.IsFormed);
         bool isUninvited = largest.Any(node => !node.HasThisAsSeed);
-        bool isOutnumbered = largest.Count() > own;
-        bool losesTie = largest.Count() == own && own == 1 && string.CompareOrdinal(largest.Key, Identity.ClusterId) < 0;
+        bool isOutnumbered = largest.Count() > ownClusterSize;
+        // Of two nodes that are each alone, the one with the lower cluster id stays.
+        bool losesTie =
+            largest.Count() == ownClusterSize && ownClusterSize == 1 && string.CompareOrdinal(largest.Key, Identity.ClusterId) < 0;
         bool exits = isUninvited || isOutnumbered || losesTie;
         return exits ? $"the data directory belongs to cluster {Identity.ClusterId}, the seed nodes to {largest.Key}" : null;
     }

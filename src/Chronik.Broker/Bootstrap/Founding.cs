@@ -11,6 +11,7 @@ internal interface IFoundingEffects
     /// <summary>True when all nodes are known that joined before this one.</summary>
     bool KnowsEarlierMembers { get; }
 
+    /// <summary>This node's introduction, which it sends to other nodes in each periodic greeting.</summary>
     NodeInfo Facts();
 
     void Tell(Address address, object message);
@@ -31,8 +32,12 @@ internal interface IFoundingEffects
 /// directories. A seed node that lost its directory has forgotten its promises. This case is not covered, because only the addresses of
 /// absent nodes are known. Discovery may return different nodes on each node, so it is not counted: without seed nodes, the ids decide
 /// (<see cref="TooFewReason"/>).
+/// <para>
+/// A promise is a proposal that this node has accepted. <c>promise.EndsWith(nodes)</c> is true if the promise's voters have no majority
+/// without these nodes. A proposer is identified by its data directory's id. A node is formed once it belongs to a cluster.
+/// </para>
 /// </remarks>
-internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFoundingEffects self)
+internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNodes, IFoundingEffects effects)
 {
     private Proposal? _proposed; // This process's own proposal. Those of earlier processes are void.
     private bool _wasRejected; // After a rejection, the next proposal waits for the next greeting.
@@ -57,35 +62,36 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
     {
         _wasRejected = false;
         foreach (FoundingPromise promise in Promises)
-            if (promise.Proposer != Identity.DirectoryId && met.Find(promise.Proposer) is { } proposer)
-                self.Tell(proposer, new Accepted($"{setup.Self}", promise.ClusterId));
+            if (promise.Proposer != Identity.DirectoryId && knownNodes.Find(promise.Proposer) is { } proposer)
+                effects.Tell(proposer, new Accepted($"{setup.Self}", promise.ClusterId));
     }
 
-    /// <summary>Proposes a cluster when all nodes are present and this node has the lowest id.</summary>
+    /// <summary>Proposes a cluster when all nodes are present and this node has the lowest id. Resends a pending proposal.</summary>
     public void Begin()
     {
         if (_proposed is not null)
         {
-            foreach (Address address in _proposed.Missing) self.Tell(address, _proposed.Message);
+            foreach (Address address in _proposed.Unanswered) effects.Tell(address, _proposed.Message);
             return;
         }
 
-        if (Identity.IsFormed || !self.KnowsEarlierMembers || _wasRejected) return;
-        NodeInfo proposer = self.Facts();
-        List<NodeInfo> present = [proposer, .. met.Facts];
+        if (Identity.IsFormed || !effects.KnowsEarlierMembers || _wasRejected) return;
+        NodeInfo proposer = effects.Facts();
+        List<NodeInfo> present = [proposer, .. knownNodes.Facts];
         if (present.Count < setup.Expect || present.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
         if (present.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(present) is not null) return;
-        // The proposer is present, and will complete or withdraw its proposal.
-        if (Promises.Any(promise => met.Find(promise.Proposer) is not null)) return;
+        // This node has accepted a proposal whose proposer is still present. That proposer will complete or withdraw it.
+        if (Promises.Any(promise => knownNodes.Find(promise.Proposer) is not null)) return;
         _round++;
         Propose proposal = new(proposer, setup.NewClusterId(), Founders(present)) { Round = _round, Participants = VotersOf(present) };
         if (!TrySavePromises([.. Promises, PromiseOf(proposal)])) return;
-        _proposed = new Proposal(proposal, [.. Greeted]);
-        foreach (Address address in _proposed.Missing) self.Tell(address, proposal);
-        Complete();
+        _proposed = new Proposal(proposal, [.. IntroducedAddresses]);
+        foreach (Address address in _proposed.Unanswered) effects.Tell(address, proposal);
+        CompleteIfAllAccepted();
     }
 
-    private IEnumerable<Address> Greeted => met.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
+    private IEnumerable<Address> IntroducedAddresses =>
+        knownNodes.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
 
     private List<MetadataVoter> Founders(List<NodeInfo> present) =>
         VotersOf(present.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
@@ -101,13 +107,15 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         bool LacksMostSeeds(NodeInfo node) => node.Seeds.Count > 0 && node.Seeds.Count(addresses.Contains) * 2 <= node.Seeds.Count;
         if (present.Any(LacksMostSeeds))
             return "waiting for more than half of the seed nodes";
-        // A cluster that grows looks like a new one to its new nodes, until they reach an old one. That is the first on their list.
+        // A cluster that grows looks like a new one to its new nodes, until they reach an old one. Their first seed node is an old one.
         if (present.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
             return "waiting for the first seed node, which may belong to a cluster already";
         if (TooFewReason(present.Select(facts => facts.Id)) is { } tooFew) return tooFew;
-        if (met.All.Values.Any(node => node.Facts is null && !met.HasTimedOut(node))) return "waiting for a node that was seen earlier";
+        if (knownNodes.All.Values.Any(node => node.Facts is null && !knownNodes.HasTimedOut(node)))
+            return "waiting for a node that was seen earlier";
         List<MetadataVoter> participants = VotersOf(present);
-        return Promises.FirstOrDefault(promise => met.Find(promise.Proposer) is null && !promise.EndsWith(participants)) is { } blocking
+        return Promises.FirstOrDefault(promise => knownNodes.Find(promise.Proposer) is null && !promise.EndsWith(participants))
+            is { } blocking
             ? WaitingFor(blocking)
             : null;
     }
@@ -127,14 +135,16 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
     public IRpcMessage Consider(Propose proposal)
     {
         _round = Math.Max(_round, proposal.Round);
-        return Accepts(proposal) ? new Accepted($"{setup.Self}", proposal.ClusterId) : Withdrawal(proposal.ClusterId);
+        return TryAccept(proposal) ? new Accepted($"{setup.Self}", proposal.ClusterId) : Withdrawal(proposal.ClusterId);
     }
 
-    private bool Accepts(Propose proposal)
+    /// <summary>Decides whether this node accepts the proposal. If so, it writes the promise to disk.</summary>
+    private bool TryAccept(Propose proposal)
     {
         // Only the listed participants accept. This node is not one if it has another data directory than the list says.
         MetadataVoter voter = new(Identity.NodeId, Identity.DirectoryId);
         IReadOnlyList<MetadataVoter> participants = proposal.Participants ?? proposal.MetadataVoters;
+        // An older version lists only the voters, so a node that is no voter may be missing from its list.
         bool mustBeListed = proposal.Participants is not null || participants.Any(known => known.Id == voter.Id);
         if (mustBeListed && !participants.Contains(voter)) return false;
         if (TooFewReason(participants.Select(participant => participant.Id)) is not null) return false;
@@ -148,7 +158,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         bool MayBeSuperseded(FoundingPromise known)
         {
             if (known.Proposer == promise.Proposer) return known.Round < promise.Round;
-            bool isProposerAbsent = met.Find(known.Proposer) is null;
+            bool isProposerAbsent = knownNodes.Find(known.Proposer) is null;
             return isProposerAbsent && known.IsBefore(promise) && known.EndsWith(participants);
         }
     }
@@ -165,23 +175,25 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
             return Identity.ClusterId != accepted.ClusterId ? Withdrawal(accepted.ClusterId) : null;
         }
 
-        _proposed.Missing.RemoveWhere(address => address.ToString() == accepted.Address);
-        Complete();
+        _proposed.Unanswered.RemoveWhere(address => address.ToString() == accepted.Address);
+        CompleteIfAllAccepted();
         return null;
     }
 
-    private void Complete()
+    private void CompleteIfAllAccepted()
     {
-        if (_proposed is not { Missing.Count: 0 } complete) return;
+        if (_proposed is not { Unanswered.Count: 0 } complete) return;
         // The highest level that all present nodes support.
-        int? others = met.All.Values.Min(node => node.Facts?.Protocol.Max);
+        int? others = knownNodes.All.Values.Min(node => node.Facts?.Protocol.Max);
         int level = Math.Min(setup.Protocol.Max, others ?? int.MaxValue);
-        if (!self.TryJoin(complete.Message.ClusterId, complete.Message.MetadataVoters, level)) return;
+        if (!effects.TryJoin(complete.Message.ClusterId, complete.Message.MetadataVoters, level)) return;
         Formed formed = new(complete.Message.ClusterId, complete.Message.MetadataVoters) { Level = level };
-        foreach (Address address in Greeted) self.Tell(address, formed);
+        foreach (Address address in IntroducedAddresses) effects.Tell(address, formed);
     }
 
-    /// <summary>True when this node may join a cluster that another node has created.</summary>
+    /// <summary>
+    /// Withdraws this node's own proposal, if any. Returns true when it may join a cluster that another node has created.
+    /// </summary>
     public bool MayJoin(string clusterId, IReadOnlyList<MetadataVoter> voters)
     {
         if (_proposed is not null) WithdrawOwnProposal();
@@ -200,13 +212,13 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         FoundingPromise? agreed = Promises.FirstOrDefault(promise => promise.ClusterId == clusterId);
         IEnumerable<FoundingPromise> later =
             Promises.Where(promise => promise.ClusterId != clusterId && (agreed is null || agreed.IsBefore(promise)));
-        if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsInProgress(promise.Proposer));
-        List<MetadataVoter> members = [voter, .. VotersOf(met.Facts.Where(facts => facts.ClusterId == clusterId))];
+        if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsPresentWithoutCluster(promise.Proposer));
+        List<MetadataVoter> members = [voter, .. VotersOf(knownNodes.Facts.Where(facts => facts.ClusterId == clusterId))];
         return later.FirstOrDefault(promise => !promise.EndsWith(members));
     }
 
-    private bool IsInProgress(Guid proposer) =>
-        met.Facts.Any(facts => !facts.IsFormed && facts.Directory == proposer);
+    private bool IsPresentWithoutCluster(Guid proposer) =>
+        knownNodes.Facts.Any(facts => !facts.IsFormed && facts.Directory == proposer);
 
     /// <summary>Handles a rejection of this node's proposal, or the withdrawal of another node's.</summary>
     public void Withdraw(Withdrawn withdrawn)
@@ -221,10 +233,10 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
 
         Guid proposer = withdrawn.Directory;
         if (proposer == Guid.Empty && Address.TryParse(withdrawn.Address, out Address address)
-            && met.Find(address) is { } node) proposer = node.Facts?.Directory ?? Guid.Empty;
-        List<FoundingPromise> left =
+            && knownNodes.Find(address) is { } node) proposer = node.Facts?.Directory ?? Guid.Empty;
+        List<FoundingPromise> remaining =
             [.. Promises.Where(promise => promise.ClusterId != withdrawn.ClusterId || promise.Proposer != proposer)];
-        if (left.Count < Promises.Count) TrySavePromises(left);
+        if (remaining.Count < Promises.Count) TrySavePromises(remaining);
     }
 
     /// <summary>Withdraws this node's proposal, after a participant refused or left. A later greeting proposes again.</summary>
@@ -233,13 +245,13 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         string cluster = _proposed!.Message.ClusterId;
         _proposed = null;
         DropOwnPromises();
-        foreach (Address address in met.All.Keys) self.Tell(address, Withdrawal(cluster));
+        foreach (Address address in knownNodes.All.Keys) effects.Tell(address, Withdrawal(cluster));
     }
 
     private void DropOwnPromises()
     {
-        List<FoundingPromise> left = [.. Promises.Where(promise => promise.Proposer != Identity.DirectoryId)];
-        if (left.Count < Promises.Count) TrySavePromises(left);
+        List<FoundingPromise> remaining = [.. Promises.Where(promise => promise.Proposer != Identity.DirectoryId)];
+        if (remaining.Count < Promises.Count) TrySavePromises(remaining);
     }
 
     private bool TrySavePromises(List<FoundingPromise> promises)
@@ -251,7 +263,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         }
         catch (Exception failure)
         {
-            self.Refuse($"an accepted proposal cannot be written to the data directory: {failure.Message}");
+            effects.Refuse($"an accepted proposal cannot be written to the data directory: {failure.Message}");
             return false;
         }
     }
@@ -262,7 +274,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
     /// <summary>Handles a lost or silent node. A proposal that waits for its answer is withdrawn.</summary>
     public void Miss(Address address)
     {
-        if (_proposed is not null && _proposed.Missing.Contains(address)) WithdrawOwnProposal();
+        if (_proposed is not null && _proposed.Unanswered.Contains(address)) WithdrawOwnProposal();
     }
 
     /// <summary>Withdraws the proposal if a participant has returned with another data directory.</summary>
@@ -275,5 +287,5 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
 
     public void End() => _proposed = null;
 
-    private sealed record Proposal(Propose Message, HashSet<Address> Missing);
+    private sealed record Proposal(Propose Message, HashSet<Address> Unanswered);
 }

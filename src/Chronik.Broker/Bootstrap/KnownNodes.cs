@@ -91,5 +91,6 @@ internal sealed class KnownNode
 
     public bool IsConnected { get; set; }
 
+    /// <summary>The process (<see cref="NodeInfo.Incarnation"/>) that the hub was last told to connect to.</summary>
     public Guid ConnectedTo { get; set; }
 }

@@ -33,11 +33,13 @@ internal interface IBootstrapEffects
 /// </remarks>
 internal sealed class NodeBootstrap : IFoundingEffects
 {
+    private const int SilenceTimeoutsToSearch = 3;
+
     private readonly ClusterBootstrapSetup _setup;
     private readonly IBootstrapEffects _effects;
     private readonly Compatibility _compatibility;
     private readonly long _began;
-    private bool _isMember; // True when all nodes are known that joined before this one.
+    private bool _isAkkaMember; // True when all nodes are known that joined before this one.
     private bool _hasLoggedRemoval;
 
     public NodeBootstrap(ClusterBootstrapSetup setup, IBootstrapEffects effects)
@@ -61,12 +63,14 @@ internal sealed class NodeBootstrap : IFoundingEffects
     /// A member of the Akka cluster knows all members that joined before it. But no node becomes a member without the first contact point,
     /// which may be lost for good. So after searching for a while, this node continues with the nodes that it knows.
     /// </summary>
-    public bool KnowsEarlierMembers => _isMember || AgeMs >= 3 * _setup.SilenceTimeout.TotalMilliseconds;
+    public bool KnowsEarlierMembers =>
+        _isAkkaMember || AgeMs >= SilenceTimeoutsToSearch * _setup.SilenceTimeout.TotalMilliseconds;
 
     private NodeIdentity Identity => _setup.Node.Storage.Identity;
 
     private long AgeMs => (long)_setup.Node.Time.GetElapsedTime(_began).TotalMilliseconds;
 
+    /// <summary>This node's introduction to other nodes. <c>IsFormed</c> says that a node belongs to a cluster.</summary>
     public NodeInfo Facts() => new(
         Identity.NodeId, Identity.DirectoryId, _setup.Incarnation, _setup.Self.ToString(), _compatibility.SupportedLevels, _setup.Expect,
         AgeMs,
@@ -82,7 +86,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
     /// <summary>Call once, before anything else.</summary>
     public void Start()
     {
-        if (Identity.IsFormed) Begin();
+        if (Identity.IsFormed) StartAsMember();
         else Founding.Recover();
     }
 
@@ -96,7 +100,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
                 Greet(seen.Address);
                 return null;
             case MemberUnreachable lost:
-                Miss(lost.Address);
+                OnSilentNode(lost.Address);
                 return null;
             case MemberGone gone:
                 Disconnect(gone.Address);
@@ -150,18 +154,18 @@ internal sealed class NodeBootstrap : IFoundingEffects
         string founders = string.Join(", ", metadataVoters.Select(voter => voter.Id));
         _effects.Info($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
         Founding.End();
-        Begin();
+        StartAsMember();
         foreach (Address address in Met.All.Keys) Tell(address, new Hello(Facts()));
         return true;
     }
 
     public void Refuse(string reason)
     {
-        End();
+        StopTakingPart();
         _setup.Refused(reason);
     }
 
-    private void End()
+    private void StopTakingPart()
     {
         IsRefused = true;
         foreach (Address address in Met.All.Keys) Disconnect(address);
@@ -188,9 +192,9 @@ internal sealed class NodeBootstrap : IFoundingEffects
             return;
         }
 
-        // A silent node is missed even if Akka.Cluster does not report it: one of the two may not be a member yet.
+        // A node counts as silent even if Akka.Cluster does not report it: one of the two may not be a member yet.
         foreach ((Address address, KnownNode node) in Met.All)
-            if (node.Facts is not null && Met.HasTimedOut(node)) Miss(address);
+            if (node.Facts is not null && Met.HasTimedOut(node)) OnSilentNode(address);
         Founding.GreetAgain();
         Founding.Begin();
     }
@@ -212,7 +216,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
     {
         if (address.Equals(_setup.Self))
         {
-            _isMember = true;
+            _isAkkaMember = true;
             Founding.Begin();
             return;
         }
@@ -223,7 +227,10 @@ internal sealed class NodeBootstrap : IFoundingEffects
 
     private bool IsAlive(KnownNode node) => node.Facts is { } facts && _setup.Node.Peers.IsAlive(facts.Id);
 
-    /// <summary>Takes a node's introduction. Returns false, and answers with the reason, when the two cannot share a cluster.</summary>
+    /// <summary>
+    /// Records a node's introduction and acts on it: this node may join that node's cluster, connect to it, or propose a cluster. Returns
+    /// false if the two cannot share a cluster. Then this node either stops, or sends the reason to the other node.
+    /// </summary>
     private bool Meet(NodeInfo facts)
     {
         if (!Address.TryParse(facts.Address, out Address address) || address.Equals(_setup.Self)) return false;
@@ -233,7 +240,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
             return false;
         }
 
-        if (DetectsRemoval(facts)) return false;
+        if (StopIfRemoved(facts)) return false;
         KnownNode node = Met.FindOrAdd(address);
         if (_compatibility.RejectionReason(facts) is { } reason)
         {
@@ -263,7 +270,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
     /// then it stops. A node that has just started served no clients, so it registers again, and deletes its old replicas when it has the
     /// metadata.
     /// </summary>
-    private bool DetectsRemoval(NodeInfo facts)
+    private bool StopIfRemoved(NodeInfo facts)
     {
         if (!Identity.IsFormed || facts.ClusterId != Identity.ClusterId || facts.Members is not { IsWhole: true } members) return false;
         Met.Take(members);
@@ -273,7 +280,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
         ClusterMembers newest = Met.NewerOf(own);
         if (newest.Has(self)) return false;
         bool hasSuccessor = newest.Find(self.Id) is not null;
-        if (_setup.Node.Metadata.Image.ClusterId.Length == 0)
+        bool hasJustStarted = _setup.Node.Metadata.Image.ClusterId.Length == 0;
+        if (hasJustStarted)
         {
             bool wasMember = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));
             if (!wasMember || hasSuccessor || _hasLoggedRemoval) return false;
@@ -285,14 +293,14 @@ internal sealed class NodeBootstrap : IFoundingEffects
         if (!own.Has(self)) return false; // This node has read of its removal in the log: see ControllerActor.
         string successor = hasSuccessor ? ", and another node has its id now" : "";
         _effects.Warn($"this node was removed from its cluster while it was away{successor}");
-        End();
+        StopTakingPart();
         _setup.Left();
         return true;
     }
 
     private void OnJoinRejected(JoinRejected rejected)
     {
-        if (DetectsRemoval(rejected.From)) return;
+        if (StopIfRemoved(rejected.From)) return;
         if (!rejected.IsOtherCluster)
         {
             if (_compatibility.MustExit(Facts(), rejected.From)) Refuse(rejected.Reason);
@@ -317,7 +325,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private bool HasThisAsSeed(NodeInfo facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
 
     /// <summary>
-    /// Exits when this node is in the wrong place, but never while its own cluster works. A cluster of one node always works.
+    /// Exits when this node has seed nodes of another cluster, unless its own cluster has a controller. A cluster that one node has
+    /// created gets no such exception, because a single node can always elect itself.
     /// </summary>
     private void ExitIfWrongCluster()
     {
@@ -325,7 +334,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
         if (_compatibility.WrongClusterReason() is { } reason) Refuse(reason);
     }
 
-    private void Begin()
+    private void StartAsMember()
     {
         _effects.Begin();
         foreach ((Address address, KnownNode node) in Met.All.ToList())
@@ -350,8 +359,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
         if (node.Facts is { } facts) _effects.Disconnect(address, facts.Id);
     }
 
-    /// <summary>Handles a silent node. Before there is a cluster, it is waited for a while.</summary>
-    private void Miss(Address address)
+    /// <summary>Forgets the introduction of a silent node, and withdraws a proposal that waits for its answer.</summary>
+    private void OnSilentNode(Address address)
     {
         if (Met.Find(address) is not { IsConnected: false } node) return; // The hub watches connected nodes.
         node.Facts = null;

@@ -31,11 +31,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     /// <summary>The balancer waits for this long after the brokers change, since several may join. Only draining does not wait.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>While a broker is down, time alone can allow a move. But a plan looks at every partition.</summary>
-    private static readonly TimeSpan DownPause = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// While a broker is down, a move can become due without a change of the metadata, so the balancer plans again at this interval. The
+    /// interval is long, because a plan looks at every partition.
+    /// </summary>
+    private static readonly TimeSpan ReplanIntervalWhileDown = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan FactsTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(10); // An immediate retry would be refused again.
 
     private readonly ControllerSetup _setup;
@@ -46,14 +49,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private readonly MoveTracker _tracker;
     private readonly RemainingMoves _remaining;
     private readonly Dictionary<NodeId, long> _downSince = [];
-    private string _brokers = ""; // The brokers that may get replicas, to detect changes.
+    private string _usableBrokers = ""; // The brokers that may get replicas, to detect changes.
     private long _brokersChangedAt;
-    private long? _settledVersion; // The image in which nothing was left to do.
+    private long? _settledVersion; // The version of the image in which nothing was left to do; null forces a new plan.
     private long _settledAt;
     private bool _isBusy; // A command is being processed.
     private bool _isAsking; // Leaders are being asked for their progress.
     private bool _isStopped;
-    private bool _isStarted; // By an operator; ends when the cluster is balanced.
+    private bool _isStartedByOperator; // Ends when the cluster is balanced.
     private string? _refusal;
     private long _refusedAt;
 
@@ -67,8 +70,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Receive<Check>(_ => RunChecks());
         Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
-        Receive<BalancerRequest>(Take);
-        Receive<Done>(done => Finish(done.Refusal));
+        Receive<BalancerRequest>(OnRequest);
+        Receive<Done>(done => OnCommandEnded(done.Refusal));
         Receive<ProgressReceived>(received =>
         {
             _isAsking = false;
@@ -85,7 +88,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private bool IsController =>
         _setup.Partitions.Find(PartitionId.Metadata) is { View.IsLeader: true } && _router.Controller == _setup.Node.Self;
 
-    private void Take(BalancerRequest request)
+    private void OnRequest(BalancerRequest request)
     {
         if (!IsController)
         {
@@ -93,20 +96,20 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             return;
         }
 
-        NoteBrokers();
+        TrackBrokers();
         _tracker.Follow(Image);
         switch (request.Order)
         {
             case BalancerCommand.Start:
                 _isStopped = false;
-                _isStarted = true;
+                _isStartedByOperator = true;
                 _refusal = null;
                 _settledVersion = null;
                 RunChecks();
                 break;
             case BalancerCommand.Stop:
                 _isStopped = true;
-                _isStarted = false;
+                _isStartedByOperator = false;
                 if (_tracker.Count > 0 && Image.Level >= FeatureLevel.Operable)
                 {
                     CancelAsync().PipeTo(Sender);
@@ -116,13 +119,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
                 break;
         }
 
-        Sender.Tell(Answer(null));
+        Sender.Tell(Answer(refused: null));
     }
 
     private Task<BalancerAnswer> CancelAsync()
     {
+        // As in Kafka, a reassignment with null for the replicas cancels the move.
         AlterReassignments cancel = new([.. _tracker.Moves(Image).Select(move => new Reassignment(move.Topic, move.Partition, null))]);
-        BalancerAnswer before = Answer(null);
+        BalancerAnswer before = Answer(refused: null);
         return SubmitAsync(cancel).ContinueWith(done => before with { Refused = done.Result.Refusal }, TaskScheduler.Default);
     }
 
@@ -150,26 +154,26 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (!IsController)
         {
             _downSince.Clear();
-            _brokers = "";
+            _usableBrokers = "";
             _isStopped = false;
-            _isStarted = false;
+            _isStartedByOperator = false;
             _settledVersion = null;
             _tracker.Clear();
             return;
         }
 
-        NoteBrokers();
+        TrackBrokers();
         _tracker.Follow(Image);
         AskLeaders();
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
         if (RemoveLeavingBrokers()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;
-        bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= DownPause;
-        if (_settledVersion != Image.Version || isDue) MoveNext();
+        bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= ReplanIntervalWhileDown;
+        if (_settledVersion != Image.Version || isDue) StartNextMoves();
     }
 
     /// <summary>Records which brokers are unreachable, and when the set of usable brokers changed.</summary>
-    private void NoteBrokers()
+    private void TrackBrokers()
     {
         long now = _setup.Node.Time.GetTimestamp();
         foreach (NodeId node in _downSince.Keys.Where(node => !Image.Brokers.ContainsKey(node)).ToList()) _downSince.Remove(node);
@@ -181,8 +185,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
         IEnumerable<BrokerImage> usable = Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id));
         string brokers = string.Join(',', usable.OrderBy(broker => broker.Id.Value).Select(broker => $"{broker.Id}/{broker.Place}"));
-        if (brokers == _brokers) return;
-        _brokers = brokers;
+        if (brokers == _usableBrokers) return;
+        _usableBrokers = brokers;
         _brokersChangedAt = now;
         _settledVersion = null;
     }
@@ -229,7 +233,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         return false;
     }
 
-    /// <summary>Checks this node's own metadata first, because the message may be old or wrong.</summary>
+    /// <summary>Stops this node if its own metadata confirm that it may leave. The request to leave may be old or wrong.</summary>
     private void Leave()
     {
         if (Image.Brokers.TryGetValue(_setup.Node.Self, out BrokerImage? self) && MayLeave(self)) _setup.Left();
@@ -244,7 +248,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         && _setup.Partitions.Find(PartitionId.Metadata) is { View: { AreReplicasSettled: true } view }
         && !view.Replicas.Contains(broker.Id);
 
-    private void MoveNext()
+    private void StartNextMoves()
     {
         if (_isStopped) return;
         BalancerInput input = Input;
@@ -258,19 +262,20 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // A move without a leader makes no progress, so it must not take the place of others.
-        int free = MovesAtOnce - _tracker.Groups.Count(partitionId => _router.LeaderOf(partitionId).IsSome);
-        if (free <= 0) return;
+        // A move without a leader makes no progress, so it does not count towards the limit.
+        int allowedMoves = MovesAtOnce - _tracker.Groups.Count(partitionId => _router.LeaderOf(partitionId).IsSome);
+        if (allowedMoves <= 0) return;
         bool isQuiet = IsQuiet; // Read this before planning: if the quiet time ended in between, an unfinished plan would count as settled.
-        IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, free, LeadersAtOnce);
+        IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, allowedMoves, LeadersAtOnce);
         if (next.Count == 0)
         {
             if (_tracker.Count > 0 || !isQuiet) return;
             bool isPaused = Balancer.WhyPaused(Image, input) is not null;
+            // A paused plan may count as settled only while a broker is down, because only then is it repeated at intervals.
             if (isPaused && _downSince.Count == 0) return;
             _settledVersion = Image.Version;
             _settledAt = _setup.Node.Time.GetTimestamp();
-            _isStarted &= isPaused;
+            _isStartedByOperator &= isPaused; // The operator's request is fulfilled, unless a pause has prevented moves.
             return;
         }
 
@@ -291,13 +296,13 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private (BalancerScope Scope, string State, string? Reason) Scope(BalancerInput input)
     {
         if (Balancer.WhyPaused(Image, input) is { } reason) return (BalancerScope.Dead, "paused", reason);
-        if (!_setup.Balances && !_isStarted)
+        if (!_setup.Balances && !_isStartedByOperator)
         {
             string limit = "only draining brokers are emptied, and missing replicas are added";
             return (BalancerScope.Draining, "off", $"chronik.balancer.enabled is off on the controller: {limit}");
         }
 
-        if (IsQuiet || _isStarted) return (BalancerScope.All, "moving", null);
+        if (IsQuiet || _isStartedByOperator) return (BalancerScope.All, "moving", null);
         string why = _setup.OperatorMoves.IsInGracePeriod(Image)
             ? $"an operator placed partitions less than {OperatorMoves.GracePeriod.TotalMinutes} minutes ago; "
               + "chronik cluster balance does not wait"
@@ -312,15 +317,15 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         HashSet<NodeId> leaders = [.. _tracker.Groups.Select(_router.LeaderOf).Where(node => node.IsSome)];
         if (leaders.Count == 0) return;
         _isAsking = true;
-        Task.WhenAll(leaders.Select(FactsOfAsync)).ContinueWith(
+        Task.WhenAll(leaders.Select(DescribeNodeAsync)).ContinueWith(
             asked => new ProgressReceived([.. asked.Result.Where(facts => facts is not null).SelectMany(facts => facts!.Moves)]),
             TaskScheduler.Default).PipeTo(_self);
     }
 
-    private async Task<NodeDescribed?> FactsOfAsync(NodeId node)
+    private async Task<NodeDescribed?> DescribeNodeAsync(NodeId node)
     {
         if (node == _setup.Node.Self) return await _describer.DescribeAsync().ConfigureAwait(false);
-        return await _router.AskNodeAsync(node, DescribeNode.Instance, FactsTimeout).ConfigureAwait(false) as NodeDescribed;
+        return await _router.AskNodeAsync(node, DescribeNode.Instance, DescribeTimeout).ConfigureAwait(false) as NodeDescribed;
     }
 
     private void Submit(MetadataCommand command)
@@ -343,7 +348,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Finish(string? refusal)
+    private void OnCommandEnded(string? refusal)
     {
         _isBusy = false;
         if (refusal is not null && refusal != _refusal) _logger.Warning("a move of the balancer was refused: {0}", refusal);

@@ -29,7 +29,8 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
                 continue;
             }
 
-            if (_unreachableSince.TryAdd(broker.Id, now) || !broker.IsLive) continue;
+            bool isNewlyUnreachable = _unreachableSince.TryAdd(broker.Id, now);
+            if (isNewlyUnreachable || !broker.IsLive) continue;
             if (setup.Node.Time.GetElapsedTime(_unreachableSince[broker.Id], now) < setup.FenceAfter) continue;
             logger.Warning("broker {0} has been out of reach for {1}: it gets no new replicas", broker.Id, setup.FenceAfter);
             lost.Add(broker.Id);

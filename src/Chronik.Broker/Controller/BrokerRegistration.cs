@@ -10,7 +10,7 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
 {
     private bool _isInProgress;
     private string? _refusalLogged; // Each refusal is logged once, although the node retries every second.
-    private bool _wasIn; // True when the metadata has contained this process.
+    private bool _wasRegistered; // True when the metadata has contained this process.
 
     /// <summary>True when the metadata contains this broker's current registration.</summary>
     public bool IsIn(MetadataImage image) =>
@@ -22,12 +22,12 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
 
     /// <summary>
     /// True when an operator has removed this process's broker while it was unreachable. A process that starts later with the same data
-    /// directory registers again.
+    /// directory registers again. Each call also remembers whether the image contains this process, to detect a later removal.
     /// </summary>
     public bool IsRemovedFrom(MetadataImage image)
     {
-        _wasIn |= IsOwnIn(image);
-        return _wasIn && image.Brokers.GetValueOrDefault(setup.Registration.Id)?.Directory != setup.Registration.Directory;
+        _wasRegistered |= IsOwnIn(image);
+        return _wasRegistered && image.Brokers.GetValueOrDefault(setup.Registration.Id)?.Directory != setup.Registration.Directory;
     }
 
     /// <summary>Sends the registration to the controller, unless one is already on its way.</summary>

@@ -17,6 +17,7 @@ internal sealed class CommandQueue(
     ControllerContext actor)
 {
     private const int WaitingMax = 10_000; // More waiting commands are refused.
+    private const long RestateGrowthFactor = 4; // The log is replaced once it has this many times the records of the current state.
 
     private readonly Queue<(Submit Submit, IActorRef Submitter)> _waiting = new();
     private readonly DecisionContext _decisions = new()
@@ -27,7 +28,7 @@ internal sealed class CommandQueue(
         IsAway = id => !setup.Node.Peers.IsAlive(id) || setup.Node.Peers.IsStopping(id),
     };
 
-    private LeaderEpoch _ledEpoch = LeaderEpoch.Unknown; // The last epoch in which this node was the controller.
+    private LeaderEpoch _lastLedEpoch = LeaderEpoch.Unknown; // The last epoch in which this node was the controller.
     private long _restateThreshold = setup.LogRecords; // With more records than this, the log may be mostly outdated.
     private PendingDecision? _appending;
     private bool _needsFirstRecords; // True until the first records of a new controller are written.
@@ -41,7 +42,7 @@ internal sealed class CommandQueue(
         Decide();
     }
 
-    /// <summary>Checks the first records of a controller again, in case they were refused.</summary>
+    /// <summary>Runs <see cref="TryWriteFirstRecords"/> again, in case the log has refused those records.</summary>
     public void BeginAgain()
     {
         _needsFirstRecords = true;
@@ -51,7 +52,7 @@ internal sealed class CommandQueue(
     /// <summary>Decides waiting commands until one has to be appended.</summary>
     public void Decide()
     {
-        if (metadata.Leads && metadata.Epoch != _ledEpoch) BeginToLead();
+        if (metadata.Leads && metadata.Epoch != _lastLedEpoch) BeginToLead();
         if (_appending is null && metadata.Leads && _needsFirstRecords && !TryWriteFirstRecords()) return;
         while (_appending is null && _waiting.TryDequeue(out (Submit Submit, IActorRef Submitter) next))
         {
@@ -61,7 +62,8 @@ internal sealed class CommandQueue(
             else Decide(submit, submitter);
         }
 
-        if (_appending is null && metadata.Leads && Restated(metadata.Log!.View) is { } records) Append(new Decision(records, []), null);
+        if (_appending is null && metadata.Leads && RestatementIfDue(metadata.Log!.View) is { } records)
+            Append(new Decision(records, []), sender: null);
     }
 
     private void Decide(Submit submit, IActorRef submitter)
@@ -94,9 +96,9 @@ internal sealed class CommandQueue(
     /// </summary>
     private void BeginToLead()
     {
-        _ledEpoch = metadata.Epoch;
+        _lastLedEpoch = metadata.Epoch;
         brokers.Begin();
-        actor.Logger.Info("this broker is the controller now, in epoch {0}", _ledEpoch);
+        actor.Logger.Info("this broker is the controller now, in epoch {0}", _lastLedEpoch);
         _needsFirstRecords = true;
     }
 
@@ -126,14 +128,14 @@ internal sealed class CommandQueue(
         }
 
         if (metadata.IsOfPredecessor) first.AddRange(TakenOver.Records(metadata.Image, identity.NodeId, identity.ClusterId));
-        // The cluster was created at this level.
+        // The data directory has the level at which the cluster was created, which the log may still lack.
         if (metadata.Image.Level < setup.Node.Level) first.Add(new LevelChanged(setup.Node.Level));
         first.AddRange(users);
         RegisterBroker ownRegistration = setup.Registration;
         if (!registration.IsIn(metadata.Image))
             first.AddRange(MetadataMachine.Decide(brokers.ImageFor(ownRegistration, metadata.Image), ownRegistration, _decisions).Records);
         _needsFirstRecords = false;
-        if (first.Count > 0) Append(new Decision(first, []), null);
+        if (first.Count > 0) Append(new Decision(first, []), sender: null);
         return true;
     }
 
@@ -141,7 +143,7 @@ internal sealed class CommandQueue(
     {
         _appending = new PendingDecision(decision, sender);
         BufferSlice batch = MetadataLog.ToBatch(decision.Records, setup.Node.NowMs, setup.Node.Buffers);
-        metadata.Log!.Append(new AppendRequest(batch, RequiredAcks.All, new AppendedTo(actor.Self, _appending), 0)
+        metadata.Log!.Append(new AppendRequest(batch, RequiredAcks.All, new AppendedTo(actor.Self, _appending), slot: 0)
         {
             Epoch = metadata.Epoch, // A decision on an old image must not be appended in a later term.
         });
@@ -188,14 +190,14 @@ internal sealed class CommandQueue(
     /// <summary>
     /// The current metadata as one batch, when that should replace the log; otherwise null. Every start reads the whole log, and most of a
     /// busy log is outdated: deleted topics, assigned producer ids. The batch is written as a whole or not at all. A crash before the older
-    /// records are deleted does no harm, because the batch's first record cancels them.
+    /// records are deleted does no harm, because the batch's first record cancels them. Also updates the threshold.
     /// </summary>
-    private IReadOnlyList<MetadataRecord>? Restated(PartitionView log)
+    private IReadOnlyList<MetadataRecord>? RestatementIfDue(PartitionView log)
     {
         long length = log.HighWatermark.Value - log.LogStartOffset.Value;
         if (length <= _restateThreshold) return null;
         IReadOnlyList<MetadataRecord> records = metadata.Image.ToRecords();
-        _restateThreshold = Math.Max(setup.LogRecords, 4L * records.Count);
+        _restateThreshold = Math.Max(setup.LogRecords, RestateGrowthFactor * records.Count);
         return length > _restateThreshold ? records : null;
     }
 

@@ -34,7 +34,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     private readonly CommandRouter _router;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly ClockLog _clock;
+    private readonly ClockLog _clockLog;
     private readonly MetadataFollower _metadata;
     private readonly BrokerRegistration _registration;
     private readonly BrokerMonitor _brokers;
@@ -45,7 +45,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _router = router;
-        _clock = new ClockLog(setup.Node.Time, _logger);
+        _clockLog = new ClockLog(setup.Node.Time, _logger);
         _registration = new BrokerRegistration(setup, router, _logger);
         ControllerContext actor = new(_self, _logger, Context.System.Scheduler, Context.System.EventStream);
         _metadata = new MetadataFollower(setup, new LocalReplicas(setup, partitions, groups, _logger), _registration, partitions, actor);
@@ -83,25 +83,25 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _setup.Partitions.Added += Found;
-        _setup.Node.Peers.Leaders.Changed += LeaderFound;
+        _setup.Partitions.Added += OnPartitionAdded;
+        _setup.Node.Peers.Leaders.Changed += OnLeaderChanged;
         Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
         if (_setup.Partitions.Find(PartitionId.Metadata) is { } log) _self.Tell(new LogFound(log));
     }
 
     protected override void PostStop()
     {
-        _setup.Partitions.Added -= Found;
-        _setup.Node.Peers.Leaders.Changed -= LeaderFound;
+        _setup.Partitions.Added -= OnPartitionAdded;
+        _setup.Node.Peers.Leaders.Changed -= OnLeaderChanged;
         _metadata.Stop();
     }
 
-    private void Found(Partition partition)
+    private void OnPartitionAdded(Partition partition)
     {
         if (partition.Id == PartitionId.Metadata) _self.Tell(new LogFound(partition), ActorRefs.NoSender);
     }
 
-    private void LeaderFound(PartitionId partitionId)
+    private void OnLeaderChanged(PartitionId partitionId)
     {
         if (partitionId == PartitionId.Metadata) _self.Tell(Check.Instance, ActorRefs.NoSender);
         else if (_answers.Any) _self.Tell(new LeaderElected(partitionId), ActorRefs.NoSender);
@@ -112,14 +112,15 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     {
         if (!_metadata.Advance()) return;
         _commands.Decide();
-        if (!_commands.IsAppending) Register();
+        if (!_commands.IsAppending) RegisterOrLeave();
     }
 
     /// <summary>
-    /// Registers this broker. Until a node leads or reads its own registration in the log, its metadata may be older than before its
-    /// restart. So until then it removes no replicas.
+    /// Registers this broker, or stops it if it was removed from the cluster. After a restart the broker registers again, even if the image
+    /// has an equal registration. Reading the new registration in the log proves that its metadata are current, as leading the log does.
+    /// Until then the broker removes no replicas.
     /// </summary>
-    private void Register()
+    private void RegisterOrLeave()
     {
         if (_metadata.Log is null || _metadata.Refusal is not null) return;
         if (_registration.IsRemovedFrom(_metadata.Image))
@@ -134,12 +135,12 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void RunChecks()
     {
-        _clock.Check();
+        _clockLog.Check();
         if (_metadata.Log is not { } log) return;
-        WatchController(log);
+        LogControllerLossOrReturn(log);
         _metadata.ReportDamageIfLeading();
         if (log.View.IsLeader != _metadata.Leads) Advance(); // Leases end and are renewed without a message.
-        Register();
+        RegisterOrLeave();
         if (_metadata.Leads)
         {
             foreach (NodeId lost in _brokers.FindLost(_metadata.Image))
@@ -151,7 +152,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         _metadata.PublishWithoutLeader();
     }
 
-    private void WatchController(Partition log)
+    private void LogControllerLossOrReturn(Partition log)
     {
         if (!_setup.Watch.Check(_router.Controller.IsSome, log.View.Replicas, _setup.Node.Peers.IsAlive)) return;
         if (_setup.Watch.Problem is { } problem) _logger.Warning("{0}", problem);

@@ -38,7 +38,7 @@ internal sealed record QuorumDescribed(QuorumState State) : IRpcMessage;
 /// <param name="Partitions">This node's replicas.</param>
 /// <param name="Registration">This node's registration.</param>
 /// <param name="Settings">This node's configuration.</param>
-/// <param name="LogRecords">A longer metadata log is restated, if most of it is outdated.</param>
+/// <param name="LogRecords">A metadata log with more records is replaced by the current state, if most are outdated.</param>
 /// <param name="Others">The other nodes.</param>
 /// <param name="Published">Receives every new image.</param>
 /// <param name="Failed">Called when the node cannot work, with the reason.</param>

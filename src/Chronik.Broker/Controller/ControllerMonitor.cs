@@ -10,7 +10,7 @@ namespace Chronik.Broker.Controller;
 /// <param name="timeout">How long an election may take.</param>
 internal sealed class ControllerMonitor(TimeProvider time, TimeSpan timeout)
 {
-    private long? _missedAt;
+    private long? _missingSince;
     private volatile string? _problem;
 
     /// <summary>The reason why nothing can be created or changed, for people; null while there is a controller.</summary>
@@ -22,22 +22,22 @@ internal sealed class ControllerMonitor(TimeProvider time, TimeSpan timeout)
     /// <param name="isReachable">True for nodes that this one is in contact with.</param>
     public bool Check(bool hasController, IReadOnlyList<NodeId> voters, Func<NodeId, bool> isReachable)
     {
-        bool had = _problem is not null;
+        bool hadProblem = _problem is not null;
         if (hasController)
         {
-            _missedAt = null;
+            _missingSince = null;
             _problem = null;
-            return had;
+            return hadProblem;
         }
 
-        _missedAt ??= time.GetTimestamp();
-        if (time.GetElapsedTime(_missedAt.Value) < timeout) return false;
+        _missingSince ??= time.GetTimestamp();
+        if (time.GetElapsedTime(_missingSince.Value) < timeout) return false;
         NodeId[] missing = [.. voters.Where(voter => !isReachable(voter))];
         string reason = missing.Length == 0
             ? ""
             : $" It is elected by a majority of the nodes {string.Join(", ", voters)}; "
               + $"this node cannot reach {string.Join(", ", missing)}.";
         _problem = $"No controller is known: nothing can be created or changed.{reason}";
-        return !had;
+        return !hadProblem;
     }
 }

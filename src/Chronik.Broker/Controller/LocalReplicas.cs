@@ -11,7 +11,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
 {
     private bool _isStandby; // A standby has a replica of every partition.
 
-    /// <summary>Tells /partitions the changes of some records.</summary>
+    /// <summary>Tells /partitions and the group coordinators what these metadata records have changed.</summary>
     /// <param name="before">The metadata without the records.</param>
     /// <param name="image">The metadata with the records.</param>
     /// <param name="records">The records.</param>
@@ -20,10 +20,10 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     {
         List<ReplicaAssigned> assign = [];
         Dictionary<PartitionId, PartitionImage> moved = [];
-        List<TopicImage> gone = [];
+        List<TopicImage> deletedTopics = [];
         HashSet<TopicId> configure = [];
-        // Every group gains or loses a member, and this node may gain or lose replicas.
-        if (!before.Standbys.SequenceEqual(image.Standbys)) partitions.Tell(AllReplicas(image));
+        // When the standbys change, every Raft group gains or loses a member, and this node may gain or lose replicas.
+        if (!before.Standbys.SequenceEqual(image.Standbys)) partitions.Tell(UpdateStandbyRoleAndListReplicas(image));
         foreach ((_, MetadataRecord record) in records)
         {
             switch (record)
@@ -31,8 +31,8 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
                 case TopicCreated created when image.TopicsById.TryGetValue(created.Id, out TopicImage? topic):
                     if (leads) logger.Info("topic {0} was created with {1} partitions", topic.Name, created.Partitions.Length);
                     configure.Add(topic.Id);
-                    assign.AddRange(ReplicasOf(topic, 0, created.Partitions.Length));
-                    AddStandbys(topic, 0);
+                    assign.AddRange(ReplicasOf(topic, first: 0, created.Partitions.Length));
+                    AddStandbys(topic, first: 0);
                     break;
                 case PartitionsAdded added when image.TopicsById.TryGetValue(added.Id, out TopicImage? topic):
                     assign.AddRange(ReplicasOf(topic, added.First, added.Partitions.Length));
@@ -40,10 +40,10 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
                     break;
                 case TopicDeleted deleted when before.TopicsById.TryGetValue(deleted.Id, out TopicImage? topic):
                     if (leads) logger.Info("topic {0} was deleted", topic.Name);
-                    gone.Add(topic);
+                    deletedTopics.Add(topic);
                     break;
                 case ReassignmentChanged changed when image.TopicsById.TryGetValue(changed.Id, out TopicImage? topic):
-                    assign.AddRange(ReplicasOf(topic, changed.Partition, 1));
+                    assign.AddRange(ReplicasOf(topic, changed.Partition, count: 1));
                     moved[new PartitionId(changed.Id, changed.Partition)] = topic.Partitions[changed.Partition];
                     break;
                 case ConfigChanged { Resource.Kind: ConfigResourceKind.Topic } changed
@@ -58,16 +58,17 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         }
 
         foreach (TopicId id in configure) partitions.Tell(new ConfigureTopic(id, ConfigOf(image, image.TopicsById[id])));
-        if (gone.Count > 0) partitions.Tell(new UnassignReplicas([.. gone.SelectMany(AllReplicasOf).Select(replica => replica.Group)]));
+        if (deletedTopics.Count > 0)
+            partitions.Tell(new UnassignReplicas([.. deletedTopics.SelectMany(AllReplicasOf).Select(replica => replica.Group)]));
         bool haveTopicsChanged = records.Exists(entry => entry.Record is TopicCreated or TopicDeleted or PartitionsAdded);
-        if (haveTopicsChanged) groups.Tell(new TopicsChanged(image, gone));
+        if (haveTopicsChanged) groups.Tell(new TopicsChanged(image, deletedTopics));
         if (assign.Count > 0) partitions.Tell(new AssignReplicas(assign));
         if (moved.Count == 0) return;
-        List<PartitionId> left = [.. moved.Where(entry => !IsHere(entry.Value)).Select(entry => entry.Key)];
-        if (left.Count > 0) partitions.Tell(new UnassignReplicas(left, AreElsewhere: true));
+        List<PartitionId> movedAway = [.. moved.Where(entry => !IsHere(entry.Value)).Select(entry => entry.Key)];
+        if (movedAway.Count > 0) partitions.Tell(new UnassignReplicas(movedAway, AreElsewhere: true));
         partitions.Tell(new PartitionsMoved([.. moved.Where(entry => IsHere(entry.Value))]));
 
-        // A new group starts with its voters; its leader adds the standbys.
+        // A new Raft group starts with its voters only. Reporting the partition as moved makes its leader add the standbys.
         void AddStandbys(TopicImage topic, int first)
         {
             if (image.Standbys.IsEmpty) return;
@@ -77,12 +78,15 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
 
     private bool IsHere(PartitionImage partition) => _isStandby || partition.Replicas.Contains(setup.Node.Self);
 
-    /// <summary>Sends everything to /partitions, because after a restatement of the log, changes may have been skipped.</summary>
+    /// <summary>
+    /// Sends the whole state to /partitions. That is needed at the start, and after the metadata log was replaced by a copy of the current
+    /// state, because this node may then have missed single changes.
+    /// </summary>
     public void FollowAll(MetadataImage before, MetadataImage image)
     {
-        List<TopicImage> gone = [.. before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))];
-        groups.Tell(new TopicsChanged(image, gone));
-        partitions.Tell(AllReplicas(image));
+        List<TopicImage> deletedTopics = [.. before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))];
+        groups.Tell(new TopicsChanged(image, deletedTopics));
+        partitions.Tell(UpdateStandbyRoleAndListReplicas(image));
     }
 
     public void ConfigureAll(MetadataImage image)
@@ -90,7 +94,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         foreach (TopicImage topic in image.TopicsById.Values) partitions.Tell(new ConfigureTopic(topic.Id, ConfigOf(image, topic)));
     }
 
-    private ReconcileReplicas AllReplicas(MetadataImage image)
+    private ReconcileReplicas UpdateStandbyRoleAndListReplicas(MetadataImage image)
     {
         _isStandby = image.Standbys.Contains(setup.Node.Self);
         setup.Node.Storage.Owner.StandBy(_isStandby);
@@ -107,25 +111,27 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         };
     }
 
-    private IEnumerable<ReplicaAssigned> AllReplicasOf(TopicImage topic) => ReplicasOf(topic, 0, topic.Partitions.Length);
+    /// <summary>This node's replicas among these partitions. A newcomer learns the Raft group's members from its leader.</summary>
+    private IEnumerable<ReplicaAssigned> AllReplicasOf(TopicImage topic) => ReplicasOf(topic, first: 0, topic.Partitions.Length);
 
     private IEnumerable<ReplicaAssigned> ReplicasOf(TopicImage topic, int first, int count)
     {
         for (int i = first; i < first + count; i++)
         {
             PartitionImage partition = topic.Partitions[i];
-            int at = partition.Replicas.IndexOf(setup.Node.Self);
+            int ownIndex = partition.Replicas.IndexOf(setup.Node.Self);
             PartitionId partitionId = new(topic.Id, i);
             TopicPartition name = new(topic.Name, i);
-            if (at < 0)
+            if (ownIndex < 0)
             {
                 if (_isStandby) yield return ReplicaAssigned.Newcomer(partitionId, name);
                 continue;
             }
 
             // Partitions from before directories had ids have an empty one; no directory can have been lost there.
-            bool isLost = partition.Directories[at] != Guid.Empty && partition.Directories[at] != setup.Node.Peers.Directory;
-            if (partition.Adding.Contains(setup.Node.Self) || (partition.IsMoving && isLost))
+            bool hasLostDirectory =
+                partition.Directories[ownIndex] != Guid.Empty && partition.Directories[ownIndex] != setup.Node.Peers.Directory;
+            if (partition.Adding.Contains(setup.Node.Self) || (partition.IsMoving && hasLostDirectory))
                 yield return ReplicaAssigned.Newcomer(partitionId, name);
             else if (partition.IsMoving)
                 // The replica exists already, and reads its current members from its log.
@@ -133,7 +139,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
             else
                 yield return new ReplicaAssigned(partitionId, name, partition.Replicas)
                 {
-                    Directories = partition.Directories[at] == Guid.Empty ? [] : partition.Directories,
+                    Directories = partition.Directories[ownIndex] == Guid.Empty ? [] : partition.Directories,
                 };
         }
     }

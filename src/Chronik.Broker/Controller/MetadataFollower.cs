@@ -10,11 +10,11 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>Applies the committed metadata log on every node: publishes the new image, and updates this node's replicas.</summary>
 internal sealed class MetadataFollower(
-    ControllerSetup setup, LocalReplicas local, BrokerRegistration registration, IActorRef partitions, ControllerContext actor)
+    ControllerSetup setup, LocalReplicas localReplicas, BrokerRegistration registration, IActorRef partitions, ControllerContext actor)
 {
     private readonly LogWaiter _waiter = new(actor.Self);
     private string? _damage; // The damage in the log's bytes.
-    private long _waitsSince;
+    private long _waitsSince; // When PublishWithoutLeader began to wait for a leader; 0 before that.
 
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
@@ -60,10 +60,12 @@ internal sealed class MetadataFollower(
         _damage = null;
     }
 
+    /// <summary>Stops waiting for new records, until the next <see cref="Advance"/>.</summary>
     public void Stop() => Log?.Waiters.Remove(_waiter);
 
     /// <summary>
-    /// Applies the committed records, and checks whether this node leads. False when that failed; then no command may be decided.
+    /// Applies the committed records, and checks whether this node leads. False if the log was unusable before, or must be read again; then
+    /// no command may be decided. A new failure sets <see cref="Refusal"/> and returns true, so that waiting commands get refused.
     /// </summary>
     public bool Advance()
     {
@@ -84,19 +86,20 @@ internal sealed class MetadataFollower(
                 return false;
             }
 
-            Refuse(Explain(failure, view));
+            MarkUnusable(HandleReadFailure(failure, view));
             return true;
         }
 
         if (view.Failure is { } reason)
         {
-            Refuse(reason);
+            MarkUnusable(reason);
             return true;
         }
 
         Leads = view.IsLeader;
         Epoch = view.Epoch;
         Log.Waiters.Add(_waiter, view.HighWatermark);
+        // A view that the replica has published meanwhile may have missed the waiter. In that case, wake the actor here.
         if (ReferenceEquals(Log.Published, published)) return true;
         Stop();
         _waiter.Wake();
@@ -113,7 +116,7 @@ internal sealed class MetadataFollower(
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
         setup.Published.Set(Image, Next, isLoaded: false);
-        local.ConfigureAll(Image);
+        localReplicas.ConfigureAll(Image);
     }
 
     /// <summary>Makes this node give up the leadership of a log that it cannot read.</summary>
@@ -122,14 +125,14 @@ internal sealed class MetadataFollower(
         if (_damage is not null && Log!.View.IsLeader) Log.ReportDamage(_damage);
     }
 
-    private void Refuse(string reason)
+    private void MarkUnusable(string reason)
     {
         Refusal = reason;
         Leads = false;
     }
 
-    /// <summary>Returns the reason why the log cannot be read, and starts a repair if possible.</summary>
-    private string Explain(Exception failure, PartitionView view)
+    /// <summary>Returns the reason why the log cannot be read, and starts a repair or reports a fatal failure.</summary>
+    private string HandleReadFailure(Exception failure, PartitionView view)
     {
         // The replica has stopped, and a new one will be made.
         if (Log!.Published.Failure is { } stopped) return stopped;
@@ -152,7 +155,7 @@ internal sealed class MetadataFollower(
     {
         MetadataImage before = Image;
         List<(KafkaOffset Offset, MetadataRecord Record)> records = Next < view.HighWatermark ? MetadataLog.Read(view, Next) : [];
-        KafkaOffset? restatedAt = null;
+        KafkaOffset? restatedAt = null; // Where a copy of the whole state begins, which replaces all earlier records.
         MetadataIsrChanged? isrChanged;
         foreach ((KafkaOffset offset, MetadataRecord record) in records)
         {
@@ -165,11 +168,12 @@ internal sealed class MetadataFollower(
         RaiseLevel();
         if (!IsLoaded)
         {
-            // Complete on the leader, which has every committed record, and once the log contains this process's registration.
+            // The image is complete on the leader, which has every committed record. On other nodes, it is complete once it
+            // contains this process's registration.
             IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.IsOwnIn(Image));
             if (!IsLoaded) return;
             actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
-            local.FollowAll(before, Image);
+            localReplicas.FollowAll(before, Image);
             isrChanged = MetadataIsrChanged.Anything;
         }
         else if (records.Count == 0)
@@ -178,17 +182,18 @@ internal sealed class MetadataFollower(
         }
         else if (restatedAt is not null)
         {
-            local.FollowAll(before, Image);
+            localReplicas.FollowAll(before, Image);
             isrChanged = MetadataIsrChanged.Anything;
         }
         else
         {
-            local.Follow(before, Image, records, Leads);
+            localReplicas.Follow(before, Image, records, Leads);
             isrChanged = before.Level < Image.Level ? MetadataIsrChanged.Anything : new MetadataIsrChanged([.. records.SelectMany(IsrOf)]);
         }
 
         partitions.Tell(new MetadataFollowed(Next));
         setup.Published.Set(Image, Next);
+        // A default array is MetadataIsrChanged.Anything: any partition may have changed.
         if (isrChanged.Groups.IsDefault || isrChanged.Groups.Length > 0) actor.Events.Publish(isrChanged);
         if (restatedAt is { } start) Log!.Replica.Tell(new DeleteRecords(start), ActorRefs.Nobody);
     }

@@ -6,12 +6,12 @@ namespace Chronik.Broker.Controller;
 /// <summary>Measures the progress of moves, and estimates the remaining time from their pace.</summary>
 internal sealed class MoveTracker(TimeProvider time)
 {
-    /// <summary>After a pause of this length, the pace is measured again.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+    /// <summary>The pace is measured over a series of moves. After this time without a move, a new series begins.</summary>
+    private static readonly TimeSpan PauseThatEndsSeries = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<PartitionId, Move> _moves = [];
     private long _version = -1; // The image that was read last.
-    private long _began; // When the current series of moves began.
+    private long _seriesBeganAt; // When the current series of moves began.
     private int _completed; // In this series.
     private long _movedAt; // When the last move was seen.
 
@@ -31,28 +31,28 @@ internal sealed class MoveTracker(TimeProvider time)
     {
         if (_version == image.Version) return;
         _version = image.Version;
-        HashSet<PartitionId> now = [];
+        HashSet<PartitionId> moving = [];
         foreach (TopicImage topic in image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Length; i++)
-                if (topic.Partitions[i].IsMoving) now.Add(new PartitionId(topic.Id, i));
+                if (topic.Partitions[i].IsMoving) moving.Add(new PartitionId(topic.Id, i));
         }
 
-        if (_moves.Count == 0 && now.Count > 0 && !HasPace)
+        if (_moves.Count == 0 && moving.Count > 0 && !IsSeriesRunning)
         {
-            _began = time.GetTimestamp();
+            _seriesBeganAt = time.GetTimestamp();
             _completed = 0;
         }
 
         if (_moves.Count > 0) _movedAt = time.GetTimestamp();
-        foreach (PartitionId gone in _moves.Keys.Where(partitionId => !now.Contains(partitionId)).ToList())
+        foreach (PartitionId gone in _moves.Keys.Where(partitionId => !moving.Contains(partitionId)).ToList())
         {
             _moves.Remove(gone);
             _completed++;
         }
 
-        foreach (PartitionId partitionId in now) _moves.TryAdd(partitionId, new Move());
-        if (now.Count > 0) _movedAt = time.GetTimestamp();
+        foreach (PartitionId partitionId in moving) _moves.TryAdd(partitionId, new Move());
+        if (moving.Count > 0) _movedAt = time.GetTimestamp();
     }
 
     public void Note(MoveProgress progress)
@@ -76,10 +76,10 @@ internal sealed class MoveTracker(TimeProvider time)
             if (!image.TopicsById.TryGetValue(partitionId.Topic, out TopicImage? topic) || partitionId.Partition >= topic.Partitions.Length)
                 continue;
             PartitionImage partition = topic.Partitions[partitionId.Partition];
-            long left = move.Last is { } last ? Math.Max(0, last.Total - last.Done) : -1;
+            long recordsLeft = move.Last is { } last ? Math.Max(0, last.Total - last.Done) : -1; // -1 until the first report.
             moves.Add(new MoveStatus(
-                topic.Name, partitionId.Partition, partition.Origin, partition.Target, FractionDone(move.Last), left,
-                SecondsOf(move, left)));
+                topic.Name, partitionId.Partition, partition.Origin, partition.Target, FractionDone(move.Last), recordsLeft,
+                SecondsOf(move, recordsLeft)));
         }
 
         return [.. moves.OrderBy(move => move.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition)];
@@ -91,13 +91,13 @@ internal sealed class MoveTracker(TimeProvider time)
     public double? SecondsLeft(int more)
     {
         if (_completed == 0) return null;
-        bool isIdle = Count == 0 && (more == 0 || !HasPace);
+        bool isIdle = Count == 0 && (more == 0 || !IsSeriesRunning);
         if (isIdle) return null;
-        double secondsPerMove = time.GetElapsedTime(_began).TotalSeconds / _completed;
+        double secondsPerMove = time.GetElapsedTime(_seriesBeganAt).TotalSeconds / _completed;
         return secondsPerMove * (Count + more);
     }
 
-    private bool HasPace => time.GetElapsedTime(_movedAt) < Pause;
+    private bool IsSeriesRunning => time.GetElapsedTime(_movedAt) < PauseThatEndsSeries;
 
     private static double? FractionDone(MoveProgress? progress)
     {
@@ -105,15 +105,16 @@ internal sealed class MoveTracker(TimeProvider time)
         return progress.Total == 0 ? 1 : Math.Clamp((double)progress.Done / progress.Total, 0, 1);
     }
 
-    private double? SecondsOf(Move move, long left)
+    private double? SecondsOf(Move move, long recordsLeft)
     {
-        if (left == 0) return 0;
-        if (left < 0) return null;
+        if (recordsLeft == 0) return 0;
+        if (recordsLeft < 0) return null;
         double elapsed = time.GetElapsedTime(move.FirstAt).TotalSeconds;
         long done = move.Last!.Done - move.FirstDone;
-        return done > 0 && elapsed > 0 ? left / (done / elapsed) : null;
+        return done > 0 && elapsed > 0 ? recordsLeft / (done / elapsed) : null;
     }
 
+    /// <summary>The timestamp and the copied records of a move's first progress report, and its latest report.</summary>
     private sealed class Move
     {
         public long FirstAt { get; set; }

@@ -10,7 +10,8 @@ namespace Chronik.Broker.Controller;
 /// </summary>
 internal sealed class PendingAnswers(ControllerSetup setup)
 {
-    // A restored partition gets its leader only with its last record. The operator's command shows no progress until it is answered.
+    // A restored partition shows a leader only once all its records are restored. The answer must not wait that long, because the
+    // operator's command shows no progress until then.
     private static readonly TimeSpan LongestWaitForRestore = TimeSpan.FromSeconds(2);
 
     private readonly List<PendingAnswer> _waiting = [];
@@ -36,7 +37,7 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         PendingAnswer answer = new(leaderless, submitter, done);
         _waiting.Add(answer);
         Interlocked.Increment(ref _count);
-        // For leaders that were reported before _count changed.
+        // Check again: while Any was false, other threads did not report new leaders.
         foreach (PartitionId partitionId in leaderless.Where(IsLed).ToList()) LeaderElected(partitionId);
         return answer;
     }
@@ -72,6 +73,7 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         _ => [],
     };
 
+    /// <summary>True if the partition has a leader, or if its replica on this node reports a failure.</summary>
     private bool IsLed(PartitionId partitionId) =>
         setup.Node.Peers.Leaders.Locate(partitionId) is not null
         || setup.Partitions.Find(partitionId) is { View: { IsLeader: true } or { Failure: not null } };

@@ -67,7 +67,7 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
         {
             PendingRequest pending = new(Sender, request);
             _waiting.Add(pending);
-            Log.WhenFree(() => Serve(pending));
+            Log.WhenFree(() => Serve(pending)); // The request waits if the log is about to be shortened.
         }
         else if (!Log.TryTake(message)) Unhandled(message);
     }

@@ -25,8 +25,10 @@ internal sealed class CoordinatorLog(
     public const long CutBytes = 16L << 20;
 
     private const int BatchBytes = 1 << 20; // Typical size of a batch.
-    private const int InFlightBytes = 8 << 20; // While this many bytes are not committed, further writes wait.
+    private const int InFlightBytesMax = 8 << 20; // While this many bytes are not committed, further writes wait.
     private const int WriteBytesMax = 16 << 20; // A larger write is refused. Only a giant group needs one.
+    private const long MarkerWriteId = long.MinValue; // A marker is not a write of the core, so it has no id.
+    private const long NoLiveState = 0; // Stands for the id of the live state's last write, if there is nothing to write.
 
     private readonly List<CoordinatorWrite> _unsent = [];
     private readonly Queue<Batch> _inFlight = new();
@@ -44,6 +46,8 @@ internal sealed class CoordinatorLog(
 
     /// <summary>The epoch in which the log was read.</summary>
     public LeaderEpoch Epoch { get; private set; } = LeaderEpoch.Unknown;
+
+    private long GrowthBetweenChecks => cutBytes / 4;
 
     /// <summary>Reads the log. Reports damage to the replica, which then gives up its leadership if another one can lead.</summary>
     public void Read()
@@ -67,10 +71,10 @@ internal sealed class CoordinatorLog(
         coordinator.Core.LimitExpiry(() => Clock.ExpiryMs);
         coordinator.Step(coordinator.Core.Loaded);
         _checkAtBytes = cutBytes;
-        CheckLength();
+        CutIfMostlyOutdated();
     }
 
-    /// <summary>Runs an action that may write: now, or when the log accepts writes again.</summary>
+    /// <summary>Runs an action that may write. While a cut waits for earlier writes to end, the action is deferred.</summary>
     public void WhenFree(Action action)
     {
         if (_cutWanted) _deferred.Enqueue(action);
@@ -103,7 +107,9 @@ internal sealed class CoordinatorLog(
     {
         SendWrites(ignoresLimit: true);
         byte[] bytes = marker.Build(Clock.NowMs);
-        Append(bytes, new Batch(long.MinValue, bytes.Length) { Settled = settled }, (buffer, sink) => marker.ToAppend(buffer, sink, 0));
+        Append(
+            bytes, new Batch(MarkerWriteId, bytes.Length) { Settled = settled },
+            (buffer, sink) => marker.ToAppend(buffer, sink, slot: 0));
     }
 
     /// <summary>Processes a message to the coordinator's actor; false when it is not for the log.</summary>
@@ -136,7 +142,7 @@ internal sealed class CoordinatorLog(
         RecordBatchBuilder builder = new();
         long now = Clock.NowMs;
         int taken = 0;
-        while (taken < _unsent.Count && (ignoresLimit || _inFlightBytes < InFlightBytes))
+        while (taken < _unsent.Count && (ignoresLimit || _inFlightBytes < InFlightBytesMax))
         {
             CoordinatorWrite write = _unsent[taken];
             int bytes = write.Records.Sum(record => record.Length);
@@ -167,7 +173,7 @@ internal sealed class CoordinatorLog(
         builder.IsTransactional = transaction is not null;
         byte[] bytes = builder.Build();
         builder.Clear();
-        Append(bytes, new Batch(last.Id, bytes.Length), (buffer, sink) => new AppendRequest(buffer, RequiredAcks.All, sink, 0)
+        Append(bytes, new Batch(last.Id, bytes.Length), (buffer, sink) => new AppendRequest(buffer, RequiredAcks.All, sink, slot: 0)
         {
             Epoch = Epoch,
             ConfirmedAt = transaction?.ConfirmedAt,
@@ -187,7 +193,7 @@ internal sealed class CoordinatorLog(
     private void Refuse(in CoordinatorWrite write, int bytes)
     {
         logger.Warning("{0}: a write of {1} bytes is refused, the most is {2}", partition.Name, bytes, WriteBytesMax);
-        Batch batch = new(write.Id, 0);
+        Batch batch = new(write.Id, bytes: 0);
         _inFlight.Enqueue(batch);
         self.Tell(new BatchAppended(batch, KafkaError.MessageTooLarge, KafkaOffset.Unknown), ActorRefs.NoSender);
     }
@@ -201,25 +207,25 @@ internal sealed class CoordinatorLog(
         {
             _inFlight.Dequeue();
             _inFlightBytes -= batch.Bytes;
-            _cut?.Note(batch);
+            _cut?.OnBatchSettled(batch);
             if (batch.Settled is { } settled) settled(error, batch.BaseOffset);
-            else coordinator.Step(() => coordinator.Core.Settle(batch.Last, error, batch.BaseOffset));
+            else coordinator.Step(() => coordinator.Core.Settle(batch.LastWriteId, error, batch.BaseOffset));
         }
 
         SendWrites();
         if (_cut is not null) ContinueCut();
         else if (_cutWanted) BeginCut();
-        else CheckLength();
+        else CutIfMostlyOutdated();
     }
 
     /// <summary>
     /// Starts to shorten the log if at least half of it is outdated. Otherwise waits until the log has grown considerably.
     /// </summary>
-    private void CheckLength()
+    private void CutIfMostlyOutdated()
     {
         if (Bytes < _checkAtBytes) return;
         long live = coordinator.Core.EstimateLiveBytes();
-        _checkAtBytes = Math.Max(Bytes + (cutBytes / 4), 2 * live);
+        _checkAtBytes = Math.Max(Bytes + GrowthBetweenChecks, 2 * live);
         if (Bytes < 2 * live) return;
         _cutWanted = true;
         BeginCut();
@@ -231,7 +237,7 @@ internal sealed class CoordinatorLog(
         if (_inFlight.Count > 0 || _unsent.Count > 0) return;
         _cutWanted = false;
         coordinator.Step(coordinator.Core.WriteLiveState);
-        _cut = new Cut(Bytes, _unsent.Count == 0 ? 0 : _unsent[^1].Id);
+        _cut = new Cut(Bytes, _unsent.Count == 0 ? NoLiveState : _unsent[^1].Id);
         SendWrites();
         while (_deferred.TryDequeue(out Action? deferred)) deferred();
         ContinueCut();
@@ -250,7 +256,7 @@ internal sealed class CoordinatorLog(
         cut.IsDeleting = true;
 
         // Without live state, the whole log is outdated. All appends are answered, so the log's end cannot advance.
-        KafkaOffset before = cut.First == KafkaOffset.Unknown ? partition.View.HighWatermark : cut.First;
+        KafkaOffset before = cut.LiveStateOffset == KafkaOffset.Unknown ? partition.View.HighWatermark : cut.LiveStateOffset;
         partition.DeleteRecordsAsync(before).PipeTo(self);
     }
 
@@ -260,16 +266,16 @@ internal sealed class CoordinatorLog(
         _cut = null;
         if (isDone) Bytes -= cut.BytesBefore;
         else logger.Warning("{0}: the log was not shortened: {1}", partition.Name, outcome);
-        _checkAtBytes = Math.Max(Bytes + (cutBytes / 4), cutBytes);
+        _checkAtBytes = Math.Max(Bytes + GrowthBetweenChecks, cutBytes);
         logger.Debug("{0}: about {1} bytes of log are left", partition.Name, Bytes);
     }
 
-    private sealed class Batch(long last, int bytes)
+    private sealed class Batch(long lastWriteId, int bytes)
     {
         public int Bytes { get; } = bytes;
 
         /// <summary>The number of the last write in the batch.</summary>
-        public long Last { get; } = last;
+        public long LastWriteId { get; } = lastWriteId;
 
         /// <summary>Receives the result instead of the coordinator.</summary>
         public Action<KafkaError, KafkaOffset>? Settled { get; init; }
@@ -281,25 +287,25 @@ internal sealed class CoordinatorLog(
     }
 
     /// <summary>The state of shortening the log: first the live state is written, then everything before it is deleted.</summary>
-    private sealed class Cut(long bytesBefore, long last)
+    private sealed class Cut(long bytesBefore, long lastWriteId)
     {
         public long BytesBefore { get; } = bytesBefore;
 
         /// <summary>The offset of the live state; unknown before it is written, and when there is none.</summary>
-        public KafkaOffset First { get; private set; } = KafkaOffset.Unknown;
+        public KafkaOffset LiveStateOffset { get; private set; } = KafkaOffset.Unknown;
 
-        public bool IsWritten { get; private set; } = last == 0;
+        public bool IsWritten { get; private set; } = lastWriteId == NoLiveState;
 
         public bool HasFailed { get; private set; }
 
         public bool IsDeleting { get; set; }
 
-        public void Note(Batch batch)
+        public void OnBatchSettled(Batch batch)
         {
             if (IsWritten) return;
             if (batch.Error != KafkaError.None) HasFailed = true;
-            if (First == KafkaOffset.Unknown) First = batch.BaseOffset;
-            IsWritten = batch.Last >= last;
+            if (LiveStateOffset == KafkaOffset.Unknown) LiveStateOffset = batch.BaseOffset;
+            IsWritten = batch.LastWriteId >= lastWriteId;
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Receive<LeadershipChanged>(changed => changed.Partition.Name.Topic == _topic, changed =>
         {
-            // The end of a deleted topic may arrive after the start of a new one with the same name.
+            // A deleted topic may report its lost leadership after a new topic of the same name has got a coordinator.
             int number = changed.Partition.Name.Partition;
             bool isRunning = _running.TryGetValue(number, out RunningCoordinator? running) && running.Partition == changed.Partition;
             if (changed.Leads || isRunning) Stop(number);
@@ -49,8 +49,8 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         {
             foreach (RunningCoordinator running in _running.Values) running.Coordinator.Tell(changed);
         });
-        Receive<Terminated>(Failed);
-        Receive<SuppressedDeadLetter>(Refuse);
+        Receive<Terminated>(OnCoordinatorFailed);
+        Receive<SuppressedDeadLetter>(RefuseUndelivered);
         Receive<RestartCoordinator>(again => StartAgain(again.RunningCoordinator));
         foreach (Partition partition in partitions.All)
             if (Leads(partition))
@@ -81,7 +81,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         Context.Stop(running.Coordinator);
     }
 
-    private void Failed(Terminated terminated)
+    private void OnCoordinatorFailed(Terminated terminated)
     {
         foreach ((int number, RunningCoordinator running) in _running)
         {
@@ -99,7 +99,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Answers NOT_COORDINATOR when a request arrives after its coordinator has stopped.</summary>
-    private void Refuse(SuppressedDeadLetter letter)
+    private void RefuseUndelivered(SuppressedDeadLetter letter)
     {
         if (letter.Message is ICoordinatorRequest request && request.Topic == _topic)
             letter.Sender.Tell(request.Refusal(KafkaError.NotCoordinator), ActorRefs.NoSender);

@@ -24,6 +24,8 @@ namespace Chronik.Broker.Coordinators;
 ///   thread pool - TopicSearch >|             |
 ///   pool -- ExpressionCheck -->|             |
 /// </code>
+/// <c>Step</c> gives the core an input and carries out its effects. <c>Log.WhenFree</c> defers an input while the log is about to be
+/// shortened. The core gets a new list of topics only once it has propagated, that is, once all nodes show it.
 /// </remarks>
 internal sealed class GroupCoordinatorActor : CoordinatorActor
 {
@@ -35,7 +37,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private readonly GroupCoordinator _core;
     private long _refusalLoggedAt;
     private MetadataImage _metadata = MetadataImage.Empty;
-    private bool _isCurrent; // The metadata are not older than what the coordinator before this one knew.
+    private bool _hasCurrentMetadata; // The metadata are not older than what the coordinator before this one knew.
 
     public GroupCoordinatorActor(
         NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
@@ -124,8 +126,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private void OnTopicsPropagated(TopicsPropagated propagated)
     {
         if (propagated.Metadata.Version > _metadata.Version) _metadata = propagated.Metadata;
-        _isCurrent |= propagated.IsCurrent;
-        if (_isCurrent) Step(() => _core.SetTopics(_metadata));
+        _hasCurrentMetadata |= propagated.IsCurrent;
+        if (_hasCurrentMetadata) Step(() => _core.SetTopics(_metadata));
     }
 
     /// <summary>Finds topics that were created or deleted, and that this node has not heard of.</summary>

@@ -11,62 +11,75 @@ namespace Chronik.Broker.Backup;
 /// The newest restore point in which this node took part. It compares the node's partitions with that point, to decide when the next one is
 /// due. Thread-safe.
 /// </summary>
-/// <param name="note">Null if the node has taken part in none. A partition without a note counts as empty at the point.</param>
+/// <param name="note">
+/// The offsets and positions that this node recorded for the point, for each partition that it led. A partition that is missing there
+/// counts as empty at the point. Null if the node has taken part in no point.
+/// </param>
 internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
 {
-    private const int EarlyPointsInInterval = 20;
-    private const int ChecksAhead = 5; // A point causes uploads. It comes just before the regular ones, and so replaces them.
+    private const int MostEarlyPointsPerInterval = 20;
 
-    private static readonly PartitionPoint Empty = new(0, 0, 0);
+    // A point is due this many check intervals before the upload interval ends, so that its uploads replace the regular uploads.
+    private const int ChecksAhead = 5;
 
-    private long _currentAt = note?.BeganAt ?? node.Time.GetTimestamp(); // No partition had changed until then.
+    private static readonly PartitionPoint Empty = new(Start: 0, StableEnd: 0, End: 0);
+
+    private long _unchangedUntil = note?.BeganAt ?? node.Time.GetTimestamp(); // No partition had changed until then.
 
     public NodeNote? Note => note;
 
     /// <summary>True once this node needs the next point.</summary>
     public bool IsOutdated { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    private TimeSpan Age => node.Time.GetElapsedTime(Volatile.Read(ref _currentAt));
+    private TimeSpan Age => node.Time.GetElapsedTime(Volatile.Read(ref _unchangedUntil));
 
+    /// <summary>True if the point includes all that this node had seen at the timestamp.</summary>
     public bool Covers(long timestamp) => (note?.BeganAt ?? long.MinValue) >= timestamp;
 
-    /// <summary>True if a restore may cut records off that the store has.</summary>
+    /// <summary>
+    /// True if a restore may cut off records that the store has. That can happen if offsets were committed after the point, if a
+    /// transaction was open at the point, or if the store has got transactional records after the point's end.
+    /// </summary>
     public bool MayCut(Partition partition, PartitionView view)
     {
-        if (!Applies(view) || EndsOf(partition, view) is not { } ends) return false;
+        if (!UsesPoints(view) || EndsOf(partition, view) is not { } ends) return false;
         if (partition.Name.Topic == TopicNames.ConsumerOffsets && view.HighWatermark.Value > ends.End) return true;
         return ends.StableEnd < ends.End || view.Remote.TransactionsTo.Value > ends.End;
     }
 
-    /// <summary>The changes that a restore lacks until the next point count as one byte.</summary>
-    public BackupLag Measure(Partition partition, PartitionView view) => IsBehind(partition, view)
+    /// <summary>The lag that only the next point can remove. Its size is not measured: 1 byte stands for any amount.</summary>
+    public BackupLag Measure(Partition partition, PartitionView view) => RestoreWouldLoseChanges(partition, view)
         ? new BackupLag { Bytes = 1, Age = Age, HasUnknownAge = note?.Find(partition.Id) is null }
         : default;
 
-    /// <summary>Decides whether the next point is due. The scheduler calls it in each scan.</summary>
+    /// <summary>Sets <see cref="IsOutdated"/> if the next point is due. The scheduler calls it in each scan.</summary>
     public void Observe(IEnumerable<Partition> led, DeletionGate gate, ObjectStoreOptions options)
     {
         long now = node.Time.GetTimestamp();
+        // The gate holds deletions back until the next point, so a waiting deletion counts as a change.
         bool hasChanged = gate.IsWaiting;
         bool hasNewcomer = false;
         foreach (Partition partition in led)
         {
             PartitionView view = partition.Published;
-            bool isBehind = IsBehind(partition, view);
-            hasChanged |= isBehind || HasNewRecords(partition, view);
-            hasNewcomer |= isBehind && IsNew(partition, view);
+            bool wouldLoseChanges = RestoreWouldLoseChanges(partition, view);
+            hasChanged |= wouldLoseChanges || HasNewRecords(partition, view);
+            hasNewcomer |= wouldLoseChanges && IsNew(partition, view);
         }
 
-        if (!hasChanged) Volatile.Write(ref _currentAt, now);
+        if (!hasChanged) Volatile.Write(ref _unchangedUntil, now);
         TimeSpan interval = options.UploadInterval;
-        bool isTime = hasChanged && Age >= interval / 2 && Age >= interval - (ChecksAhead * options.CheckInterval);
-        bool mayComeEarly = note is null || node.Time.GetElapsedTime(note.BeganAt) >= interval / EarlyPointsInInterval;
-        if (isTime || gate.IsUrgent || (hasNewcomer && mayComeEarly)) IsOutdated = true;
+        // At least half of the upload interval must pass, even if the check interval is long.
+        bool isRegularPointDue = hasChanged && Age >= interval / 2 && Age >= interval - (ChecksAhead * options.CheckInterval);
+        bool mayComeEarly = note is null || node.Time.GetElapsedTime(note.BeganAt) >= interval / MostEarlyPointsPerInterval;
+        if (isRegularPointDue || gate.IsUrgent || (hasNewcomer && mayComeEarly)) IsOutdated = true;
     }
 
-    private bool Applies(PartitionView view) => view.Config.IsRemote && node.Level >= FeatureLevel.Verifiable;
+    private bool UsesPoints(PartitionView view) => view.Config.IsRemote && node.Level >= FeatureLevel.Verifiable;
 
-    /// <summary>Null if copying was paused, and still is. The store then gets nothing to cut.</summary>
+    /// <summary>
+    /// The partition's offsets at the point. Null if copying was paused then and still is, because the store then gets no records to cut.
+    /// </summary>
     private PartitionPoint? EndsOf(Partition partition, PartitionView view)
     {
         PartitionPoint ends = note?.Find(partition.Id)?.Point ?? Empty;
@@ -75,10 +88,10 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
     }
 
     private bool HasNewRecords(Partition partition, PartitionView view) =>
-        Applies(view) && EndsOf(partition, view) is { } ends && view.HighWatermark.Value > ends.End;
+        UsesPoints(view) && EndsOf(partition, view) is { } ends && view.HighWatermark.Value > ends.End;
 
-    private bool IsBehind(Partition partition, PartitionView view) =>
-        Applies(view) && (MayCut(partition, view) || LacksPositions(partition, view));
+    private bool RestoreWouldLoseChanges(Partition partition, PartitionView view) =>
+        UsesPoints(view) && (MayCut(partition, view) || LacksPositions(partition, view));
 
     private bool LacksPositions(Partition partition, PartitionView view)
     {

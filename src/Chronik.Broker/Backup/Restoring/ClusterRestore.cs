@@ -28,6 +28,10 @@ internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Not
 /// Restores a cluster that has lost its disks: makes this new cluster the owner of the store, and creates the topics. The partitions'
 /// leaders then restore the records. A second call continues the same plan. A trial does the same, but only reads the store.
 /// </summary>
+/// <remarks>
+/// A trial is a restore with --from. The clusters that have owned a store are numbered, and each has an owner object there. To take the
+/// store is to write the next owner object, which also holds the restore's plan (<c>Restores</c>).
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterRestore
 {
@@ -59,7 +63,7 @@ public sealed class ClusterRestore
     /// <summary>The cluster that this node has taken over; null if there is none.</summary>
     internal string? Predecessor { get; init; }
 
-    /// <summary>Their stop cancels a restore and waits for it, so that a stopped node does not take the store later.</summary>
+    /// <summary>Stopping these threads cancels a restore and waits for its end, so that a stopped node never takes the store.</summary>
     internal WorkerThreads? Workers { get; init; }
 
     private CancellationToken Stopping => Workers?.Stopping ?? CancellationToken.None;
@@ -78,11 +82,14 @@ public sealed class ClusterRestore
         return restore;
     }
 
-    /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but the store blocks the caller's thread.</summary>
+    /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but requests to the store block the caller's thread.</summary>
     internal Task<RestoreResult> Restore(RestoreRequest request) =>
         request.From is { } location ? RunTrialAsync(location, request) : TakeStoreAsync(request);
 
-    /// <summary>A cluster below level 6 has not stored its default retention. That of the new cluster could delete the last copy.</summary>
+    /// <summary>
+    /// True if the topic used the default retention of a cluster below level 6, which did not store its defaults. The new cluster's default
+    /// could delete the only copy of the records.
+    /// </summary>
     private static bool HasUnknownRetention(RestorePlan plan, RestoredTopic topic) =>
         plan.Settings is null && topic.LatestUpload is not null && !TopicNames.IsInternal(topic.Topic.Name)
         && !topic.Topic.Configs.ContainsKey(TopicConfigs.RetentionMs);
@@ -95,7 +102,7 @@ public sealed class ClusterRestore
         ReplicationFactor = topic.ReplicationFactor,
         Configs =
         [
-            .. topic.Configs.Where(config => config.Key != ScheduleConfigs.ResumeAt) // It was for an earlier loss.
+            .. topic.Configs.Where(config => config.Key != ScheduleConfigs.ResumeAt) // That config was set for an earlier recovery.
                 .Select(config => new KeyValuePair<string, string?>(config.Key, config.Value)),
         ],
     });
@@ -125,7 +132,7 @@ public sealed class ClusterRestore
 
     private async Task<RestoreResult> RunTrialAsync(string location, RestoreRequest request)
     {
-        // First, so that a request cannot make a cluster in use contact any address.
+        // This check comes before the store is opened, so that a request cannot make a cluster in use contact an arbitrary address.
         bool isRepeated = _metadata.Image.HasRestoreSources;
         if (!isRepeated) RequireUnused();
         if (StoreLocation.Refusal(location) is { } refusal)
@@ -139,16 +146,17 @@ public sealed class ClusterRestore
     private async Task<RestoreResult> TakeStoreAsync(RestoreRequest request)
     {
         if (_options is null) throw new ObjectStoreException(NoStore);
-        string self = _metadata.Image.ClusterId;
+        string ownClusterId = _metadata.Image.ClusterId;
         LastOwner last = LastOwner.Of(_options.Store, Stopping);
-        bool isOurs = last.Owner.ClusterId == self;
+        bool isOurs = last.Owner.ClusterId == ownClusterId;
+        // A cluster that finds newer records than its own closes the store, with an object that takes the next owner number.
         bool isClosed = last.Next > last.Number + 1;
         if (isOurs && isClosed)
             throw new ObjectStoreException($"{last.Store.Name} has newer records than this cluster: restore it into a new cluster");
         if (isOurs && last.Owner.Restores is null)
             throw new ObjectStoreException(
                 $"{last.Store.Name} has belonged to this cluster from the beginning: there is nothing to restore");
-        if (isOurs && last.Owner.Restores!.IsTakeOver) return TakenOver(last.Owner.Restores.ClusterId, "has");
+        if (isOurs && last.Owner.Restores!.IsTakeOver) return TakeOverResult(last.Owner.Restores.ClusterId, "has");
         if (last.Owner.ClusterId == Predecessor) return await FollowTakeOverAsync(request, last).ConfigureAwait(false);
         if (isOurs && request.IsLatest && last.Owner.Restores!.RestoredTo is not null)
             throw new ObjectStoreException($"this cluster is restored to a restore point, so --latest is too late. {PlanNotes.CutAdvice}");
@@ -157,17 +165,18 @@ public sealed class ClusterRestore
             if (!request.IsDry) RequireUnused(); // First, because the next check takes several heartbeats.
 
             // Before the plan, because the old cluster may copy its last records meanwhile.
-            await RequireStoppedAsync(request, last).ConfigureAwait(false);
+            await RequireOwnerStoppedAsync(request, last).ConfigureAwait(false);
         }
 
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
             : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));
-        RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
-        if (request.IsDry) return isOurs ? checkedOnly.With(RepeatedRestore) : checkedOnly;
-        if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
+        RestoreResult dryRun = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
+        if (request.IsDry) return isOurs ? dryRun.With(RepeatedRestore) : dryRun;
+        if (!isOurs) last.Replace(ownClusterId, _metadata.Image.Level, plan, Stopping);
 
-        // The cluster may be lost again before its controller has published a point.
+        // The cluster may be lost again before its controller has published a restore point, so the first point is written here. The
+        // restore's command raises NextProducerId, so a lower value shows that the command has not been applied yet.
         bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
         if (needsFirstPoint) RestorePoint.Before(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
         RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
@@ -175,7 +184,8 @@ public sealed class ClusterRestore
     }
 
     /// <summary>
-    /// Below level 6, an older program may continue the restore. It neither skips offsets nor leaves records in the store.
+    /// Below level 6, an older program may continue the restore. That program can neither skip offsets nor leave records
+    /// only in the store, so the plan must ask for neither.
     /// </summary>
     private RestorePlan FitToCluster(RestorePlan plan) => _metadata.Image.Level < FeatureLevel.Recoverable
         ? plan.Change((_, partition) => partition with { Skipped = null })
@@ -185,12 +195,12 @@ public sealed class ClusterRestore
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
     {
         NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
-        await RequireStoppedAsync(request, last).ConfigureAwait(false);
+        await RequireOwnerStoppedAsync(request, last).ConfigureAwait(false);
         if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, _options!.Transfers, Stopping);
-        return TakenOver(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
+        return TakeOverResult(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 
-    private static RestoreResult TakenOver(string oldCluster, string verb) => new(
+    private static RestoreResult TakeOverResult(string oldCluster, string verb) => new(
         new RestorePlan { ClusterId = oldCluster, Epoch = 0, NextProducerId = 0, Topics = [] },
         [$"This cluster has taken over {oldCluster}, and {verb} its store. Nothing is restored: the brokers have the topics."]);
 
@@ -199,7 +209,7 @@ public sealed class ClusterRestore
         if (RestoreCommands.RefuseTopics(_metadata.Image) is { } inUse) throw new ObjectStoreException(inUse);
     }
 
-    private async Task RequireStoppedAsync(RestoreRequest request, LastOwner last)
+    private async Task RequireOwnerStoppedAsync(RestoreRequest request, LastOwner last)
     {
         if (request.IsDry || request.IsForced) return;
         TimeSpan interval = _options!.HeartbeatInterval;

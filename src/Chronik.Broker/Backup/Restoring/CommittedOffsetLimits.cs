@@ -36,10 +36,12 @@ internal static class CommittedOffsetLimits
         {
             OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(value);
             if (planOf(PartitionOf(key)) is not { } plan) continue;
+            // If the partition is newer than the commits, they belong to a deleted topic of the same name, so the group starts over.
             KafkaOffset limit = plan.IsNewerThanOffsets ? plan.Begin : plan.End;
             if (commit.Offset <= limit.Value) continue;
             commit.Offset = limit.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
+            // Only version 1 of Kafka's record has a field for the expiry time.
             short version = commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion;
             batch.Add(nowMs, key, CoordinatorRecords.EncodeValue(commit, version));
             count++;
@@ -74,7 +76,7 @@ internal static class CommittedOffsetLimits
     private sealed class Commits
     {
         private readonly Dictionary<string, (byte[] Key, byte[]? Value)> _latest = [];
-        private readonly Dictionary<long, List<(byte[] Key, byte[]? Value)>> _pending = [];
+        private readonly Dictionary<long, List<(byte[] Key, byte[]? Value)>> _pendingByProducer = [];
 
         public IEnumerable<(byte[] Key, byte[] Value)> Latest =>
             _latest.Values.Where(commit => commit.Value is not null).Select(commit => (commit.Key, commit.Value!));
@@ -84,8 +86,8 @@ internal static class CommittedOffsetLimits
             if (batch.IsControl)
             {
                 if (TransactionMarkers.Read(batch) is not var (isCommit, _)) return;
-                if (!_pending.Remove(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? ended)) return;
-                if (isCommit) ended.ForEach(Note);
+                if (!_pendingByProducer.Remove(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? ended)) return;
+                if (isCommit) ended.ForEach(SetLatest);
                 return;
             }
 
@@ -93,12 +95,12 @@ internal static class CommittedOffsetLimits
             {
                 if (!IsCommit(record.Key)) continue;
                 (byte[] Key, byte[]? Value) commit = (record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray());
-                if (!batch.IsTransactional) Note(commit);
-                else if (_pending.TryGetValue(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? open)) open.Add(commit);
-                else _pending.Add(batch.ProducerId, [commit]);
+                if (!batch.IsTransactional) SetLatest(commit);
+                else if (_pendingByProducer.TryGetValue(batch.ProducerId, out List<(byte[] Key, byte[]? Value)>? open)) open.Add(commit);
+                else _pendingByProducer.Add(batch.ProducerId, [commit]);
             }
         }
 
-        private void Note((byte[] Key, byte[]? Value) commit) => _latest[Convert.ToBase64String(commit.Key)] = commit;
+        private void SetLatest((byte[] Key, byte[]? Value) commit) => _latest[Convert.ToBase64String(commit.Key)] = commit;
     }
 }

@@ -2,8 +2,13 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>The cluster that has used a store last. A restore and a take-over both replace it here.</summary>
-/// <param name="Next">The number of its successor: Number + 1, unless the object that has closed the store has that number.</param>
+/// <summary>
+/// The last cluster that has owned a store. Each owner has a numbered object in the store. A restore or a take-over replaces the owner by
+/// writing the next object.
+/// </summary>
+/// <param name="Next">
+/// The first free number. It is Number + 1, unless the owner has closed the store: the object that says so takes a number, too.
+/// </param>
 internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Owner, int Next)
 {
     /// <exception cref="ObjectStoreException">The store is empty, or does not answer.</exception>
@@ -15,13 +20,16 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
         throw new ObjectStoreException($"{store.Name} has no backup: there is nothing to restore. Is its path or prefix complete?");
     }
 
-    /// <summary>The plan is in the store before any partition serves. So a later restore skips the numbers that this one uses.</summary>
+    /// <summary>
+    /// Makes a cluster the owner. Its plan is stored before any partition serves clients, so that a later restore can skip the offsets,
+    /// epochs and producer ids that this cluster uses.
+    /// </summary>
     /// <exception cref="ObjectStoreException">Another cluster was faster.</exception>
     public void Replace(string clusterId, int level, RestorePlan? plan, CancellationToken cancellation)
     {
         int format = StoredJson.FormatAt(level);
         if (new StoredOwner { Format = format, ClusterId = clusterId, Restores = plan }.TryWrite(Store, Next, cancellation)) return;
-        // After a take-over, a node and the operator may both do this.
+        // After a take-over, a node and the operator may both write the object for the same cluster.
         if (plan is { IsTakeOver: true } && StoredOwner.Read(Store, Next, cancellation)?.ClusterId == clusterId) return;
         throw new ObjectStoreException($"another cluster has just taken {Store.Name}; nothing was done");
     }

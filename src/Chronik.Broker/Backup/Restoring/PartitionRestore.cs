@@ -16,6 +16,11 @@ internal sealed record RestoreContext(NodeContext Node, IReplicaCalls Replicas, 
 /// Restores the records of a partition from the object store, one object at a time, on the partition's leader. The end of the log says
 /// which part comes next, so a new leader can continue.
 /// </summary>
+/// <remarks>
+/// The plan has the records from <c>Begin</c> to <c>End</c>. Those before <c>LocalStart</c> stay only in the store, and the local log gets
+/// a hole for them. The offsets from <c>End</c> to <c>Resume</c> are the jump. The remote log is the partition's list of its ranges in the
+/// store.
+/// </remarks>
 /// <param name="planOf">Returns the plan of any restored partition, for committed offsets.</param>
 internal sealed class PartitionRestore(
     RestoreContext context, Partition partition, SourceObjects objects, Func<TopicPartition, RestoredPartition?> planOf,
@@ -30,7 +35,7 @@ internal sealed class PartitionRestore(
     private readonly IReplicaCalls _replicas = context.Replicas;
     private readonly RestoredPartition _plan = objects.Plan;
     private readonly IReadOnlyList<RemoteRange> _ranges = objects.Plan.Chosen();
-    private int _next; // The first range that the log does not have.
+    private int _nextRange; // The first range that the log does not have.
     private long _bytesLeft = objects.Plan.Chosen().Sum(range => range.Bytes);
 
     private LeaderEpoch LastEpoch => partition.Published.Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
@@ -46,7 +51,7 @@ internal sealed class PartitionRestore(
     public long NextBytes(KafkaOffset end)
     {
         SeekTo(end);
-        return _next < _ranges.Count ? _ranges[_next].Bytes : 0;
+        return _nextRange < _ranges.Count ? _ranges[_nextRange].Bytes : 0;
     }
 
     /// <summary>Restores the next part.</summary>
@@ -54,42 +59,45 @@ internal sealed class PartitionRestore(
     public void Continue(KafkaOffset end)
     {
         SeekTo(end);
-        if (end >= _plan.End) Finish(end);
-        else if (_next == _ranges.Count) AppendGap(end, _plan.End); // All records were deleted.
-        else if (_ranges[_next].Next.Value <= _plan.LocalStart) AppendHole(end, objects.LeaveInStore(_ranges[_next]), LastEpoch);
-        else AppendRange(_ranges[_next], end);
+        if (end >= _plan.End) AppendJumpAndComplete(end);
+        else if (_nextRange == _ranges.Count) AppendGap(end, _plan.End); // All records were deleted.
+        else if (_ranges[_nextRange].Next.Value <= _plan.LocalStart) AppendHole(end, objects.LeaveInStore(_ranges[_nextRange]), LastEpoch);
+        else AppendRange(_ranges[_nextRange], end);
     }
 
-    /// <summary>The end goes back if another leader has replaced uncommitted entries.</summary>
+    /// <summary>
+    /// Sets <see cref="_nextRange"/> and <see cref="_bytesLeft"/> for this end of the log. The end can move back, if another leader has
+    /// replaced uncommitted entries.
+    /// </summary>
     private void SeekTo(KafkaOffset end)
     {
-        while (_next > 0 && _ranges[_next - 1].Next > end)
+        while (_nextRange > 0 && _ranges[_nextRange - 1].Next > end)
         {
-            _next--;
-            _bytesLeft += _ranges[_next].Bytes;
+            _nextRange--;
+            _bytesLeft += _ranges[_nextRange].Bytes;
         }
 
-        while (_next < _ranges.Count && _ranges[_next].Next <= end)
+        while (_nextRange < _ranges.Count && _ranges[_nextRange].Next <= end)
         {
-            _bytesLeft -= _ranges[_next].Bytes;
-            _next++;
+            _bytesLeft -= _ranges[_nextRange].Bytes;
+            _nextRange++;
         }
     }
 
     /// <summary>Ends the log as a take-over does: first the skipped offsets, then the markers of open transactions.</summary>
-    private void Finish(KafkaOffset end)
+    private void AppendJumpAndComplete(KafkaOffset end)
     {
         LeaderEpoch epoch = partition.Published.Epoch;
         end = AppendHole(end, _plan.Resume, epoch);
-        foreach (byte[] marker in EndTransactions(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
+        foreach (byte[] marker in BuildEndMarkers(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
         foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, _node.NowMs))
             end = AppendAt(end, commits, epoch);
         Complete();
     }
 
     /// <summary>
-    /// Ends the restore: the partition serves clients from now on. The first change of a remote log names the partition's start, so a later
-    /// start of the local log needs a second one.
+    /// Ends the restore, so that the partition serves clients. If records stay only in the store, this takes two calls. The first change of
+    /// the remote log lists the ranges and sets the partition's start. The second sets the later start of the local log.
     /// </summary>
     private void Complete()
     {
@@ -100,20 +108,24 @@ internal sealed class PartitionRestore(
         RemoteLogChange change = new() { ExpectedEnd = remote.End, End = end, Added = ranges, LogStart = _plan.Begin };
         if (_plan.LocalStart is not null && ranges.Count > 0)
         {
-            // Readers would see the hole in the local log unless the ranges before it have no gap.
+            // The partition starts after the last gap between the ranges that stay in the store. In a gap, readers would see the local
+            // log's hole.
             KafkaOffset start = RemoteRanges.StartWithoutGap([.. ranges.Where(range => range.Next.Value <= _plan.LocalStart)]);
             if (start > _plan.Begin) WarnOfLoss(_plan.Begin, start, "their objects have expired");
-            TryChange(start > _plan.Begin ? change with { LogStart = start } : change, published => !published.Remote.IsEmpty);
+            TryChangeRemoteLog(start > _plan.Begin ? change with { LogStart = start } : change, published => !published.Remote.IsEmpty);
             return;
         }
 
         if (_plan.LocalStart is { } local) change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)) };
-        if (!TryChange(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
+        if (!TryChangeRemoteLog(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
         PartitionView view = partition.Published;
         context.Logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
     }
 
-    /// <summary>The positions may be ahead of the restored records. A schedule without records has nothing to repeat.</summary>
+    /// <summary>
+    /// Adds the positions of share groups and of a schedule. A stored position may lie beyond the restored records, so it is limited. A
+    /// schedule without records gets a new cursor, because it cannot deliver anything twice.
+    /// </summary>
     private RemoteLogChange WithPositions(RemoteLogChange change)
     {
         if (_node.Level < FeatureLevel.Recoverable) return change;
@@ -131,13 +143,14 @@ internal sealed class PartitionRestore(
     }
 
     private static ScheduleCursor? CursorOf(StoredCursor? stored, long end) =>
-        stored is null ? null : new(Math.Min(stored.Oldest, end), Math.Min(stored.Mark, end), new(stored.LastDueMs, stored.LastOffset), 0)
+        stored is null ? null : new(
+            Math.Min(stored.Oldest, end), Math.Min(stored.Mark, end), new(stored.LastDueMs, stored.LastOffset), ResumedAtMs: 0)
         {
             Ahead = CursorOf(stored.Ahead, end),
             RepeatsTo = Math.Min(stored.RepeatsTo ?? 0, end),
         };
 
-    private bool TryChange(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
+    private bool TryChangeRemoteLog(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
         _replicas.ChangeRemoteLog(partition, change, cancellation) && _replicas.Await(partition, isApplied, CommitTimeout, cancellation);
 
     private void AppendRange(RemoteRange planned, KafkaOffset end)
@@ -156,7 +169,7 @@ internal sealed class PartitionRestore(
 
         if (stored?.Content is not { } content) return;
         KafkaOffset reached = AppendAll(content.Batches[..content.PositionOf(next)], end);
-        // The rest is a part of a batch without records that continues after this range.
+        // If nothing was appended, the remaining offsets belong to a batch without records that continues after this range.
         if (reached == end) AppendHole(end, next, LastEpoch);
         context.Status?.Restored(content.Batches.Length);
     }
@@ -166,12 +179,13 @@ internal sealed class PartitionRestore(
 
     /// <summary>
     /// Fills a gap of missing records. The gap may also lack the markers of transactions that began earlier. So these transactions end
-    /// here, as far as there are offsets. Otherwise the next marker of the same producer would decide them, too.
+    /// here, as far as the gap has an offset for each marker.
+    /// Otherwise the next marker of the same producer would decide them, too.
     /// </summary>
     private KafkaOffset AppendGap(KafkaOffset from, KafkaOffset to)
     {
         AwaitCommit(from);
-        foreach (byte[] marker in EndTransactions(areCutOff: false).Take((int)Math.Min(to - from, int.MaxValue)))
+        foreach (byte[] marker in BuildEndMarkers(areCutOff: false).Take((int)Math.Min(to - from, int.MaxValue)))
             from = AppendAt(from, marker, LastEpoch);
         return AppendHole(from, to, LastEpoch);
     }
@@ -220,7 +234,7 @@ internal sealed class PartitionRestore(
     /// copied, and the object with the records says which were aborted.
     /// </summary>
     /// <param name="areCutOff">True to abort all, because the operator does not want their later records.</param>
-    private IEnumerable<byte[]> EndTransactions(bool areCutOff)
+    private IEnumerable<byte[]> BuildEndMarkers(bool areCutOff)
     {
         TransactionIndex transactions = partition.Published.Transactions;
         RemoteRange range = default;
@@ -228,6 +242,7 @@ internal sealed class PartitionRestore(
         foreach ((long producerId, short epoch) in transactions.Open.OrderBy(open => transactions.OpenSince(open.ProducerId).Value))
         {
             KafkaOffset first = transactions.OpenSince(producerId);
+            // The transactions are sorted by offset, so an object is read only when a transaction begins after the range read last.
             if (range.Next <= first && !areCutOff)
             {
                 range = _ranges.First(planned => planned.Next > first);

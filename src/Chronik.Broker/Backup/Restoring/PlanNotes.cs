@@ -3,7 +3,7 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
-/// <summary>Tells the operator what the plan of a topic lacks.</summary>
+/// <summary>Adds lines to a restore's output that tell the operator which records or positions of a topic are not restored.</summary>
 internal static class PlanNotes
 {
     public const string CutAdvice = "'chronik topic restore' with --until and the time of the loss gets the later records.";
@@ -11,14 +11,14 @@ internal static class PlanNotes
     /// <param name="knowsDeletions">False below level 6, where a missing first object may have expired.</param>
     public static void AddGaps(this OperatorNotes notes, RestoredTopic topic, bool knowsDeletions)
     {
-        string lack = knowsDeletions
+        string gapMessage = knowsDeletions
             ? "Objects are missing, or records were deleted before their copy, so these offsets are lost"
             : "These offsets have expired, or are lost";
         bool expectsRecords = topic.LatestUpload is not null && !TopicNames.IsInternal(topic.Topic.Name);
         foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
         {
             string name = $"{topic.Topic.Name}-{number}";
-            foreach ((long first, long last) in partition.FindGaps()) notes.Add(lack, $"{name} from {first} to {last}");
+            foreach ((long first, long last) in partition.FindGaps()) notes.Add(gapMessage, $"{name} from {first} to {last}");
             if (expectsRecords && partition is { Ranges.Count: 0, LogStart: null }) notes.Add("The store has no records for", name);
         }
     }
@@ -45,6 +45,7 @@ internal static class PlanNotes
         {
             string name = $"{topic.Topic.Name}-{number}";
             if (partition.CutRecords > 0) notes.Add("Records after the restore point are cut", $"{name} from offset {partition.End} on");
+            // MissedEnd is null, unless the store lacks the objects to end at the restore point. Then it is the point's end offset.
             if (partition.MissedEnd <= partition.End.Value)
                 notes.Add("The store lacks the state at the restore point, so later transactions come back, maybe in part", name);
         }

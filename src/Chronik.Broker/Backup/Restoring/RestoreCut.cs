@@ -21,15 +21,20 @@ internal static class RestoreCut
         {
             RemoteRange range = ranges[i];
             if (range.MaxTimestamp <= untilMs && range.Next.Value <= untilOffset) continue;
-            KafkaOffset cut = objects.Read(range, range.First) is var (_, content) ? Find(content.Batches.Span, range) : range.First;
-            if (cut >= range.Next) continue; // An object without records has the time of its upload in its name.
-            RestoredPartition shorter = plan.With(ranges.Take(cut > range.First ? i + 1 : i));
+            KafkaOffset cut = objects.Read(range, range.First) is var (_, content)
+                ? FindFirstUnwanted(content.Batches.Span, range)
+                : range.First;
+            // All batches may be wanted after all: the MaxTimestamp of an object without records is the time of its upload.
+            if (cut >= range.Next) continue;
+            int keptRangeCount = cut > range.First ? i + 1 : i;
+            RestoredPartition shorter = plan.With(ranges.Take(keptRangeCount));
+            // New records must begin no earlier than in the uncut plan. ResumingAfter adds one jump, so one is subtracted here.
             return (shorter with { Cut = cut.Value }).ResumingAfter(plan.Resume.Value - RecoveryGaps.Offsets);
         }
 
         return plan;
 
-        KafkaOffset Find(ReadOnlySpan<byte> batches, RemoteRange range)
+        KafkaOffset FindFirstUnwanted(ReadOnlySpan<byte> batches, RemoteRange range)
         {
             while (batches.Length > 0)
             {
@@ -43,7 +48,7 @@ internal static class RestoreCut
         }
     }
 
-    /// <summary>False if only markers and the jump of a recovery come from an offset on.</summary>
+    /// <summary>True if the objects have a client's record at this offset or later. Markers and holes do not count.</summary>
     public static bool HasRecordsFrom(SourceObjects objects, KafkaOffset from)
     {
         foreach (RemoteRange range in objects.Plan.Chosen().Where(range => range.Next > from))

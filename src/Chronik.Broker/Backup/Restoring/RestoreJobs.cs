@@ -13,6 +13,10 @@ namespace Chronik.Broker.Backup;
 /// Finds the objects for each partition that this node restores. The plan of a cluster's restore is in its store. For a trial and for
 /// a single topic, the metadata have an outline, and each leader fills it in. Only a scheduler's thread calls it.
 /// </summary>
+/// <remarks>
+/// A trial restores from the store of another cluster, which it only reads. An outline is a partition's plan with only its last range; the
+/// leader finds the other ranges in the store. A lane runs the jobs of one partition, one after the other.
+/// </remarks>
 internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, ObjectStoreStatus? status, ILoggingAdapter logger)
 {
     private readonly ConcurrentDictionary<string, Lazy<IObjectStore>> _stores = [];
@@ -25,7 +29,10 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
     public static bool IsTrial(NodeContext node, Partition partition) =>
         node.Metadata.Image.TopicsById.GetValueOrDefault(partition.Id.Topic)?.RestoreSource?.Store is not null;
 
-    /// <summary>Returns a lane for each partition that is being restored, and forgets the others.</summary>
+    /// <summary>
+    /// Returns a lane for each partition that is being restored. First it drops the idle lanes of all other partitions, and closes the
+    /// stores of trials if no lane is left.
+    /// </summary>
     public List<JobLane> LanesOf(List<Partition> restoring)
     {
         List<Partition> ended = [.. _lanes.Keys.Except(restoring).Where(partition => _lanes[partition].State != LaneState.Running)];
@@ -45,9 +52,9 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
     private JobLane LaneFor(Partition partition)
     {
         PartitionRestore? restore = null;
-        return new JobLane(Next) { Partition = partition };
+        return new JobLane(NextJob) { Partition = partition };
 
-        Job? Next()
+        Job? NextJob()
         {
             PartitionView view = partition.Published;
             if (view.Leader.IsSome) partition.Restore = null; // Another node leads.
@@ -64,6 +71,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
     /// <exception cref="InvalidDataException">An object is damaged.</exception>
     private bool TryContinue(Partition partition, ref PartitionRestore? restore, CancellationToken cancellation)
     {
+        // An append of no batches only asks where the log ends. A replica that does not lead refuses it.
         if (replicas.RestoreBatches(partition, BufferSlice.Empty, cancellation) is not { } end)
         {
             partition.Restore = null;
@@ -73,20 +81,22 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
         try
         {
             bool hasBegun = restore is not null; // The first job reserves no memory, so it reads no records.
-            restore ??= Begin(partition, cancellation);
+            restore ??= TryCreateRestore(partition, cancellation);
             if (restore is null) return false;
+            // Measured is the number of partitions that the status covers.
             partition.Restore = new RestoreStatus(partition.Name.Topic, restore.BytesAfter(end), Problem: null) { Measured = 1 };
             if (hasBegun) restore.Continue(end);
             return true;
         }
         catch (Exception failure)
         {
-            partition.Restore = (partition.Restore ?? new RestoreStatus(partition.Name.Topic, 0, null)) with { Problem = failure.Message };
+            partition.Restore = (partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null))
+                with { Problem = failure.Message };
             throw;
         }
     }
 
-    private PartitionRestore? Begin(Partition partition, CancellationToken cancellation)
+    private PartitionRestore? TryCreateRestore(Partition partition, CancellationToken cancellation)
     {
         if (!node.Metadata.Image.TopicsById.TryGetValue(partition.Id.Topic, out TopicImage? topic)) return null;
         if (topic.RestoreSource is not { } source)
@@ -95,7 +105,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
             return RestoreOf(new OwnObjects(Own.Store, partition.Id, plan.Find(partition.Id), cancellation), plan.TryFind);
         }
 
-        IObjectStore store = source.Store is { } name ? Open(name) : Own!.Store;
+        IObjectStore store = source.Store is { } name ? GetOrOpenStore(name) : Own!.Store;
         PartitionId from = new(source.Topic, partition.Id.Partition);
         RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).FillIn(store, from, cancellation);
         SourceObjects objects = source.Store is null
@@ -107,7 +117,8 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
             new(new RestoreContext(node, replicas, status, logger), partition, read, planOf, cancellation);
     }
 
-    private IObjectStore Open(string location) => _stores.GetOrAdd(location, _ => new(() => StoreLocation.Open(location))).Value;
+    private IObjectStore GetOrOpenStore(string location) =>
+        _stores.GetOrAdd(location, _ => new(() => StoreLocation.Open(location))).Value;
 
     private RestoredPartition? OutlineOf(TopicPartition partition)
     {

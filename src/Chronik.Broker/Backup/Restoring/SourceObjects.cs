@@ -5,8 +5,8 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// The objects from which a partition is restored. This class is for those of another cluster: the log must not name them, because their
-/// owner deletes them.
+/// The objects from which a partition is restored. This base class reads the objects of another cluster. The restored log must not refer to
+/// them, because that cluster may delete them. An object is called rewritten if it replaces older objects, as after compaction.
 /// </summary>
 /// <param name="id">The partition that the objects belong to.</param>
 internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartition plan, CancellationToken cancellation)
@@ -16,7 +16,10 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
 
     public RestoredPartition Plan => plan;
 
-    /// <summary>For the store of a cluster that may still run. It does not know of this restore, so it keeps no objects for it.</summary>
+    /// <summary>
+    /// True to fail if a planned object is gone because of a rewrite. A cluster that still runs does not know of this restore, and so keeps
+    /// no replaced objects for it.
+    /// </summary>
     public bool FailsIfRewritten { get; init; }
 
     protected IObjectStore Store => store;
@@ -31,31 +34,31 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
     /// <summary>
     /// Reads the object of a planned range, or another one with the same records or at least the later ones. The old cluster may have run
     /// on after the plan was made. It deletes an object whose upload was not confirmed, or whose leader was replaced, once another object
-    /// has the same records. A rewritten object has no such twin.
+    /// has the same records. No other object can stand in for a rewritten one. Returns null if no object is found.
     /// </summary>
     /// <exception cref="InvalidDataException">The object is damaged.</exception>
     public (RemoteRange Range, RangeContent Content)? Read(RemoteRange planned, KafkaOffset from)
     {
         if (TryRead(planned) is { } content) return (planned, content);
-        IEnumerable<RemoteRange> others = List().Where(other => !planned.IsRewritten && !other.IsRewritten)
+        IEnumerable<RemoteRange> others = ListRanges().Where(other => !planned.IsRewritten && !other.IsRewritten)
             .Where(other => other.First < planned.Next && other.Next > from && other.Epoch.Value >= planned.Epoch.Value)
             .OrderBy(other => other.First.Value);
         foreach (RemoteRange other in others)
             if (TryRead(other) is { } same) return (other, same);
-        if (!FailsIfRewritten || !IsRewritten(planned)) return null;
+        if (!FailsIfRewritten || !IsReplacedByRewrite(planned)) return null;
         throw new InvalidDataException(
             $"{KeyOf(planned)} is gone, because its cluster has rewritten the partition meanwhile. Begin the restore again.");
     }
 
-    /// <summary>Leaves a range in the store, where the restored log will name it. Returns how far the log can skip.</summary>
+    /// <summary>Leaves a range in the store, where the restored log will refer to it. Returns how far the log can skip.</summary>
     public virtual KafkaOffset LeaveInStore(RemoteRange range) => new(plan.LocalStart!.Value);
 
-    /// <summary>The ranges that the restored log names, and where copying continues.</summary>
+    /// <summary>The ranges that the restored log refers to, and where copying continues.</summary>
     public virtual (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindReferenced() => ([], KafkaOffset.Zero);
 
     protected virtual RangeContent Open(byte[] bytes, RemoteRange range) => RangeObject.Open(bytes, id, range);
 
-    protected List<RemoteRange> List() => [.. StoreKeys.RangesAmong(store.List(StoreKeys.Partition(id), cancellation), id)];
+    protected List<RemoteRange> ListRanges() => [.. StoreKeys.RangesAmong(store.List(StoreKeys.Partition(id), cancellation), id)];
 
     protected bool StaysInStore(RemoteRange range) => range.Next.Value <= plan.LocalStart;
 
@@ -71,7 +74,7 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
         }
     }
 
-    private bool IsRewritten(RemoteRange planned)
+    private bool IsReplacedByRewrite(RemoteRange planned)
     {
         RangeList? newest = RangeList.Among(store.List(StoreKeys.Partition(id), cancellation), id).LastOrDefault();
         if (RangeList.TryRead(store, newest?.Object.Key, cancellation) is not { } listed) return false;
@@ -86,7 +89,7 @@ internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPar
 {
     protected override string AdviceOnDamage => ReplaceOrDelete;
 
-    /// <summary>Without ranges, the objects before the log's start must still be deleted.</summary>
+    /// <summary>Without ranges, the end is the log's start and not 0, so that the objects before the start still get deleted.</summary>
     public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindReferenced()
     {
         List<RemoteRange> ranges = FindRemaining();
@@ -98,26 +101,30 @@ internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPar
     {
         List<RemoteRange> planned = [.. Plan.Chosen().Where(Plan.MayReference)];
         if (planned.All(IsAvailable)) return planned;
-        int lastFixed = planned.FindLastIndex(range => range.IsRewritten || StaysInStore(range));
-        List<RemoteRange> fixedPart = [.. planned.Take(lastFixed + 1)];
+        int lastIrreplaceable = planned.FindLastIndex(range => range.IsRewritten || StaysInStore(range));
+        List<RemoteRange> irreplaceable = [.. planned.Take(lastIrreplaceable + 1)];
         IEnumerable<RemoteRange> listed =
-            List().Where(range => range.Next > Plan.Begin && Plan.MayReference(range) && !Plan.HasCutOff(range));
-        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(fixedPart, planned.Union(listed).Where(IsAvailable)));
+            ListRanges().Where(range => range.Next > Plan.Begin && Plan.MayReference(range) && !Plan.HasCutOff(range));
+        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(irreplaceable, planned.Union(listed).Where(IsAvailable)));
     }
 
     /// <summary>A range that is not downloaded always counts, so that the operator can put a missing object back.</summary>
     private bool IsAvailable(RemoteRange range) => StaysInStore(range) || Store.Exists(KeyOf(range), Cancellation);
 }
 
-/// <summary>The objects of another topic of this cluster. The restored topic gets its own, because those will be deleted.</summary>
+/// <summary>The objects of another topic of this cluster. The restored topic gets its own, as the originals will be deleted.</summary>
 /// <param name="target">The restored partition.</param>
 internal sealed class OtherTopicObjects(
     IObjectStore store, PartitionId id, RestoredPartition plan, PartitionId target, CancellationToken cancellation)
     : SourceObjects(store, id, plan, cancellation)
 {
-    /// <summary>A running producer begins the new topic with sequence 0. Under its own id, that batch could pass for a duplicate.</summary>
-    private const long ProducerShift = 1L << 52;
+    /// <summary>
+    /// Is added to each producer id in the restored batches. A running producer begins the new topic with sequence 0. If the restored
+    /// batches had its id, its first batch could be taken for a duplicate.
+    /// </summary>
+    private const long ProducerIdShift = 1L << 52;
 
+    /// <summary>Copies the range's object to the restored partition's folder in the store.</summary>
     public override KafkaOffset LeaveInStore(RemoteRange range)
     {
         if (TryRead(range) is not { } content) return range.Next;
@@ -155,7 +162,8 @@ internal sealed class OtherTopicObjects(
         return new RangeContent(content.Batches, [.. content.Aborts.Select(abort => abort with { ProducerId = Shift(abort.ProducerId) })]);
     }
 
-    private static long Shift(long producerId) => (producerId + ProducerShift) & long.MaxValue;
+    /// <summary>The mask keeps the id from becoming negative if the sum overflows.</summary>
+    private static long Shift(long producerId) => (producerId + ProducerIdShift) & long.MaxValue;
 
     private RemoteRange OwnRange(RemoteRange range) => range with { LogStart = Plan.Begin };
 }

@@ -24,6 +24,10 @@ internal sealed record TopicRestoreRequest(string Name, string NewName)
 /// Undoes a mistake in a running cluster: creates a new topic with the records that the store keeps of a living or a deleted one. It never
 /// changes that topic. The calls block.
 /// </summary>
+/// <remarks>
+/// The store keeps deleted topics and records for a while; "kept" includes them. A plan's cut is the offset at which the operator's limit
+/// ends a partition. Notes are lines of output for the operator.
+/// </remarks>
 /// <param name="owner">This cluster's number among the store's owners.</param>
 internal sealed class TopicRestore(
     PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, int owner, CancellationToken cancellation)
@@ -55,15 +59,15 @@ internal sealed class TopicRestore(
         if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
         (KeptTopic kept, List<StoredObject> objects) = Choose(request);
         DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
-        RestoredTopic topic = Planner.PlanKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
-        int highest = request.UntilOffsets.Keys.DefaultIfEmpty().Max();
-        if (highest >= topic.Partitions.Count)
-            throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
+        RestoredTopic topic = Planner.PlanKept(ToNewTopic(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
+        int highestPartition = request.UntilOffsets.Keys.DefaultIfEmpty().Max();
+        if (highestPartition >= topic.Partitions.Count)
+            throw new ObjectStoreException($"{request.Name} has no partition {highestPartition}: it has {topic.Partitions.Count}");
 
         notes.AddGaps(topic, knowsDeletions: true);
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
         SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
-        topic = topic with { Partitions = [.. topic.Partitions.Select(Cut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
+        topic = topic with { Partitions = [.. topic.Partitions.Select(ApplyCut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
@@ -77,12 +81,13 @@ internal sealed class TopicRestore(
         notes.AddWaitingSchedule(topic);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
-        // Schema ids jump with the producer ids. The copy may lack the last schemas.
+        // The copy may lack the last schemas, whose ids must not be used again. Schema ids jump when the producer ids jump. For other
+        // topics, 0 leaves the producer ids unchanged.
         long nextProducerId =
             request.NewName == TopicNames.Schemas ? _node.Metadata.Image.NextProducerId + RecoveryGaps.ProducerIds : 0;
         return (new RestoreTopics([created], epoch, nextProducerId, request.IsDry), topic);
 
-        RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
+        RestoredPartition ApplyCut(RestoredPartition plan, int number) => RestoreCut.Apply(
             ObjectsOf(plan, number), request.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue,
             request.UntilOffsets.GetValueOrDefault(number, long.MaxValue));
 
@@ -90,7 +95,10 @@ internal sealed class TopicRestore(
             new(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation);
     }
 
-    /// <summary>A plan for a time before a recovery has no cut, but lacks the objects of the recovered cluster.</summary>
+    /// <summary>
+    /// True if the plan leaves out later records. That can happen without a cut: a plan for a time before a recovery lacks the objects that
+    /// the recovered cluster wrote.
+    /// </summary>
     private static bool EndsEarly(RestoredPartition plan, SourceObjects whole)
     {
         try
@@ -99,12 +107,14 @@ internal sealed class TopicRestore(
         }
         catch (InvalidDataException)
         {
-            return true; // The undo does not need these objects, so their damage must not stop it.
+            return true; // The restore does not need these objects, so their damage must not stop it.
         }
     }
 
-    /// <summary>Also turns retention off: it may have been the mistake, and would delete the records again.</summary>
-    private static StoredTopic Renamed(StoredTopic topic, string name)
+    /// <summary>
+    /// Renames the topic, and turns copying on and retention off. Retention may have been the mistake, and would delete the records again.
+    /// </summary>
+    private static StoredTopic ToNewTopic(StoredTopic topic, string name)
     {
         SortedDictionary<string, string> configs = new(topic.Configs, StringComparer.Ordinal)
         {
@@ -116,11 +126,15 @@ internal sealed class TopicRestore(
         return topic with { Name = name, Configs = configs };
     }
 
+    /// <summary>
+    /// True if compaction has rewritten the copy beyond the plan's end. Without the stored list of the rewrite's ranges, any rewritten
+    /// range counts.
+    /// </summary>
     private bool IsCompactedBeyond(RestoredPartition plan) => RangeList.TryRead(_store, plan.List, cancellation) is [.., var last]
         ? last.Next > plan.End
         : plan.Chosen().Any(range => range.IsRewritten);
 
-    /// <summary>The last records of a living topic may still wait for the upload interval.</summary>
+    /// <summary>Waits until the store has the last records of the topic, if the topic still exists. False after the timeout.</summary>
     private bool AwaitUpload(string name)
     {
         if (!_node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
@@ -129,14 +143,14 @@ internal sealed class TopicRestore(
         return barrier.Await(options.CheckInterval, () => _node.Time.GetElapsedTime(began) < UploadTimeout, cancellation);
     }
 
-    /// <summary>The same rule as for the leaders' deletions.</summary>
-    private TimeSpan KeepOf(KeptTopic topic) => DeletionDelay.KeepOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
+    /// <summary>How long the store keeps the topic's deleted records. The leaders delete objects by the same rule.</summary>
+    private TimeSpan KeepTimeOf(KeptTopic topic) => DeletionDelay.KeepOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
 
-    /// <summary>An undo shows no record that was deleted until then, also if the store still has it.</summary>
+    /// <summary>Records that were deleted up to the returned time are not restored, even if the store still has them.</summary>
     private DateTimeOffset ExpiredUntil(KeptTopic topic)
     {
-        if (KeepOf(topic) == TimeSpan.Zero) return DateTimeOffset.MaxValue;
-        return (topic.DeletedAt ?? _storeTime.Value) is { } now ? now - KeepOf(topic) : DateTimeOffset.MinValue;
+        if (KeepTimeOf(topic) == TimeSpan.Zero) return DateTimeOffset.MaxValue;
+        return (topic.DeletedAt ?? _storeTime.Value) is { } now ? now - KeepTimeOf(topic) : DateTimeOffset.MinValue;
     }
 
     /// <summary>The topics that have records in the store, each with its objects.</summary>
@@ -169,10 +183,10 @@ internal sealed class TopicRestore(
     private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
     {
         RestoredTopic kept = Planner.PlanKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
-        // After the deletion of a topic, no leader deletes its older records first.
+        // The time at which the store begins to lose kept records. A deleted topic has no leader that would delete its older records first.
         DateTimeOffset? until = topic.DeletedAt is { } deletedAt
             ? deletedAt + options.KeepDeleted
-            : KeptTopics.FirstDeletion(kept, objects) + KeepOf(topic);
+            : KeptTopics.FirstDeletion(kept, objects) + KeepTimeOf(topic);
         return new KeptTopicAnswer(
             topic.Latest.Name, $"{new TopicId(topic.Latest.Id)}", NodeBackup.Describe(kept).Records, kept.LatestUpload?.ToUniversalTime(),
             topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? until?.ToUniversalTime() : null);
