@@ -12,9 +12,12 @@ internal sealed record ScheduleIds(IdSearch Search, DeliveryRouter Deliveries, T
 
 /// <summary>Applies the replacements and cancellations of one batch to the records in the schedule's other partitions.</summary>
 /// <remarks>
+/// A scheduled record may have an id, by which a later record replaces or cancels it. A pair is a record of this batch and a waiting
+/// record with the same id in another partition. <see cref="PrepareAsync"/> does step 1, the caller step 2, and <see cref="FinishAsync"/>
+/// step 3.
 /// <code>
 ///   1. find the records with the batch's ids in the other partitions
-///   2. append the batch, with a later timestamp than theirs, and not behind their leaders' clocks
+///   2. append the batch, with a later timestamp than those records have, and not behind their leaders' clocks
 ///   3. find them again, and cancel the older of each pair by its offset; then answer
 /// </code>
 /// All writers order records by timestamp and partition, and a repeated batch keeps its timestamp. So two records never cancel each other.
@@ -25,7 +28,7 @@ internal sealed class IdWrite
     private const int CancellationsInBatch = 100;
     private const long SkewMaxMs = 120_000;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(3); // Longer than an election.
 
     private readonly ScheduleIds _node;
@@ -46,6 +49,7 @@ internal sealed class IdWrite
     /// <summary>Why the client must send the batch again; null if it may be appended.</summary>
     public string? Delay { get; private set; } = "the other partitions are not searched for the batch's ids yet";
 
+    /// <summary>Set if the batch is transactional and one of its ids waits in another partition.</summary>
     public BatchRefusal? Refusal { get; private set; }
 
     /// <inheritdoc cref="BatchAppend.NotBeforeMs"/>
@@ -61,19 +65,20 @@ internal sealed class IdWrite
         KeyHash hash = Instruction.HashOf(topic.Id);
         List<Instruction> records = [];
         long bytesLeft = ScheduleRules.ExpandedMax(config);
-        int number = 0;
+        int indexInBatch = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
             bytesLeft -= record.Bytes;
             if (bytesLeft < 0) return null;
             if (Instruction.Read(record, hash) is { RemovesId: true } instruction)
-                records.Add(instruction with { Place = new(0, number) });
-            number++;
+                records.Add(instruction with { Place = new(DueMs: 0, Offset: indexInBatch) });
+            indexInBatch++;
         }
 
         return records.Count == 0 ? null : new IdWrite(node, topic, partition, batch.IsTransactional, records);
     }
 
+    /// <summary>Searches the other partitions, and sets <c>Delay</c>, <c>Refusal</c> and <c>NotBeforeMs</c> for the append.</summary>
     public async Task PrepareAsync()
     {
         string? problem = await RetryAsync(TryPrepareAsync);
@@ -85,7 +90,8 @@ internal sealed class IdWrite
     {
         if (appended.Error != KafkaError.None) return appended;
 
-        // A transaction cannot cancel elsewhere. If another write has overlapped with its own, the error makes the client abort.
+        // A transaction cannot cancel records in other partitions, so it only repeats the search. If another writer has used one of the ids
+        // meanwhile, the search sets Refusal, and that error makes the client abort.
         string? problem = await RetryAsync(_isTransactional ? TryPrepareAsync : () => TryCancelAsync(appended));
         if (Refusal is not null) return appended with { Error = Refusal.Error, Message = Refusal.Message };
         if (problem is null) return appended;
@@ -96,18 +102,20 @@ internal sealed class IdWrite
         };
     }
 
+    /// <summary>An attempt returns its problem, or null for success. Returns the last problem if no attempt succeeds in time.</summary>
     private async Task<string?> RetryAsync(Func<Task<string?>> attempt)
     {
         long begunAt = _node.Time.GetTimestamp();
         while (await attempt() is { } problem)
         {
             if (_node.Time.GetElapsedTime(begunAt) > RetryTime) return problem;
-            await Task.Delay(Pause, _node.Time);
+            await Task.Delay(RetryPause, _node.Time);
         }
 
         return null;
     }
 
+    /// <summary>Sets <c>NotBeforeMs</c>, and may set <c>Refusal</c>. Returns why the search has failed, or null.</summary>
     private async Task<string?> TryPrepareAsync()
     {
         FoundIds found = await FindAsync();
@@ -128,17 +136,17 @@ internal sealed class IdWrite
     {
         FoundIds found = await FindAsync();
         string? problem = found.Problem;
-        HashSet<(int Partition, long Offset)> older = [];
+        HashSet<(int Partition, long Offset)> toCancel = [];
         foreach ((Instruction own, FoundId other) in PairsOf(found))
         {
             long otherMs = ZeroIfFarAhead(other.Record.AppendedMs);
             bool isOtherOlder = (otherMs, other.Partition).CompareTo((appended.LogAppendTimeMs, _partition.Partition)) < 0;
-            if (isOtherOlder) older.Add((other.Partition, other.Record.Offset));
+            if (isOtherOlder) toCancel.Add((other.Partition, other.Record.Offset));
             else if (other.Record.Replaces && !own.IsCancellation)
-                older.Add((_partition.Partition, appended.BaseOffset.Value + own.Place.Offset));
+                toCancel.Add((_partition.Partition, appended.BaseOffset.Value + own.Place.Offset));
         }
 
-        List<Task<string?>> sent = [.. older.GroupBy(record => record.Partition, record => record.Offset).Select(CancelAsync)];
+        List<Task<string?>> sent = [.. toCancel.GroupBy(record => record.Partition, record => record.Offset).Select(CancelAsync)];
         foreach (Task<string?> cancellation in sent)
             if (await cancellation is { } failure) problem = failure;
         return problem;
@@ -150,19 +158,20 @@ internal sealed class IdWrite
     private IEnumerable<(Instruction Own, FoundId Other)> PairsOf(FoundIds found)
     {
         IEnumerable<Instruction> latest = Enumerable.Reverse(_records).DistinctBy(own => (own.Id, own.Key));
+        // FoundId.Id is an index into Ids.
         ILookup<KeyId, FoundId> othersById = found.Records.ToLookup(other => Ids[other.Id], WaitingIds.Comparer);
         foreach (Instruction own in latest)
         {
             foreach (FoundId other in othersById[own.Id])
             {
-                // Records with different keys may have the same id, if they are in different partitions.
+                // Records with different keys may have the same id, if they are in different partitions. The hash 0 means no key.
                 bool keysDiffer = own.Key != 0 && other.Record.Key != 0 && own.Key != other.Record.Key;
                 if (!keysDiffer) yield return (own, other);
             }
         }
     }
 
-    /// <summary>A timestamp in the distant future is from before the clock was set back.</summary>
+    /// <summary>A timestamp in the distant future is from before a clock was set back, so it counts as the oldest time: 0.</summary>
     private long ZeroIfFarAhead(long timeMs) => timeMs > NowMs + SkewMaxMs ? 0 : timeMs;
 
     private async Task<string?> CancelAsync(IGrouping<int, long> offsets)

@@ -1,13 +1,14 @@
 namespace Chronik.Broker.Schemas;
 
 /// <summary>A semaphore that serves users in rotation, so that a user's many requests delay only that user. Thread-safe.</summary>
+/// <param name="turns">How many callers may hold the semaphore at once. A turn is one such permit.</param>
 /// <param name="forOneUser">How many of the turns one user may have at once.</param>
 internal sealed class FairTurns(int turns, int forOneUser)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, User> _users = [];
     private long _sequence;
-    private int _taken;
+    private int _turnsTaken;
 
     /// <summary>Call <see cref="Leave"/> afterwards, unless the task is cancelled.</summary>
     public Task EnterAsync(string name, CancellationToken stop)
@@ -22,7 +23,7 @@ internal sealed class FairTurns(int turns, int forOneUser)
             }
 
             LinkedListNode<Waiter> place = user.Waiting.AddLast(new Waiter());
-            Serve();
+            GrantNextTurn();
             bool isStillWaiting = place.List is not null;
             if (isStillWaiting) place.Value.OnStop = stop.Register(() => Withdraw(name, place, stop));
             return place.Value.Task;
@@ -33,11 +34,11 @@ internal sealed class FairTurns(int turns, int forOneUser)
     {
         lock (_lock)
         {
-            _taken--;
+            _turnsTaken--;
             _users[name].Taken--;
             _users[name].Since = NextSequence();
             ForgetIfIdle(name);
-            Serve();
+            GrantNextTurn();
         }
     }
 
@@ -58,16 +59,16 @@ internal sealed class FairTurns(int turns, int forOneUser)
         if (_users[name] is { Taken: 0, Waiting.Count: 0 }) _users.Remove(name);
     }
 
-    private void Serve()
+    private void GrantNextTurn()
     {
-        if (_taken == turns) return;
+        if (_turnsTaken == turns) return;
         IEnumerable<User> eligible = _users.Values.Where(user => user.Waiting.Count > 0 && user.Taken < forOneUser);
         User? next = eligible.MinBy(user => (user.Taken, user.Since));
         if (next is null) return;
         Waiter waiter = next.Waiting.First!.Value;
         next.Waiting.RemoveFirst();
         next.Taken++;
-        _taken++;
+        _turnsTaken++;
         waiter.OnStop.Unregister();
         waiter.SetResult();
     }
@@ -78,7 +79,7 @@ internal sealed class FairTurns(int turns, int forOneUser)
 
         public int Taken { get; set; }
 
-        /// <summary>When the user arrived, or last ended a turn.</summary>
+        /// <summary>The sequence number at which the user arrived, or last ended a turn.</summary>
         public long Since { get; set; }
     }
 

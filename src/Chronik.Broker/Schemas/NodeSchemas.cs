@@ -6,11 +6,12 @@ namespace Chronik.Broker.Schemas;
 
 /// <summary>The schema registry on one node. Its methods throw <see cref="RegistryException"/>. Thread-safe.</summary>
 /// <remarks>
-/// Any node decides on a change. The leader of _schemas appends the records only directly after those that the decision has seen.
-/// Otherwise the node reads on, and decides again. docs/decisions/registry.md says why.
+/// Changes use optimistic concurrency. Any node computes a change from its image of _schemas. The topic's leader appends the change's
+/// records only if the log still ends where that image ends.
+/// Otherwise the node reads the new records, and computes the change again. docs/decisions/registry.md says why.
 /// </remarks>
 /// <param name="createTopic">Creates _schemas. It ignores failures.</param>
-/// <param name="memory">Bytes for schemas and settings. Parsed schemas get half as much again.</param>
+/// <param name="memory">Bytes for schemas and settings. The cache of parsed schemas gets another 50% on top.</param>
 internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<Task> createTopic, TimeProvider time, long memory)
 {
     private const long HeapForEachJob = 384 << 20; // Checking the largest JSON value takes about a third of this.
@@ -19,13 +20,13 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(1);
 
-    private readonly FairTurns _changing = new(1, 1);
+    private readonly FairTurns _changing = new(turns: 1, forOneUser: 1);
 
     public SchemaCache Cache { get; } = new(SchemaParser.Parse, memory / 2);
 
     public SchemaMemory Memory { get; } = new(memory);
 
-    /// <summary>A schema can make work slow. Such work must leave processors to Raft.</summary>
+    /// <summary>Parsing and checking can be slow. They get half of the processors at most, so that Raft is not held up.</summary>
     public SchemaWork Work { get; } = new(ProcessorsForWork());
 
     /// <summary>The memory of the schemas and settings that this node has read.</summary>
@@ -38,7 +39,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     /// <summary>As <see cref="ReadAsync"/>. But while _schemas has no leader, a read that succeeds in memory is answered.</summary>
     public Task<T> FindAsync<T>(Func<RegistryImage, T> find, CancellationToken stop) => WithinTimeoutAsync(async attempts =>
     {
-        bool isCurrent = await follower.CatchUpAsync().WaitAsync(attempts.Stop) is null;
+        string? catchUpFailure = await follower.CatchUpAsync().WaitAsync(attempts.Stop);
+        bool isCurrent = catchUpFailure is null;
         try
         {
             if (follower.State is { } known) return find(known.Image);
@@ -106,6 +108,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
                 throw new RegistryException(RegistryErrors.SchemaTooLarge, $"The topic {topic.Name} refuses: {result.Message}.");
 
             // An answer may be lost although the records are committed. So read which records are at the offset.
+            // Only OffsetOutOfRange, which says that the log ends elsewhere, proves that this attempt has written nothing.
             mayBeWritten |= result.Error != KafkaError.OffsetOutOfRange;
             ReadSchemas read = new(append.Topic, append.Offset);
             SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop);
@@ -117,7 +120,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     private static bool WasWritten(AppendSchemas append, SchemaPage page)
     {
         if (append.IsIn(page)) return true;
-        if (page.Records.Count == page.Next - append.Offset) return false;
+        bool hasEveryOffset = page.Records.Count == page.Next - append.Offset;
+        if (hasEveryOffset) return false;
 
         // Compaction may have removed the records after a later change. Writing them again would undo that change.
         throw new RegistryException(

@@ -30,7 +30,10 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
     public TimeSpan Age => node.Time.GetElapsedTime(Volatile.Read(ref _triedAt));
 
     /// <summary>Makes <see cref="State"/> show everything that was committed before the call. Returns why that failed, or null.</summary>
-    /// <remarks>A running round may have asked the leader too early. So all callers that arrive meanwhile share the next one.</remarks>
+    /// <remarks>
+    /// A round reads the log to its end once. A round that is already running may have asked the leader before this call, and so miss a
+    /// commit. Therefore all callers that arrive meanwhile share the next round.
+    /// </remarks>
     public Task<string?> CatchUpAsync()
     {
         lock (_lock)
@@ -42,9 +45,9 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
         }
     }
 
-    private async Task<string?> RunAfterAsync(Task earlier)
+    private async Task<string?> RunAfterAsync(Task previousRound)
     {
-        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | Awaiting.Later);
+        await previousRound.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | Awaiting.Later);
         lock (_lock) _waitingRound = null;
         string? failure = await ReadAsync();
         Volatile.Write(ref _triedAt, node.Time.GetTimestamp());
@@ -63,9 +66,10 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
         // Another node may have created the topic a moment ago.
         if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await readMetadata();
         if (image is null) return "the cluster has no controller";
+        // After a restore or a take-over, the registry skips the ids that lost schemas may have had.
         int skippedIds = SchemasTopic.SkippedIds(image);
         if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic, skippedIds);
-        _state = new RegistryState(RegistryImage.Empty, null, 0);
+        _state = new RegistryState(RegistryImage.Empty, Topic: null, End: 0);
         return null;
     }
 
@@ -77,7 +81,8 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
         {
             SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next));
             if (page.Failure is not null) return page.Failure;
-            if (_reader.Take(page)) break;
+            bool hasReachedEnd = _reader.Take(page);
+            if (hasReachedEnd) break;
             if (node.Time.GetElapsedTime(reportedAt) < ProgressInterval) continue;
             logger.Info("reading {0}: offset {1} of {2}", topic.Name, _reader.Next, page.End);
             reportedAt = node.Time.GetTimestamp();

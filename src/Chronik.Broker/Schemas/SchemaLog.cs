@@ -41,7 +41,7 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Le
     {
         if (partitions.Find(PartitionOf(append.Topic)) is not { } partition) return new(KafkaError.NotLeaderOrFollower, NoLeader);
 
-        // A leader that serves no registry follows its broker's default.
+        // If the leader's broker serves no registry, the topic has that broker's default durability, which may be relaxed.
         if (partition.View.Config.Durability == Durability.Relaxed) return new(KafkaError.InvalidConfig, SchemasTopic.NeedsFsync);
         byte[] bytes = append.Build(node.NowMs);
         int limit = partition.View.Config.MaxMessageBytes;

@@ -4,16 +4,19 @@ using Chronik.Schemas;
 namespace Chronik.Broker.Schemas;
 
 /// <summary>Shares some processors among the users who need schemas parsed or compared, or records checked. Thread-safe.</summary>
-/// <remarks>Long work gives up its processor at a <see cref="Checkpoint"/>, and continues after the other users had a turn.</remarks>
+/// <remarks>
+/// A turn is about 10 ms on a processor. Long work calls <see cref="Checkpoint.Pass"/> often. If its turn is over, the work pauses there,
+/// and continues after the other users had a turn.
+/// </remarks>
 internal sealed class SchemaWork(int processors)
 {
-    /// <summary>Paused work keeps its thread and its memory, so only this much work may begin beyond the processors.</summary>
+    /// <summary>How many more jobs may begin than there are processors. A paused job keeps its thread and its memory.</summary>
     private const int MaxPaused = 3;
 
     private const int SliceMs = 10;
 
-    private readonly FairTurns _begun = new(processors + MaxPaused, processors);
-    private readonly FairTurns _running = new(processors, processors);
+    private readonly FairTurns _begun = new(turns: processors + MaxPaused, forOneUser: processors);
+    private readonly FairTurns _running = new(turns: processors, forOneUser: processors);
 
     /// <summary>Runs work in the thread pool.</summary>
     /// <param name="charge">Gets the time of each turn, also if the work fails or is cancelled.</param>
@@ -52,7 +55,7 @@ internal sealed class SchemaWork(int processors)
             charge(Stopwatch.GetElapsedTime(sliceBegan));
             _running.Leave(user);
 
-            // The thread pool adds a thread for each one that waits for a task.
+            // Blocking is safe here: the thread pool adds a thread for each thread that waits for a task.
             _running.EnterAsync(user, CancellationToken.None).Wait(CancellationToken.None);
             sliceBegan = Stopwatch.GetTimestamp();
             dueMs = Environment.TickCount64 + SliceMs;

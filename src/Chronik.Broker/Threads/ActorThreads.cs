@@ -7,8 +7,9 @@ namespace Chronik.Broker.Threads;
 /// Thread-safe.
 /// </summary>
 /// <remarks>
-/// A step may block, or take long. So a watcher wakes another thread for an overdue step. If all are busy, or steps pile up,
-/// .NET's thread pool takes all steps for a while. It adds threads as needed, and is faster when its threads rarely sleep.
+/// A step is one work item, such as a run of an actor's mailbox. It is overdue if it stays queued for a whole interval of the watcher.
+/// A step may block, or take long. So a watcher wakes another thread for an overdue step. If all threads are busy, or steps pile up,
+/// .NET's thread pool takes all steps for a while. That pool adds threads as needed, and is faster when its threads rarely sleep.
 /// </remarks>
 internal sealed class ActorThreads
 {
@@ -29,7 +30,7 @@ internal sealed class ActorThreads
     private readonly Stack<WakeSignal> _sleeping = new(); // The thread that slept last has the warmest cache.
     private readonly WakeSignal _watcher = WakeSignal.Create();
     private int _waking; // Threads that were woken, and have not looked for a step yet.
-    private long _added;
+    private long _stepsEverAdded;
     private bool _isWatched;
     private long _overloadedUntilMs;
 
@@ -63,14 +64,15 @@ internal sealed class ActorThreads
             return;
         }
 
-        int takenByCaller = _ofThisThread == this ? 1 : 0; // An actor usually sends a message near the end of its step.
+        // An actor usually sends a message near the end of its step. So a caller on one of these threads soon takes one step itself.
+        int takenByCaller = _ofThisThread == this ? 1 : 0;
         WakeSignal? thread = null;
         bool wakesWatcher;
         lock (_lock)
         {
             _steps.Enqueue(step);
-            _added++;
-            if (_steps.Count > _maxBacklog) NoteOverload();
+            _stepsEverAdded++;
+            if (_steps.Count > _maxBacklog) DivertToPoolForAWhile();
             if (_steps.Count > _waking + takenByCaller && _sleeping.TryPop(out thread)) _waking++;
             wakesWatcher = !_isWatched && _steps.Count > _waking;
             _isWatched |= wakesWatcher;
@@ -85,7 +87,7 @@ internal sealed class ActorThreads
     // UnsafeStart keeps the caller's AsyncLocal values away from the thread.
     private static void Start(string name, ThreadStart run) => new Thread(run) { Name = name, IsBackground = true }.UnsafeStart();
 
-    private void NoteOverload() => Volatile.Write(ref _overloadedUntilMs, Environment.TickCount64 + OverloadMs);
+    private void DivertToPoolForAWhile() => Volatile.Write(ref _overloadedUntilMs, Environment.TickCount64 + OverloadMs);
 
     private void Work(WakeSignal signal)
     {
@@ -124,7 +126,7 @@ internal sealed class ActorThreads
             long addedBefore;
             do
             {
-                addedBefore = Volatile.Read(ref _added);
+                addedBefore = Volatile.Read(ref _stepsEverAdded);
                 Thread.Sleep(_overdueAfter);
             }
             while (HandOverOverdue(addedBefore));
@@ -139,7 +141,8 @@ internal sealed class ActorThreads
             IThreadPoolWorkItem overdue;
             lock (_lock)
             {
-                long addedSince = _added - addedBefore;
+                // The queue is in order. If it holds more steps than were added during the watcher's sleep, its first is overdue.
+                long addedSince = _stepsEverAdded - addedBefore;
                 if (_steps.Count <= addedSince)
                 {
                     _isWatched = addedSince > 0;
@@ -154,7 +157,7 @@ internal sealed class ActorThreads
                 }
 
                 overdue = _steps.Dequeue();
-                NoteOverload();
+                DivertToPoolForAWhile();
             }
 
             HandToPool(overdue);

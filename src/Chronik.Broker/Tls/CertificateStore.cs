@@ -10,7 +10,7 @@ namespace Chronik.Broker.Tls;
 /// theirs.
 /// </summary>
 /// <remarks>
-/// The files are read again every few seconds. That also works where a link is exchanged, as Kubernetes does, and where no events of the
+/// The files are read again every few seconds. That also works where Kubernetes replaces a symbolic link, and where no events of the
 /// file system arrive. A change counts once two readings agree, so that no half-written file is used.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -34,10 +34,10 @@ public sealed class CertificateStore : IDisposable
     private int _warnedAtDays = int.MaxValue;
 
     /// <summary>Reads the files.</summary>
-    /// <param name="files">Names them.</param>
+    /// <param name="files">The paths and passwords of the files.</param>
     /// <param name="time">The clock.</param>
     /// <param name="info">Logs that a certificate was exchanged.</param>
-    /// <param name="warning">Logs that one expires, or cannot be used.</param>
+    /// <param name="warning">Logs that a certificate expires, or cannot be used.</param>
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
     public CertificateStore(CertificateFiles files, TimeProvider time, Action<string> info, Action<string> warning)
     {
@@ -60,7 +60,7 @@ public sealed class CertificateStore : IDisposable
     /// <summary>Days until the certificate, or an authority that connections depend on, expires. Negative after that.</summary>
     public double DaysLeft => (_current.FirstExpiry.Time - _time.GetUtcNow().UtcDateTime).TotalDays;
 
-    /// <summary>A remark for operators when that is soon; null otherwise.</summary>
+    /// <summary>A remark for operators when that expiry is at most 30 days away; null otherwise.</summary>
     public string? Remark
     {
         get
@@ -106,9 +106,9 @@ public sealed class CertificateStore : IDisposable
         };
     }
 
-    /// <summary>How to open a connection to a node whose certificate must have a name.</summary>
+    /// <summary>How to open a connection to a node whose certificate must name a given host.</summary>
     /// <param name="settings">Those of the connection.</param>
-    /// <param name="host">The name.</param>
+    /// <param name="host">The host that the certificate must name.</param>
     /// <param name="refused">Told why the other end's certificate was refused.</param>
     public SslClientAuthenticationOptions ForClient(TlsSettings settings, string host, Action<string> refused)
     {
@@ -122,6 +122,8 @@ public sealed class CertificateStore : IDisposable
             CertificateChainPolicy = PolicyOf(current),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
+                // Windows reports only the first error of a chain, which may hide a wrong host name. Accepts forgives a chain error above a
+                // trusted intermediate authority, so the hidden mismatch must be added here.
                 bool hidesName = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !TrustStore.IsForHost(chain, host);
                 if (hidesName && current.Trusted?.TrustsBelowRoot(chain) == true) errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
                 return Accepts(current, certificate, chain, errors, refused);
@@ -129,7 +131,7 @@ public sealed class CertificateStore : IDisposable
         };
     }
 
-    /// <summary>Takes over files that have changed. A timer calls it.</summary>
+    /// <summary>Reads the files again, and uses them if they have changed. A timer calls this method.</summary>
     public void Look()
     {
         string? problem = null;
@@ -191,6 +193,7 @@ public sealed class CertificateStore : IDisposable
         return $"its certificate {certificate.Subject} is refused: {reason}";
     }
 
+    /// <summary>Judges the other end's certificate. Reports a refusal, or records the accepted authority for the expiry warnings.</summary>
     private static bool Accepts(
         LoadedCertificates current, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Action<string> refused)
     {
@@ -223,7 +226,7 @@ public sealed class CertificateStore : IDisposable
         foreach (SkippedBlock block in _current.Skipped) _warning($"{block.Problem}; the rest of the file is used");
     }
 
-    /// <summary>Warns once at each limit.</summary>
+    /// <summary>Warns once at each limit: 30 days before the expiry, 7 days before it, and at the expiry.</summary>
     private void WarnOfExpiry()
     {
         int limit = DaysLeft switch { <= 0 => 0, <= AlarmDays => AlarmDays, <= NoticeDays => NoticeDays, _ => int.MaxValue };

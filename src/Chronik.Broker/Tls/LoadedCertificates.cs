@@ -10,7 +10,7 @@ namespace Chronik.Broker.Tls;
 /// <summary>A port's certificate and trusted authorities, read once.</summary>
 internal sealed class LoadedCertificates : IDisposable
 {
-    private const int NamedBytesMax = 16_000; // Clients refuse handshakes with much longer lists of authorities.
+    private const int AuthorityNamesMaxBytes = 16_000; // Clients refuse handshakes with much longer lists of authorities.
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
@@ -42,7 +42,7 @@ internal sealed class LoadedCertificates : IDisposable
     /// <summary>Of the certificates that connections depend on, the first to expire.</summary>
     public CertificateExpiry FirstExpiry => _firstExpiry;
 
-    /// <summary>The blocks of the files that cannot be used, each with its file and the reason.</summary>
+    /// <summary>The PEM blocks of the files that cannot be used, each with its file and the reason.</summary>
     public required IReadOnlyList<SkippedBlock> Skipped { get; init; }
 
     /// <summary>The host names and addresses that the certificate is for.</summary>
@@ -50,13 +50,13 @@ internal sealed class LoadedCertificates : IDisposable
 
     private IEnumerable<string> Damages => Skipped.Where(block => block.IsDamaged).Select(block => block.Problem);
 
-    private X509Certificate2? LastAuthority => Trusted?.Certificates.MaxBy(cert => cert.NotAfter);
+    private X509Certificate2? LongestValidAuthority => Trusted?.Certificates.MaxBy(cert => cert.NotAfter);
 
     /// <summary>Reads the files, and tries the certificate in a handshake.</summary>
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
     public static LoadedCertificates Load(CertificateFiles files, byte[] keyStore, byte[]? trustStore)
     {
-        string file = files.TrustStore ?? files.KeyStore;
+        string file = files.TrustStore ?? files.KeyStore; // The file that is being read, for the messages of Skip and of the catch.
         LoadedCertificates? loaded = null;
         List<SkippedBlock> skipped = [];
         try
@@ -120,7 +120,7 @@ internal sealed class LoadedCertificates : IDisposable
             : [.. names.EnumerateDnsNames(), .. names.EnumerateIPAddresses().Select(address => $"{address}")];
     }
 
-    private bool HasValidAuthority(DateTime now) => LastAuthority?.NotAfter.ToUniversalTime() > now;
+    private bool HasValidAuthority(DateTime now) => LongestValidAuthority?.NotAfter.ToUniversalTime() > now;
 
     /// <summary>What every connection depends on: the certificate, its issuers, and at least one trusted authority.</summary>
     private IEnumerable<CertificateExpiry> FindExpiries()
@@ -132,7 +132,7 @@ internal sealed class LoadedCertificates : IDisposable
         IEnumerable<X509Certificate2> known = _chain.Concat(Trusted?.Certificates ?? []);
         if (known.Where(cert => cert.Subject == _sentChain[^1].Issuer).MaxBy(cert => cert.NotAfter) is { } root)
             yield return ExpiryOf(root);
-        if (LastAuthority is { } last) yield return ExpiryOf(last);
+        if (LongestValidAuthority is { } last) yield return ExpiryOf(last);
     }
 
     private CertificateExpiry ExpiryOf(X509Certificate2 authority)
@@ -155,7 +155,7 @@ internal sealed class LoadedCertificates : IDisposable
             .. Trusted.Certificates.DistinctBy(cert => cert.Subject)
                 .Select(listed => _chain.Where(cert => cert.Subject == listed.Subject).MaxBy(cert => cert.NotAfter) ?? listed),
         ];
-        if (named.Sum(cert => cert.SubjectName.RawData.Length) > NamedBytesMax) return null;
+        if (named.Sum(cert => cert.SubjectName.RawData.Length) > AuthorityNamesMaxBytes) return null;
         return SslCertificateTrust.CreateForX509Collection(named, sendTrustInHandshake: true);
     }
 
@@ -163,23 +163,23 @@ internal sealed class LoadedCertificates : IDisposable
     private async Task TryHandshakeAsync()
     {
         using CancellationTokenSource limit = new(HandshakeTimeout);
-        Pipe up = new();
-        Pipe down = new();
-        await using SslStream server = new(new DuplexStream(up.Reader.AsStream(), down.Writer.AsStream()));
-        await using SslStream client = new(new DuplexStream(down.Reader.AsStream(), up.Writer.AsStream()));
+        Pipe toServer = new();
+        Pipe toClient = new();
+        await using SslStream server = new(new DuplexStream(toServer.Reader.AsStream(), toClient.Writer.AsStream()));
+        await using SslStream client = new(new DuplexStream(toClient.Reader.AsStream(), toServer.Writer.AsStream()));
         SslServerAuthenticationOptions options = new() { ServerCertificateContext = Context };
-        Task served = server.AuthenticateAsServerAsync(options, limit.Token);
-        Task asked = client.AuthenticateAsClientAsync(
+        Task serverHandshake = server.AuthenticateAsServerAsync(options, limit.Token);
+        Task clientHandshake = client.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = Names.FirstOrDefault() ?? "localhost",
-                // Without a policy, .NET asks the network for missing issuers, and no token ends that.
+                // Without a policy, .NET asks the network for missing issuers, and cancellation does not stop that.
                 CertificateChainPolicy = new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
                 // Whether clients trust the certificate is theirs to decide.
                 RemoteCertificateValidationCallback = (_, _, _, _) => true,
             },
             limit.Token);
-        await served.ConfigureAwait(false);
-        await asked.ConfigureAwait(false);
+        await serverHandshake.ConfigureAwait(false);
+        await clientHandshake.ConfigureAwait(false);
     }
 }

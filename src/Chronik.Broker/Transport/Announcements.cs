@@ -12,7 +12,7 @@ internal sealed class Announcements
     private readonly Dictionary<PartitionId, Announcement> _current = [];
     private readonly SortedSet<Announcement> _byChange = new(Comparer<Announcement>.Create((a, b) => a.Change.CompareTo(b.Change)));
     private long _lastChange;
-    private int _renounced;
+    private int _renounced; // The announcements without a location: they say that this node leads a group no longer.
 
     public long LastChange
     {
@@ -56,6 +56,7 @@ internal sealed class Announcements
         lock (_lock)
         {
             if (heard >= _lastChange) return [];
+            // These two are only the bounds of the view: the set compares nothing but the change's number.
             Announcement from = new(heard + 1, default, null);
             Announcement to = new(_lastChange, default, null);
             return [.. _byChange.GetViewBetween(from, to).Take(limit)];
@@ -92,10 +93,11 @@ internal sealed record Announcement(long Change, PartitionId Group, LeaderLocati
 /// <param name="Through">The last change that the peer has heard after this message.</param>
 internal sealed record LeaderChanges(long From, long Through, ImmutableArray<Announcement> Changes) : IPeerRecord
 {
-    private const int BytesWithoutIsr = 20 + sizeof(int) + 1;
+    private const int BytesWithoutIsr = FrameFormat.GroupBytes + sizeof(int) + 1; // Group, epoch, ISR count.
 
     public FrameRecord Kind => FrameRecord.Leaders;
 
+    /// <summary>The size of <c>From</c>, <c>Through</c>, the number of changes, and the changes.</summary>
     public int Bytes =>
         (2 * sizeof(long)) + sizeof(int) + Changes.Sum(c => BytesWithoutIsr + ((c.Location?.Isr.Length ?? 0) * sizeof(int)));
 
@@ -127,6 +129,7 @@ internal sealed record LeaderChanges(long From, long Through, ImmutableArray<Ann
             LeaderEpoch epoch = new(reader.Int());
             NodeId[] isr = new NodeId[reader.Byte()];
             for (int n = 0; n < isr.Length; n++) isr[n] = new NodeId(reader.Int());
+            // The number of a single change is not sent. An unknown epoch means that the node leads the group no longer.
             changes.Add(
                 new Announcement(0, partitionId, epoch == LeaderEpoch.Unknown ? null : new LeaderLocation(leader, epoch, [.. isr])));
         }

@@ -6,6 +6,7 @@ using Chronik.Protocol;
 
 namespace Chronik.Broker.Transport;
 
+/// <summary>The kinds of records in a frame. A frame carries the messages of many groups from one node to another.</summary>
 internal enum FrameRecord : byte
 {
     Raft = 1,
@@ -51,7 +52,7 @@ internal struct FrameHeader
     public long SentBefore;
 
     /// <summary>
-    /// Bytes of the bulk lane that the sender has received from the receiver. They free room in the receiver's send window.
+    /// An acknowledgement: the bytes that have arrived on the bulk lane in the opposite direction. They free room in that lane's window.
     /// </summary>
     public long BulkReceived;
 }
@@ -65,6 +66,8 @@ internal static class FrameFormat
 {
     public const byte Version = 1;
     public const int RecordHeaderBytes = 5;
+    public const int TopicIdBytes = 16;
+    public const int GroupBytes = TopicIdBytes + sizeof(int); // A topic's id and a partition's number.
 
     public static readonly int HeaderBytes = Unsafe.SizeOf<FrameHeader>();
 
@@ -113,7 +116,7 @@ internal static class FrameFormat
 }
 
 /// <summary>Writes the records of a frame. The caller has computed the size.</summary>
-/// <param name="loans">Gets the payloads that a <see cref="LentFrame"/> borrows. Null: all are copied.</param>
+/// <param name="loans">Gets the payloads that a <see cref="LentFrame"/> sends from their own buffers. Null: all are copied.</param>
 internal ref struct FrameWriter(Span<byte> destination, List<Loan>? loans = null)
 {
     private readonly int _length = destination.Length;
@@ -146,7 +149,7 @@ internal ref struct FrameWriter(Span<byte> destination, List<Loan>? loans = null
     public void Group(PartitionId partitionId)
     {
         MemoryMarshal.Write(_left, partitionId.Topic.Value);
-        _left = _left[16..];
+        _left = _left[FrameFormat.TopicIdBytes..];
         Int(partitionId.Partition);
     }
 
@@ -201,7 +204,7 @@ internal ref struct FrameReader(ReadOnlySpan<byte> source)
 
     public PartitionId Group()
     {
-        ReadOnlySpan<byte> topic = Take(16);
+        ReadOnlySpan<byte> topic = Take(FrameFormat.TopicIdBytes);
         return new PartitionId(new TopicId(topic.IsEmpty ? default : new Guid(topic)), Int());
     }
 

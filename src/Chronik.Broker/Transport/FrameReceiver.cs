@@ -10,20 +10,20 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
     public void Receive(ReceivedFrame received)
     {
-        if (Open(received.Bytes) is not { } link) return;
+        if (AcceptHeader(received.Bytes) is not { } link) return;
         FrameReader reader = new(received.Bytes[FrameFormat.HeaderBytes..]);
         while (reader.Left > 0)
         {
-            int position = FrameFormat.HeaderBytes + reader.Position + FrameFormat.RecordHeaderBytes;
+            int recordAt = FrameFormat.HeaderBytes + reader.Position + FrameFormat.RecordHeaderBytes;
             FrameReader record = reader.Record(out FrameRecord kind);
-            if (!reader.Failed && TryDispatch(kind, ref record, link, received, position)) continue;
+            if (!reader.Failed && TryDispatch(kind, ref record, link, received, recordAt)) continue;
             hub.Meters.Refused();
             return;
         }
     }
 
-    /// <summary>Checks a frame's header, and returns the link to its sender; null if the frame is refused.</summary>
-    private PeerLink? Open(ReadOnlySpan<byte> frame)
+    /// <summary>Checks a frame's header, records that the sender was heard, and returns its link; null if the frame is refused.</summary>
+    private PeerLink? AcceptHeader(ReadOnlySpan<byte> frame)
     {
         if (!FrameFormat.TryOpen(frame, out FrameHeader header) || FindSender(header) is not { } link)
         {
@@ -43,21 +43,21 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
         return link is not null && link.Directory == header.SenderDirectory ? link : null;
     }
 
-    private bool TryDispatch(FrameRecord kind, ref FrameReader record, PeerLink link, ReceivedFrame frame, int position)
+    private bool TryDispatch(FrameRecord kind, ref FrameReader record, PeerLink link, ReceivedFrame frame, int recordAt)
     {
         switch (kind)
         {
             case FrameRecord.Raft:
-                if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, position, out PartitionId partitionId, out RaftMessage message))
+                if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, recordAt, out PartitionId partitionId, out RaftMessage message))
                     return false;
-                hub.Detector.Used(link.Contact, hub.Now);
+                hub.Detector.Used(link.Contact, hub.Now); // A Raft message proves that the peer hears this node.
                 PeerMessage received = new(message);
                 if (message.From == link.Node && hosted.Find(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();
                 return true;
             case FrameRecord.Snapshot or FrameRecord.SnapshotStep:
                 int level = kind == FrameRecord.Snapshot ? FeatureLevel.Oldest : FeatureLevel.Operable;
-                if (PeerSnapshot.Read(ref record, level, link.Node, frame, position) is not { } part) return false;
+                if (PeerSnapshot.Read(ref record, level, link.Node, frame, recordAt) is not { } part) return false;
                 if (hosted.Find(part.Message.Group) is { } replica) replica.Tell(part, ActorRefs.NoSender);
                 else part.Release();
                 return true;
@@ -76,7 +76,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
 
     private void Apply(LeaderChanges changes, PeerLink link)
     {
-        if (!link.Follows(changes.From)) return;
+        if (!link.Follows(changes.From)) return; // Earlier changes are missing. The peer repeats them, and these too.
         foreach (Announcement change in changes.Changes)
         {
             if (change.Location is { } location)

@@ -16,7 +16,10 @@ internal sealed record Greeting(string From, string Text)
 {
     private const ushort Version = 2;
     private const ushort OldVersion = 1;
-    private const int PrefaceBytes = 12;
+    private const int VersionAt = 8;
+    private const int LengthAt = 10;
+    private const int OldAddressAt = 17; // Counted from the end of the preface.
+    private const int PrefaceBytes = 12; // Magic, version and length.
     private const int MaximumBytes = 2 << 10;
     private const byte BareFlag = 1;
 
@@ -32,8 +35,8 @@ internal sealed record Greeting(string From, string Text)
         int end = Write(bytes, textAt, Text);
         if (ReadsBareFrames) bytes[end++] = BareFlag;
         Magic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(8), Version);
-        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(10), (ushort)(end - PrefaceBytes));
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(VersionAt), Version);
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(LengthAt), (ushort)(end - PrefaceBytes));
         return socket.SendAsync([new ArraySegment<byte>(bytes, 0, end)]);
     }
 
@@ -46,8 +49,8 @@ internal sealed record Greeting(string From, string Text)
         if (received == 0) return null;
         if (received < PrefaceBytes || !preface.AsSpan(0, Magic.Length).SequenceEqual(Magic))
             throw new PeerRejectedException($"is not a Chronik node: it sent \"{Printable(preface.AsSpan(0, received))}\"");
-        ushort version = BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(8));
-        byte[] rest = new byte[Math.Min((int)BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(10)), MaximumBytes)];
+        ushort version = BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(VersionAt));
+        byte[] rest = new byte[Math.Min((int)BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(LengthAt)), MaximumBytes)];
         int length = await FillAsync(socket, rest, cancellation).ConfigureAwait(false);
         if (version != Version)
         {
@@ -56,7 +59,7 @@ internal sealed record Greeting(string From, string Text)
                 + "(docs/operations.md)")
             {
                 // An old node sends its public address after its lane, association, uid and frame limit.
-                Node = version == OldVersion && Read(rest, 17, out _) is { } from ? from[(from.IndexOf('@') + 1)..] : null,
+                Node = version == OldVersion && Read(rest, OldAddressAt, out _) is { } from ? from[(from.IndexOf('@') + 1)..] : null,
             };
         }
 
@@ -79,8 +82,10 @@ internal sealed record Greeting(string From, string Text)
         return filled;
     }
 
+    /// <summary>Writes a text after its length, and returns the position after the text.</summary>
     private static int Write(byte[] to, int at, string text)
     {
+        // A long text is cut. Each of the two texts gets half of the room, less its length prefix and the byte of flags.
         Encoding.UTF8.GetEncoder().Convert(
             text, to.AsSpan(at + sizeof(ushort), (MaximumBytes / 2) - sizeof(ushort) - 1), flush: true,
             out _, out int length, out _);

@@ -15,7 +15,7 @@ namespace Chronik.Broker.Transport;
 internal sealed class LentFrame(BufferSlice[] parts) : IDeadLetterSuppression
 {
     private const int SmallestLoan = 4 << 10; // A smaller payload costs less to copy than to send as a part of its own.
-    private const int LargestWaste = 16; // A payload keeps its whole buffer alive, which the send window does not count.
+    private const int MaxBufferRatio = 16; // A borrowed payload keeps its whole buffer alive, which the send window does not count.
 
     private int _isClaimed;
 
@@ -23,29 +23,29 @@ internal sealed class LentFrame(BufferSlice[] parts) : IDeadLetterSuppression
 
     public bool IsClaimed => Volatile.Read(ref _isClaimed) != 0;
 
-    /// <summary>True for a payload that is sent from its own buffer; others are copied.</summary>
+    /// <summary>True for a payload that is sent from its own buffer: it is large, and fills at least 1/16 of that buffer.</summary>
     public static bool Borrows(in BufferSlice payload) =>
-        payload.Length >= SmallestLoan && payload.Length >= payload.Buffer!.Array.Length / LargestWaste;
+        payload.Length >= SmallestLoan && payload.Length >= payload.Buffer!.Array.Length / MaxBufferRatio;
 
     /// <param name="bytes">The size of the whole frame.</param>
     /// <param name="loans">An empty list to work with.</param>
     public static LentFrame Of(ReadOnlySpan<Outgoing> messages, int bytes, in FrameHeader header, BufferPool pool, List<Loan> loans)
     {
         foreach (ref readonly Outgoing message in messages) bytes -= message.BorrowedBytes;
-        PooledBuffer own = pool.Rent(bytes);
+        PooledBuffer copied = pool.Rent(bytes);
         try
         {
-            FrameWriter writer = new(own.Span, loans);
+            FrameWriter writer = new(copied.Span, loans);
             writer.Zeros(FrameFormat.HeaderBytes);
             foreach (ref readonly Outgoing message in messages) message.Write(ref writer);
-            BufferSlice[] parts = Interleave(own, loans);
+            BufferSlice[] parts = Interleave(copied, loans);
             FrameFormat.Seal(parts, header);
             foreach (BufferSlice part in parts) part.Retain();
             return new LentFrame(parts);
         }
         finally
         {
-            own.Release();
+            copied.Release();
             loans.Clear();
         }
     }
@@ -88,18 +88,19 @@ internal sealed class LentFrame(BufferSlice[] parts) : IDeadLetterSuppression
         }
     }
 
-    private static BufferSlice[] Interleave(PooledBuffer own, List<Loan> loans)
+    /// <summary>Cuts the copied bytes where the borrowed payloads belong: copied, borrowed, copied, ..., copied.</summary>
+    private static BufferSlice[] Interleave(PooledBuffer copied, List<Loan> loans)
     {
         BufferSlice[] parts = new BufferSlice[(2 * loans.Count) + 1];
         int start = 0;
         for (int i = 0; i < loans.Count; i++)
         {
-            parts[2 * i] = own.Slice(start, loans[i].Position - start);
+            parts[2 * i] = copied.Slice(start, loans[i].Position - start);
             parts[(2 * i) + 1] = loans[i].Payload;
             start = loans[i].Position;
         }
 
-        parts[^1] = own.Slice(start, own.Length - start);
+        parts[^1] = copied.Slice(start, copied.Length - start);
         return parts;
     }
 }

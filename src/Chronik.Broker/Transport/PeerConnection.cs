@@ -4,15 +4,19 @@ using Google.Protobuf;
 
 namespace Chronik.Broker.Transport;
 
-/// <param name="Limit">The largest envelope or frame, and the bytes of each kind that may wait.</param>
+/// <param name="Limit">The largest envelope or frame, and also how many bytes of envelopes, and of frames, may be queued.</param>
 /// <param name="Bare">Receives the bare frames.</param>
 /// <param name="Buffers">For the frames that arrive.</param>
 internal sealed record ConnectionSetup(long Limit, BareFrames Bare, FrameBuffers Buffers);
 
 /// <summary>A connection to another node, after both greetings. Akka.Remote sends and receives through it.</summary>
+/// <remarks>
+/// An envelope is a serialized message of Akka.Remote. A frame holds Raft messages or pings. A frame may travel beside an envelope, which
+/// then holds only a placeholder, the ticket (<c>SideFrames</c>). A bare frame has no envelope.
+/// </remarks>
 internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
 {
-    // The reading thread may serve other sockets, too. A peer that never pauses must not keep it from their pings.
+    // The reading thread may serve other sockets, too. A peer that never pauses must not delay the pings on those sockets.
     private const int ReadsInRow = 4;
 
     private static readonly TimeSpan ClosingTime = TimeSpan.FromSeconds(5);
@@ -63,14 +67,15 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     }
 
     /// <summary>Queues a frame without an envelope. False when the connection is closed.</summary>
-    public bool WriteBare(byte[] frame) => Add(UnsafeByteOperations.UnsafeWrap(frame), null, PieceHeader.BareMark);
+    public bool WriteBare(byte[] frame) => Add(UnsafeByteOperations.UnsafeWrap(frame), frame: null, ticketAt: PieceHeader.BareMark);
 
     /// <summary>Closes the connection after the queue is empty, or after 5 s.</summary>
     [Obsolete("Akka.Remote calls the overload that says why.")]
     public override void Disassociate()
     {
         if (Interlocked.Exchange(ref _isClosing, 1) != 0) return;
-        if (!_queue.Close()) Finish();
+        bool isStillSending = _queue.Close();
+        if (!isStillSending) Finish();
         _ = Task.Delay(ClosingTime).ContinueWith(_ => _socket.Dispose(), TaskScheduler.Default);
     }
 

@@ -20,6 +20,8 @@ namespace Chronik.Broker.Transport;
 ///   own timer ---------------------->     |-- PeerStatus -------> every replica that has a member on the peer
 ///                                         |-- LeaderGone -------> the replica whose group a peer leads no longer
 /// </code>
+/// A link has two lanes, each an ordered stream of frames: bulk for entries and chunks of snapshots, control for the rest. An association
+/// is Akka.Remote's connection to a peer. A node is crowded while many groups are awake; messages then wait briefly to share frames.
 /// The hub keeps nothing on disk. Messages may be lost at any time. A peer that is not heard is sent only pings.
 /// </remarks>
 internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
@@ -87,6 +89,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>A timestamp of this node's clock; it means nothing to other nodes.</summary>
     public long Now => _time.GetTimestamp();
 
+    /// <summary>The hash of the cluster's id.</summary>
     public ulong Cluster => Volatile.Read(ref _cluster);
 
     /// <summary>Sets this node's cluster. Frames of other clusters are dropped.</summary>
@@ -118,10 +121,12 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         }
 
         Disconnect(node);
-        PeerContact contact = Detector.Add(node, Random.Shared.NextInt64(1, long.MaxValue / 2), Now);
+        // A random number differs from those of earlier contacts and processes. The upper half is left free for counting up.
+        long firstContactNumber = Random.Shared.NextInt64(1, long.MaxValue / 2);
+        PeerContact contact = Detector.Add(node, firstContactNumber, Now);
         PeerLink link = new(this, contact, directory, control, bulk) { NewestLevel = newestLevel, SendBare = sendBare };
         _links[node] = link;
-        RunTimer();
+        StartOrStopTimer();
         link.Ping();
     }
 
@@ -130,7 +135,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
         link.Close();
-        RunTimer();
+        StartOrStopTimer();
         Detector.Remove(link.Contact, Now);
     }
 
@@ -154,6 +159,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>True when both nodes hear each other, and for this node itself.</summary>
     public bool IsAlive(NodeId node) => node == Self || Detector.IsAlive(node);
 
+    /// <summary>True if the node is alive, and has not been silent for longer than in its recent pauses.</summary>
     public bool Answers(NodeId node) => Detector.Answers(node, Now);
 
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
@@ -165,13 +171,16 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>True when a node has announced that it stops, and the contact was not lost since.</summary>
     public bool IsStopping(NodeId node) => _stopping.ContainsKey(node);
 
+    /// <summary>Records that a node has announced that it stops.</summary>
     public void Stops(NodeId node)
     {
         if (IsAlive(node)) _stopping[node] = true;
     }
 
+    /// <inheritdoc/>
     public long ConfirmedAt(NodeId node, long since) => Detector.ConfirmedAt(node, since);
 
+    /// <summary>A node's election timeout as a multiple of this node's, rounded up.</summary>
     public int TimeoutRatio(NodeId node) => Options.Timeouts?.RatioOf(node) ?? 1;
 
     public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
@@ -224,7 +233,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     {
         Leaders.Remove(partitionId, Self);
         if (!Announcements.Set(partitionId, null)) return;
-        if (_links.IsEmpty) Announcements.Heard(long.MaxValue);
+        if (_links.IsEmpty) Announcements.Heard(byAll: long.MaxValue); // No peer is left that must hear a change.
         foreach (PeerLink link in _links.Values) link.Announce();
     }
 
@@ -253,7 +262,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     void IFailureDetectorEffects.Ping(NodeId peer) => LinkTo(peer)?.Ping();
 
-    void IFailureDetectorEffects.PeerBack(NodeId peer) => Tell(peer, isLost: false);
+    void IFailureDetectorEffects.PeerBack(NodeId peer) => ReportLiveness(peer, isLost: false);
 
     void IFailureDetectorEffects.PeerLost(NodeId peer)
     {
@@ -262,7 +271,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         _stopping.TryRemove(peer, out _);
         Leaders.RemoveAll(peer);
         LinkTo(peer)?.ForgetLeaders(); // Last: announcements that arrive after this are valid.
-        Tell(peer, isLost: true);
+        ReportLiveness(peer, isLost: true);
     }
 
     private static Urgency UrgencyOf(in RaftMessage message, bool isCrowded)
@@ -274,7 +283,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         return isAwaitedByClients ? Urgency.Soon : Urgency.Later;
     }
 
-    private void RunTimer()
+    private void StartOrStopTimer()
     {
         lock (_timerLock)
         {
@@ -285,7 +294,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
             _timer.Change(interval, interval);
         }
 
-        if (_links.IsEmpty) Announcements.Heard(long.MaxValue);
+        if (_links.IsEmpty) Announcements.Heard(byAll: long.MaxValue); // No peer is left that must hear a change.
     }
 
     /// <summary>Pings all peers on one thread; otherwise each ping would wake its own thread.</summary>
@@ -304,7 +313,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         Announcements.Heard(heardByAll);
     }
 
-    private void Tell(NodeId node, bool isLost)
+    private void ReportLiveness(NodeId node, bool isLost)
     {
         _hosted.Tell(new PeerStatus(node, isLost));
         LivenessChanged?.Invoke(node, !isLost);

@@ -7,13 +7,15 @@ namespace Chronik.Broker.Transport;
 
 /// <summary>The link to one peer: both send lanes, the contact, and which leader announcements each side has heard. Thread-safe.</summary>
 /// <remarks>
+/// The bulk lane carries entries and chunks of snapshots, and the control lane the rest. The contact is the failure detector's state of
+/// the peer. A record that yields, such as a chunk of a snapshot, lets all other messages go first.
 /// The send window counts bytes of the bulk lane: <see cref="_bulkAcknowledged"/> ≤ <see cref="SendLane.SentBytes"/>. Announcements count
 /// by the number of their change: normally <see cref="HeardByPeer"/> ≤ <see cref="_announced"/> ≤ <see cref="Announcements.LastChange"/>.
 /// </remarks>
 internal sealed class PeerLink
 {
     private const int ChangesAtOnce = 1_000;
-    private const int PartForYielding = 4; // Of the window. Records that yield must not fill it.
+    private const int YieldingWindowDivisor = 4; // Records that yield may fill only a quarter of the send window.
     private const int PingsToHear = 5; // An announcement that is still unheard after so many pings is repeated.
 
     private readonly PeerHub _hub;
@@ -65,7 +67,7 @@ internal sealed class PeerLink
     /// <summary>The first metadata record that the peer has not applied, by its latest ping.</summary>
     public KafkaOffset Followed => new(Volatile.Read(ref _followed));
 
-    /// <summary>Starts a new association; frames on their way are lost.</summary>
+    /// <summary>Switches to a new association (Akka.Remote's connection); frames on their way are lost.</summary>
     public void Redirect(ICanTell control, ICanTell bulk)
     {
         _control.Peer = control;
@@ -120,7 +122,8 @@ internal sealed class PeerLink
     }
 
     /// <summary>
-    /// The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
+    /// Sends a ping. Until the peer is alive, pings go through Akka.Remote, and so show that Raft messages can arrive. Later pings are
+    /// bare: they use the same connection, but bypass Akka.Remote's actors.
     /// </summary>
     public void Ping()
     {
@@ -147,6 +150,7 @@ internal sealed class PeerLink
         BulkReceived = Volatile.Read(ref _bulkReceived),
     };
 
+    /// <summary>Records that a frame has arrived from the peer, and applies the acknowledgement in its header.</summary>
     public void Heard(in FrameHeader header, int bytes)
     {
         if (header.Lane == PeerLane.Bulk) Volatile.Write(ref _bulkReceived, header.SentBefore + bytes);
@@ -162,22 +166,25 @@ internal sealed class PeerLink
     /// <summary>Makes the peer repeat which partitions it leads.</summary>
     public void ForgetLeaders() => Volatile.Write(ref _heardFromPeer, 0);
 
+    /// <summary>Applies a ping of the peer, and sends the announcements that the peer lacks.</summary>
     public void Pinged(Ping ping)
     {
-        bool isUrgent = _hub.Options.Timeouts?.Pinged(Node, ping.ElectionTimeoutMs) == true;
+        // This records the peer's election timeout. If it is shorter than ours, our regular pings are too rare for the peer's leases.
+        bool needsAnswerNow = _hub.Options.Timeouts?.Pinged(Node, ping.ElectionTimeoutMs) == true;
         _hub.Detector.Pinged(Contact, ping.Times, _hub.Now);
-        if (isUrgent) Ping();
+        if (needsAnswerNow) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
         _hub.Clock?.Pinged(Contact, ping.Times, ping.ClockMs);
         lock (_announcing)
         {
-            bool wentBack = ping.Heard < _heardByPeer;
+            bool peerHasForgotten = ping.Heard < _heardByPeer;
             bool isStalled = ping.Heard < _announced && ping.Heard == _heardByPeer;
             _pingsUnheard = isStalled ? _pingsUnheard + 1 : 0;
             Volatile.Write(ref _heardByPeer, ping.Heard);
-            if (wentBack || _pingsUnheard >= PingsToHear || ping.Heard > _announced)
+            if (peerHasForgotten || _pingsUnheard >= PingsToHear || ping.Heard > _announced)
             {
+                // Continue after the last change that the peer has heard.
                 _announced = Math.Min(ping.Heard, _hub.Announcements.LastChange);
                 _pingsUnheard = 0;
             }
@@ -213,7 +220,7 @@ internal sealed class PeerLink
         }
 
         long window = _hub.Options.WindowBytes;
-        bool fits = yields ? inFlight + bytes <= window / PartForYielding : inFlight < window;
+        bool fits = yields ? inFlight + bytes <= window / YieldingWindowDivisor : inFlight < window;
         if (fits) return true;
         if (_hub.Since(Volatile.Read(ref _acknowledgedAt)) <= _hub.Options.Liveness.SilenceTimeout) return false;
         Volatile.Write(ref _bulkAcknowledged, sent);

@@ -4,15 +4,16 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Transport;
 
-/// <summary>A step of a snapshot transfer, between nodes and on its way to the replica.</summary>
+/// <summary>One message (a step) of sending a snapshot, between nodes and on its way to the replica.</summary>
 internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDeadLetterSuppression
 {
-    private const int OldFixedBytes = 20 + 1 + (6 * sizeof(long)) + sizeof(int);
+    // The fields in the order of Write, without the payload. Level 2 (Operable) adds LogEnd, Checksum and RawBytes.
+    private const int OldFixedBytes = FrameFormat.GroupBytes + 1 + (6 * sizeof(long)) + sizeof(int);
     private const int FixedBytes = OldFixedBytes + sizeof(long) + sizeof(uint) + sizeof(int);
 
     public FrameRecord Kind => Message.Level < FeatureLevel.Operable ? FrameRecord.Snapshot : FrameRecord.SnapshotStep;
 
-    /// <summary>Restoring a replica must not delay clients. All bulk steps yield, so they stay in order.</summary>
+    /// <summary>Restoring a replica must not delay clients. All bulk steps let other messages pass, so the steps stay in order.</summary>
     public bool YieldsToOthers => Message.IsBulk;
 
     public BufferSlice Payload => Message.Payload;

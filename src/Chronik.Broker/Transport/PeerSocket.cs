@@ -14,7 +14,7 @@ internal sealed class PeerSocket : IDisposable
     private const int TcpNotSentLowWater = 25; // TCP_NOTSENT_LOWAT
     private const int UnsentBytes = 256 << 10; // More than this waits in the queue, where heartbeats can overtake it.
 
-    private static readonly TimeSpan Near = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan NearConnectTime = TimeSpan.FromMilliseconds(10); // A node that connects faster counts as near.
 
     private const int GatheredBytes = 64 << 10;
 
@@ -47,7 +47,7 @@ internal sealed class PeerSocket : IDisposable
             IPAddress[] addresses = await Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
             long began = Stopwatch.GetTimestamp();
             await socket.ConnectAsync(addresses, port, cancellation).ConfigureAwait(false);
-            opened.LimitSending(Stopwatch.GetElapsedTime(began) < Near, tcp);
+            opened.LimitSending(Stopwatch.GetElapsedTime(began) < NearConnectTime, tcp);
             return opened;
         }
         catch

@@ -17,12 +17,13 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(1);
 
-    // A process that ends loses all connections at once. An earlier close was that of a connection which the node had replaced.
+    // A process that ends loses all its connections within this time. If a peer closed a connection longer before its last one ended, it
+    // had only replaced that connection, so the close is no sign that its process has ended.
     internal static readonly TimeSpan EndsWithin = TimeSpan.FromMilliseconds(200);
 
     private readonly TaskCompletionSource<IAssociationEventListener> _upstream = new();
     private readonly List<(PeerConnection Connection, string Node)> _connections = []; // With the other node's public address.
-    private readonly Dictionary<string, long> _closedAt = []; // When a node closed a connection, since its latest one was opened.
+    private readonly Dictionary<string, long> _closedAt = []; // When each peer last closed a connection. A new connection resets it.
     private readonly CancellationTokenSource _ending = new();
     private readonly ILoggingAdapter _log;
     private readonly RejectedPeerLog _rejectedPeers;
@@ -104,7 +105,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             Greeting answer = await Greeting.ReceiveAsync(socket, timeout.Token).ConfigureAwait(false)
                 ?? throw new PeerRejectedException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
             if (answer.Text.Length > 0) throw new PeerRejectedException($"refuses the connection: {answer.Text}");
-            PeerConnection connection = Opened(remoteAddress, endpoint, socket);
+            PeerConnection connection = AddConnection(remoteAddress, endpoint, socket);
             if (answer.ReadsBareFrames) _bare.Add(endpoint, connection.WriteBare);
             return connection;
         }
@@ -132,7 +133,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
 
     private static string HostPort(Address address) => $"{address.Host}:{address.Port}";
 
-    /// <summary>Tries seldom, because a node may be down for days. A node that starts connects here, which ends the wait.</summary>
+    /// <summary>Tries seldom, because a node may be down for days. The pause ends early when any peer connects to this node.</summary>
     private async Task<PeerSocket> ConnectWithRetriesAsync(Address peer, CancellationToken cancellation)
     {
         for (TimeSpan wait = FirstRetry; ; wait = LongestRetry)
@@ -164,12 +165,12 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         foreach (PeerConnection connection in open) connection.Disassociate("the link is broken", _log);
     }
 
-    private PeerConnection Opened(Address peer, string node, PeerSocket socket)
+    private PeerConnection AddConnection(Address peer, string node, PeerSocket socket)
     {
         string tooLarge = $"sent a message that is larger than the {MaximumPayloadBytes} bytes that this node accepts, so it was dropped: "
             + "set chronik.gateway.max-request-bytes to the same value on all nodes";
         ConnectionSetup setup = new(MaximumPayloadBytes, _bare, _buffers);
-        PeerConnection connection = new(_self, peer, socket, setup, () => _rejectedPeers.Report(node, tooLarge), Ended);
+        PeerConnection connection = new(_self, peer, socket, setup, () => _rejectedPeers.Report(node, tooLarge), OnConnectionEnded);
         lock (_connections)
         {
             _connections.Add((connection, node));
@@ -180,7 +181,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         return connection;
     }
 
-    private void Ended(PeerConnection connection, Exception? failure)
+    private void OnConnectionEnded(PeerConnection connection, Exception? failure)
     {
         string node;
         bool isLast;
@@ -192,6 +193,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             _connections.RemoveAt(at);
             isLast = !_connections.Exists(opened => opened.Node == node);
             long now = Time.GetTimestamp();
+            // Without a failure, the connection was closed in order, and not reset.
             if (failure is null) _closedAt[node] = now;
             wasClosed = isLast && _closedAt.Remove(node, out long closedAt) && Time.GetElapsedTime(closedAt, now) <= EndsWithin;
         }
@@ -216,6 +218,8 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         timeout.CancelAfter(_connectionTimeout);
         try
         {
+            // The proof is a refused connection, which the first catch handles. After a reset, the port may have closed just now, so
+            // connect once more.
             if (!await IsResetAsync(node, timeout.Token).ConfigureAwait(false)) return;
             using PeerSocket second = await ConnectAsync(node, timeout.Token).ConfigureAwait(false);
         }
@@ -299,12 +303,13 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
 
             PeerTls.Identify(socket, greeting.From);
             string self = HostPort(_self);
+            // The text of a greeting is the address that the peer wants to reach. The text of the answer is the refusal, or empty.
             string refusal = greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
             await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
             if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting.From };
             IPEndPoint from = IPEndPoint.Parse(endpoint);
             Address peer = new(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
-            upstream.Notify(new InboundAssociation(Opened(peer, greeting.From, socket)));
+            upstream.Notify(new InboundAssociation(AddConnection(peer, greeting.From, socket)));
             Interlocked.Exchange(ref _greeted, new TaskCompletionSource()).SetResult();
         }
         catch (Exception e)

@@ -32,7 +32,7 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
     {
         _hub = hub;
         _self = Self;
-        Receive<PeerStatus>(Take);
+        Receive<PeerStatus>(OnPeerStatus);
         Receive<NodeId>(LogLost);
         Context.ActorOf(Props.Create(() => new Inbox(hub)).WithDispatcher("chronik.control-dispatcher"), ControlName);
         Context.ActorOf(Props.Create(() => new Inbox(hub)), BulkName);
@@ -56,7 +56,7 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
     private void OnLivenessChanged(NodeId node, bool isAlive) => _self.Tell(new PeerStatus(node, !isAlive), ActorRefs.NoSender);
 
     /// <summary>Logs a lost node only after 1 s, because a connection may be replaced.</summary>
-    private void Take(PeerStatus peer)
+    private void OnPeerStatus(PeerStatus peer)
     {
         if (peer.IsLost) Timers.StartSingleTimer(peer.Node, peer.Node, LostAfter);
         else if (_lost.Remove(peer.Node)) _logger.Info("node {0} is back", peer.Node);

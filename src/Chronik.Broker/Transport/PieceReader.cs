@@ -8,17 +8,22 @@ namespace Chronik.Broker.Transport;
 /// Large parts are received in their final place, without a copy. Envelopes and frames above the limit are skipped, so that nodes with
 /// different limits can still exchange smaller messages. For one thread at a time.
 /// </summary>
+/// <remarks>
+/// An envelope is a serialized message of Akka.Remote. A frame of Raft messages may travel beside it; the envelope then holds a
+/// placeholder, the ticket. A piece is a header, followed by an envelope, a part of a frame, or both. Other envelopes may arrive between
+/// the pieces of a frame. A bare frame takes the place of an envelope.
+/// </remarks>
 /// <param name="limit">The largest envelope or frame.</param>
 /// <param name="rent">Lends the buffer for a frame.</param>
 /// <param name="arrived">Keeps whole frames until they are collected.</param>
-/// <param name="received">Called for every whole envelope, in the order of its kind.</param>
+/// <param name="received">Called for every whole envelope. An envelope with a frame waits until the frame is complete.</param>
 /// <param name="receivedBare">Called for every bare frame.</param>
 /// <param name="tooLarge">Called for each envelope or frame that is skipped.</param>
 internal sealed class PieceReader(
     long limit, Func<int, PooledBuffer> rent, ArrivedFrames arrived, Action<ByteString> received, Action<byte[]> receivedBare,
     Action tooLarge) : IDisposable
 {
-    private const int Direct = 8 << 10; // If at least so many bytes are missing, they are received in their final place, without a copy.
+    private const int MinDirectBytes = 8 << 10; // So many missing bytes, or more, are received in their final place.
 
     private readonly byte[] _buffer = new byte[16 << 10];
     private int _from; // The unread bytes of the buffer lie between these two: 0 ≤ _from ≤ _to.
@@ -34,15 +39,15 @@ internal sealed class PieceReader(
     private int _frameTicketAt;
     private int _frameFilled;
 
-    public Memory<byte> Free => Missing is { Length: >= Direct } missing ? missing : _buffer.AsMemory(_to);
+    public Memory<byte> Free => Missing is { Length: >= MinDirectBytes } missing ? missing : _buffer.AsMemory(_to);
 
     /// <summary>Processes the bytes that were received into <see cref="Free"/>.</summary>
     /// <exception cref="InvalidDataException">The data is not in the format of this version.</exception>
     public void Received(int bytes)
     {
-        if (Missing.Length >= Direct) Filled(bytes);
+        if (Missing.Length >= MinDirectBytes) Filled(bytes);
         else _to += bytes;
-        while (Read()) { }
+        while (TryAdvance()) { }
 
         if (_from == 0) return;
         _buffer.AsSpan(_from, _to - _from).CopyTo(_buffer);
@@ -62,6 +67,7 @@ internal sealed class PieceReader(
         ? new Destination(_envelope, _envelopeFilled, _header.Envelope - _envelopeFilled)
         : new Destination(_frame?.Array, _frameFilled, _header.Piece - _pieceFilled);
 
+    /// <summary>The place for the bytes that this piece still brings for <c>Current</c>; empty between pieces and while skipping.</summary>
     private Memory<byte> Missing
     {
         get
@@ -85,7 +91,7 @@ internal sealed class PieceReader(
     }
 
     /// <summary>False when more bytes are needed.</summary>
-    private bool Read()
+    private bool TryAdvance()
     {
         if (!_isInPiece) return TryBeginPiece();
         (byte[]? whole, int filled, int left) = Current;
@@ -117,10 +123,10 @@ internal sealed class PieceReader(
         _isInPiece = true;
         _envelopeFilled = 0;
         _pieceFilled = 0;
-        _envelope = IsWanted(_header.Envelope) ? GC.AllocateUninitializedArray<byte>(_header.Envelope) : null;
+        _envelope = AcceptOrReportSize(_header.Envelope) ? GC.AllocateUninitializedArray<byte>(_header.Envelope) : null;
         if (_header.Frame > 0)
         {
-            _frame = IsWanted(_header.Frame) ? rent(_header.Frame) : null;
+            _frame = AcceptOrReportSize(_header.Frame) ? rent(_header.Frame) : null;
             _frameBytes = _header.Frame;
             _frameEnvelope = _envelope;
             _frameTicketAt = _header.TicketAt;
@@ -144,7 +150,7 @@ internal sealed class PieceReader(
         return header.Piece > 0 && header.Piece <= _frameBytes - _frameFilled; // The piece continues a frame.
     }
 
-    private bool IsWanted(int bytes)
+    private bool AcceptOrReportSize(int bytes)
     {
         if (bytes > limit) tooLarge();
         return bytes > 0 && bytes <= limit;

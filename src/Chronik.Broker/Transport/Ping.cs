@@ -46,9 +46,10 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
 
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (HasTimes ? 2 * sizeof(long) : 0);
+    /// <summary>The size of the fields, in the order of <see cref="Write"/>.</summary>
+    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (HasClockOrTimeout ? 2 * sizeof(long) : 0);
 
-    private bool HasTimes => ClockMs is not null || ElectionTimeoutMs is not null;
+    private bool HasClockOrTimeout => ClockMs is not null || ElectionTimeoutMs is not null;
 
     public void Write(ref FrameWriter writer)
     {
@@ -59,8 +60,8 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         writer.Long(Times.Number);
         writer.Zeros(ReservedBytes);
         Disk.GetValueOrDefault().Write(ref writer);
-        if (!HasTimes) return;
-        writer.Long(ClockMs ?? -1);
+        if (!HasClockOrTimeout) return;
+        writer.Long(ClockMs ?? -1); // Read turns -1 back into null.
         writer.Long(ElectionTimeoutMs ?? -1);
     }
 
@@ -69,6 +70,7 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         long sentAt = reader.Long();
         long echo = reader.Long();
         long heard = reader.Long();
+        // The pings of older nodes end earlier, so each further field is optional.
         KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : FollowedOfOldNode;
         long number = reader.Left > 0 ? reader.Long() : NumberOfOldNode;
         if (reader.Left > 0) reader.Take(ReservedBytes);

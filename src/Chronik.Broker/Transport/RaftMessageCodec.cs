@@ -8,8 +8,9 @@ namespace Chronik.Broker.Transport;
 /// </summary>
 internal static class RaftMessageCodec
 {
-    private const int FixedBytes = 20 + 2 + sizeof(int) + (7 * sizeof(long)) + sizeof(int);
-    private const int EntryBytes = 1 + (2 * sizeof(long)) + sizeof(int);
+    // Group, kind and flags, sender, the seven numbers from Term to Hint, and the number of entries.
+    private const int FixedBytes = FrameFormat.GroupBytes + 2 + sizeof(int) + (7 * sizeof(long)) + sizeof(int);
+    private const int EntryBytes = 1 + (2 * sizeof(long)) + sizeof(int); // Kind, term and next offset, payload length.
 
     public static int Bytes(in RaftMessage message)
     {
@@ -82,7 +83,7 @@ internal static class RaftMessageCodec
         return false;
     }
 
-    private static LogEntry[] ReadEntries(ref FrameReader reader, int count, LogIndex before, ReceivedFrame frame, int position)
+    private static LogEntry[] ReadEntries(ref FrameReader reader, int count, LogIndex previousIndex, ReceivedFrame frame, int position)
     {
         LogEntry[] entries = new LogEntry[count];
         for (int i = 0; i < count && !reader.Failed; i++)
@@ -95,7 +96,7 @@ internal static class RaftMessageCodec
             if (reader.Take(length).Length != length) break;
             BufferSlice payload = length == 0 ? BufferSlice.Empty : frame.Slice(at, length);
             payload.Retain();
-            entries[i] = new LogEntry(before + i + 1, term, kind, next, payload);
+            entries[i] = new LogEntry(previousIndex + i + 1, term, kind, next, payload);
         }
 
         return entries;

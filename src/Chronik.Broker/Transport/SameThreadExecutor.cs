@@ -14,7 +14,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
     private const int StepsAtOnce = 64; // After so many steps, other threads may continue.
 
     [ThreadStatic]
-    private static Queue<IThreadPoolWorkItem>? _next;
+    private static Queue<IThreadPoolWorkItem>? _queuedSteps;
 
     [ThreadStatic]
     private static bool _isRunning;
@@ -22,8 +22,8 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
     /// <summary>Runs a step after the current one, or on the <see cref="ActorThreads"/> if no step is running.</summary>
     public static void Queue(IThreadPoolWorkItem step)
     {
-        if (_isRunning) _next!.Enqueue(step);
-        else ActorThreads.Queue(new First(step));
+        if (_isRunning) _queuedSteps!.Enqueue(step);
+        else ActorThreads.Queue(new FirstStep(step));
     }
 
     /// <summary>Runs a step, and all steps that it queues, on this thread.</summary>
@@ -35,8 +35,8 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
             return;
         }
 
-        _next ??= [];
-        Queue<IThreadPoolWorkItem> next = _next;
+        _queuedSteps ??= [];
+        Queue<IThreadPoolWorkItem> next = _queuedSteps;
         _isRunning = true;
         try
         {
@@ -46,7 +46,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
         finally
         {
             _isRunning = false;
-            while (next.TryDequeue(out IThreadPoolWorkItem? left)) Queue(left);
+            while (next.TryDequeue(out IThreadPoolWorkItem? leftover)) Queue(leftover);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
         }
     }
 
-    private sealed class First(IThreadPoolWorkItem step) : IThreadPoolWorkItem
+    private sealed class FirstStep(IThreadPoolWorkItem step) : IThreadPoolWorkItem
     {
         public void Execute() => Run(step, static first => first.Execute());
     }

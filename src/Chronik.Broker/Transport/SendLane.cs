@@ -71,16 +71,20 @@ internal enum Urgency
 /// meanwhile. So a frame holds everything that gathered while the previous one was made. Less urgent messages are left to the
 /// <see cref="ActorThreads"/> or to a timer. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A lane is an ordered stream of frames, and a frame packs several messages. A frame of the bulk lane is lent: it refers to pooled
+/// buffers, which stay retained until a connection has sent the frame or the frame is revoked.
+/// </remarks>
 internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, TimeProvider time, BufferPool buffers) : IThreadPoolWorkItem
 {
-    private const int RoundsAtOnce = 8; // Frames that one thread sends for others before it queues the rest.
+    private const int RoundsAtOnce = 8; // How often one thread takes waiting messages before it leaves the rest to the ActorThreads.
 
     /// <summary>The wait of <see cref="Urgency.Later"/>.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _lock = new();
     private List<Outgoing> _queue = [];
-    private List<Outgoing> _taken = [];
+    private List<Outgoing> _taken = []; // The messages that are being sent. Only the sending thread uses this list.
     private readonly Queue<Outgoing> _yielding = new(); // Sent one at a time, when no other message waits.
     private readonly List<Loan> _loans = []; // Of the frame that is being made.
     private long _queuedBytes;
@@ -88,7 +92,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
     private long _sentBytes;
     private bool _sending;
     private bool _scheduled;
-    private bool _isTimed;
+    private bool _isTimerRunning;
 
     public required ICanTell Peer { get; set; }
 
@@ -116,7 +120,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
 
             if (_sending) return;
             if (urgency == Urgency.Soon) Schedule();
-            if (urgency == Urgency.Later && !_isTimed) _ = ScheduleLaterAsync();
+            if (urgency == Urgency.Later && !_isTimerRunning) _ = ScheduleLaterAsync();
             if (urgency != Urgency.Now) return;
             _sending = true;
         }
@@ -124,7 +128,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
         Send();
     }
 
-    /// <summary>Sends one message in a frame of its own, another way. It may overtake the lane's messages.</summary>
+    /// <summary>Sends one message in a frame of its own, through <paramref name="send"/>. It may overtake the lane's messages.</summary>
     public bool TrySendBeside(in Outgoing message, Func<byte[], bool> send)
     {
         byte[] frame = FrameOf([message], FrameFormat.HeaderBytes + message.Bytes);
@@ -147,11 +151,11 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
 
     private async Task ScheduleLaterAsync()
     {
-        _isTimed = true;
+        _isTimerRunning = true;
         await Task.Delay(Gathering, time).ConfigureAwait(false);
         lock (_lock)
         {
-            _isTimed = false;
+            _isTimerRunning = false;
             if (_queue.Count > 0) Schedule();
         }
     }

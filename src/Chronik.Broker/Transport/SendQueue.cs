@@ -22,6 +22,11 @@ internal enum SendResult
 /// The send queue of a connection. Plain envelopes go first, then envelopes with a frame, in pieces. Each kind stays in order. Of each
 /// kind, up to <paramref name="limit"/> bytes may wait, or one larger message; more is dropped. Thread-safe.
 /// </summary>
+/// <remarks>
+/// An envelope is a serialized message of Akka.Remote. A frame of Raft messages may travel beside it; the envelope then holds a
+/// placeholder, the ticket. Frames are cut into pieces, so that plain envelopes can pass. A write is the list of buffers for one send on
+/// the socket.
+/// </remarks>
 internal sealed class SendQueue(long limit)
 {
     private const int WriteBytes = 256 << 10; // Bytes of frames in one write. A new envelope waits for at most so many.
@@ -31,16 +36,16 @@ internal sealed class SendQueue(long limit)
     private readonly Lock _lock = new();
     private readonly Queue<(ByteString Bytes, int TicketAt)> _envelopes = new();
     private readonly Queue<SideFrame> _frames = new();
-    private readonly List<LentFrame> _written = []; // Those whose last piece is in the current write.
-    private readonly byte[] _heads = new byte[32 << 10];
+    private readonly List<LentFrame> _written = []; // The frames whose last piece is in the current write.
+    private readonly byte[] _copyBuffer = new byte[32 << 10];
     private long _envelopeBytes;
     private long _frameBytes;
-    private int _sentOfFrame;
+    private int _sentOfFirstFrame;
     private bool _isSending;
     private bool _isClosed;
 
-    /// <param name="frame">A claimed frame, or null. The queue releases it, also if it is not sent.</param>
-    /// <param name="ticketAt">Without a frame: 0, or <see cref="PieceHeader.BareMark"/>.</param>
+    /// <param name="frame">A frame that the caller owns, or null. The queue releases it, also if it is not sent.</param>
+    /// <param name="ticketAt">The ticket's position in the envelope. Without a frame: 0, or <see cref="PieceHeader.BareMark"/>.</param>
     public SendResult Add(ByteString envelope, LentFrame? frame, int ticketAt)
     {
         SendResult result = Enqueue(envelope, frame, ticketAt);
@@ -69,14 +74,14 @@ internal sealed class SendQueue(long limit)
         }
     }
 
-    /// <summary>Collects the next write; the last one must be complete. False when the queue is empty: the caller stops sending.</summary>
+    /// <summary>Collects the next write; the previous one must be complete. False if the queue is empty: the caller stops.</summary>
     public bool Take(List<ArraySegment<byte>> write)
     {
         write.Clear();
         lock (_lock)
         {
             ReleaseWritten();
-            WriteBuilder writing = new(write, _heads);
+            WriteBuilder writing = new(write, _copyBuffer);
             while (writing.HasRoom && _envelopes.TryDequeue(out (ByteString Bytes, int TicketAt) envelope))
             {
                 _envelopeBytes -= envelope.Bytes.Length;
@@ -85,8 +90,8 @@ internal sealed class SendQueue(long limit)
 
             for (int left = WriteBytes; left > 0 && writing.HasRoom && _frames.TryPeek(out SideFrame frame);)
             {
-                int piece = Math.Min(frame.Bytes.Length - _sentOfFrame, left);
-                if (_sentOfFrame > 0) writing.Add(new PieceHeader { Piece = piece }, ByteString.Empty);
+                int piece = Math.Min(frame.Bytes.Length - _sentOfFirstFrame, left);
+                if (_sentOfFirstFrame > 0) writing.Add(new PieceHeader { Piece = piece }, ByteString.Empty);
                 else
                 {
                     writing.Add(
@@ -100,17 +105,17 @@ internal sealed class SendQueue(long limit)
                         frame.Envelope);
                 }
 
-                writing.End();
-                frame.Bytes.AddTo(write, _sentOfFrame, piece);
+                writing.FlushCopied();
+                frame.Bytes.AddTo(write, _sentOfFirstFrame, piece);
                 left -= piece;
-                _sentOfFrame += piece;
-                if (_sentOfFrame < frame.Bytes.Length) continue;
+                _sentOfFirstFrame += piece;
+                if (_sentOfFirstFrame < frame.Bytes.Length) continue;
                 _written.Add(_frames.Dequeue().Bytes);
                 _frameBytes -= frame.Bytes.Length;
-                _sentOfFrame = 0;
+                _sentOfFirstFrame = 0;
             }
 
-            writing.End();
+            writing.FlushCopied();
             _isSending = write.Count > 0;
             return _isSending;
         }
@@ -149,20 +154,20 @@ internal sealed class SendQueue(long limit)
     private readonly record struct SideFrame(ByteString Envelope, LentFrame Bytes, int TicketAt);
 
     /// <summary>Joins headers and small envelopes into one buffer, and adds large parts between them without a copy.</summary>
-    private ref struct WriteBuilder(List<ArraySegment<byte>> write, byte[] heads)
+    private ref struct WriteBuilder(List<ArraySegment<byte>> write, byte[] copyBuffer)
     {
         private int _start;
         private int _end;
 
-        public readonly bool HasRoom => write.Count < WriteParts && _end + PieceHeader.Bytes + SmallEnvelope <= heads.Length;
+        public readonly bool HasRoom => write.Count < WriteParts && _end + PieceHeader.Bytes + SmallEnvelope <= copyBuffer.Length;
 
-        public void Add(PieceHeader head, ByteString envelope)
+        public void Add(PieceHeader header, ByteString envelope)
         {
-            head.Write(heads.AsSpan(_end));
+            header.Write(copyBuffer.AsSpan(_end));
             _end += PieceHeader.Bytes;
             if (envelope.Length <= SmallEnvelope)
             {
-                envelope.Span.CopyTo(heads.AsSpan(_end));
+                envelope.Span.CopyTo(copyBuffer.AsSpan(_end));
                 _end += envelope.Length;
             }
             else if (MemoryMarshal.TryGetArray(envelope.Memory, out ArraySegment<byte> bytes)) Add(bytes);
@@ -171,13 +176,13 @@ internal sealed class SendQueue(long limit)
 
         private void Add(ArraySegment<byte> large)
         {
-            End();
+            FlushCopied();
             write.Add(large);
         }
 
-        public void End()
+        public void FlushCopied()
         {
-            if (_end > _start) write.Add(new ArraySegment<byte>(heads, _start, _end - _start));
+            if (_end > _start) write.Add(new ArraySegment<byte>(copyBuffer, _start, _end - _start));
             _start = _end;
         }
     }

@@ -14,14 +14,15 @@ namespace Chronik.Broker.Transport;
 /// thread, so the connection can take the frame. The receiving connection writes the frame's place on the ticket, and the actor
 /// that gets the ticket collects the frame.
 /// </summary>
+/// <remarks>A ticket is a placeholder of 16 bytes. A frame's place is the number of its connection, and its own number there.</remarks>
 internal static class SideFrames
 {
     /// <summary>The content of a ticket until the receiving connection writes on it.</summary>
     private static readonly byte[] BlankTicket = new Guid("b7f0c2d5-93a1-4e86-8c5d-2f61ee0a9b34").ToByteArray();
 
-    private static readonly ConditionalWeakTable<ActorSystem, object> Systems = [];
+    private static readonly ConditionalWeakTable<ActorSystem, object> EnabledSystems = []; // A weak set: the values mean nothing.
     private static readonly ConcurrentDictionary<long, ArrivedFrames> Connections = new();
-    private static long _connections;
+    private static long _lastConnectionNumber;
     private static volatile bool _isFutile;
 
     [ThreadStatic]
@@ -34,18 +35,19 @@ internal static class SideFrames
     public static bool IsFutile => _isFutile;
 
     /// <summary>Lets frames of an actor system travel beside the envelopes.</summary>
-    public static void Enable(ActorSystem system) => Systems.TryAdd(system, BlankTicket);
+    public static void Enable(ActorSystem system) => EnabledSystems.TryAdd(system, BlankTicket);
 
     /// <summary>For a serializer. Returns the content for the envelope: a ticket, or the frame itself.</summary>
     public static byte[] Offer(ActorSystem system, LentFrame frame)
     {
+        // No connection has taken this thread's previous offer.
         if (_offered is not null)
         {
             _offered = null;
             _isFutile = true;
         }
 
-        if (_isFutile || !Systems.TryGetValue(system, out _)) return frame.TakeCopy();
+        if (_isFutile || !EnabledSystems.TryGetValue(system, out _)) return frame.TakeCopy();
         _offered = frame;
         return BlankTicket;
     }
@@ -63,7 +65,7 @@ internal static class SideFrames
     /// <summary>Adds a connection that receives frames.</summary>
     public static ArrivedFrames Open()
     {
-        ArrivedFrames arrived = new(Interlocked.Increment(ref _connections));
+        ArrivedFrames arrived = new(Interlocked.Increment(ref _lastConnectionNumber));
         Connections[arrived.Connection] = arrived;
         return arrived;
     }
@@ -72,7 +74,7 @@ internal static class SideFrames
     public static void Close(ArrivedFrames arrived)
     {
         Connections.TryRemove(arrived.Connection, out _);
-        arrived.Collect(long.MaxValue);
+        arrived.Collect(long.MaxValue); // No frame has this number, so all frames are released.
     }
 
     /// <summary>The caller releases the frame. Null when it was lost with its connection.</summary>
@@ -96,19 +98,19 @@ internal sealed class ArrivedFrames(long connection)
 {
     private readonly Lock _lock = new();
     private readonly Queue<(long Number, PooledBuffer Frame)> _frames = new();
-    private long _last;
+    private long _lastNumber;
 
     public long Connection => connection;
 
-    /// <summary>Takes over a frame, and writes its place on the ticket.</summary>
+    /// <summary>Takes over a frame, and writes the numbers of the connection and of the frame on the ticket.</summary>
     public void Add(PooledBuffer frame, Span<byte> ticket)
     {
         lock (_lock)
         {
-            _last++;
-            _frames.Enqueue((_last, frame));
+            _lastNumber++;
+            _frames.Enqueue((_lastNumber, frame));
             BinaryPrimitives.WriteInt64LittleEndian(ticket, connection);
-            BinaryPrimitives.WriteInt64LittleEndian(ticket[sizeof(long)..], _last);
+            BinaryPrimitives.WriteInt64LittleEndian(ticket[sizeof(long)..], _lastNumber);
         }
     }
 
