@@ -28,7 +28,10 @@ internal static class AclAdvice
 
     private static bool IsDenial(AclDecision decision) => decision is { IsAllowed: false, Reason: AclReason.Rule };
 
-    /// <summary>Names the whole set if all of it is missing. Otherwise names no more than is missing.</summary>
+    /// <summary>
+    /// The options of each <c>acl allow</c> command. A set is the operations that --producer or --consumer stands for. If every selected
+    /// resource lacks a rule, one command names the set. Otherwise each resource gets a command for its missing operations.
+    /// </summary>
     private static IEnumerable<List<string>> Grants(AclSelection selection, AclRule[] missing)
     {
         ILookup<(AclResourceType, string), AclRule> byResource = missing.ToLookup(rule => (rule.ResourceType, rule.ResourceName));

@@ -42,18 +42,20 @@ internal static class AclCheckCommand
         AclNeed[] needs = [.. selection.Targets.SelectMany(target => NeedsOn(target, selection))];
         if (await RulesAsync(cluster) is not { } rules)
         {
-            AccessVerdict open = AccessVerdict.WithAclsOff(needs);
-            PermissionRow[] openRows = [.. open.Permissions.Select(permission => RowOf(permission, []) with { Reason = "ACLs are off" })];
-            return new AclVerdict(principal.Text, open.IsAllowed, openRows, [], []);
+            AccessVerdict unrestricted = AccessVerdict.WithAclsOff(needs);
+            PermissionRow[] openRows =
+                [.. unrestricted.Permissions.Select(permission => RowOf(permission, []) with { Reason = "ACLs are off" })];
+            return new AclVerdict(principal.Text, unrestricted.IsAllowed, openRows, [], []);
         }
 
         AclSettings settings = await AclSettings.ReadAsync(cluster);
         Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
+        // Schedules and dead letters are delivered to other topics, so the check needs those targets too.
         DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
         AccessVerdict verdict = AccessVerdict.Decide(check, needs, links.Targets);
 
-        // An obstacle names its own cure, so the advice covers only the refusals by ACLs.
+        // An obstacle is a reason for a refusal other than the ACLs, and its text says what to do. The advice covers only the rest.
         AclNeed[] refused = [.. verdict.Refused.Where(permission => permission.Obstacle is null).Select(permission => permission.Need)];
         List<string> notes = [.. verdict.Caveats, .. verdict.DeliveryNotes];
         if (links.Warning is not null) notes.Add(links.Warning);
@@ -81,6 +83,7 @@ internal static class AclCheckCommand
         }
     }
 
+    /// <summary>The permissions to check on a resource: those that --producer or --consumer needs, and those of --operation.</summary>
     private static IEnumerable<AclNeed> NeedsOn(AclTarget target, AclSelection selection) =>
         selection.SetOn(target.Type).Where(AclSets.IsNeeded)
             .Union(selection.Operations.SelectMany(one => one == AclOperation.All ? AclOperations.AllOn(target.Type) : [one]))
@@ -91,8 +94,8 @@ internal static class AclCheckCommand
     {
         if (settings.SuperUsers is null)
             yield return $"the broker does not show you {AclSettings.SuperUsersKey}; a super user may do everything";
-        AclCheck open = check with { Authorizer = AuthorizerOf(settings with { AllowsUnprotected = true }) };
-        if (settings.AllowsUnprotected is null && check.DiffersFrom(open, refused))
+        AclCheck unrestricted = check with { Authorizer = AuthorizerOf(settings with { AllowsUnprotected = true }) };
+        if (settings.AllowsUnprotected is null && check.DiffersFrom(unrestricted, refused))
             yield return $"the broker does not show you {AclSettings.UnprotectedKey}; if true, resources without ACLs are open";
         if (!settings.NamesAuthorizer)
             yield return "the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals";

@@ -93,7 +93,7 @@ internal static class TokenCommands
             : throw new CommandException($"{option.Name} {text}: must be a time above 0, such as 30m, 12h or 7d", ExitCodes.Usage);
     }
 
-    // No message repeats the id: by mistake, it may be the HMAC.
+    // No error message prints the id, because the user may have typed the secret HMAC in its place.
     private static async Task<byte[]> HmacAsync(Session session, string? id, string? file)
     {
         if (id is null)

@@ -20,7 +20,7 @@ internal sealed class ClientSecurity : IDisposable
     private readonly TrustStore? _trusted;
     private readonly ClientTlsKeys? _keys;
     private readonly X509Certificate2Collection _keyStore = [];
-    private readonly string _folder;
+    private readonly string _folder; // Relative paths in the settings begin here.
 
     private ClientSecurity(ClientProperties properties, Action<string> warn, string folder = "")
     {
@@ -31,12 +31,12 @@ internal sealed class ClientSecurity : IDisposable
         OpenSsl.Require();
         _keys = new ClientTlsKeys(properties);
         if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
-            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), SkipIn("truststore", warn));
+            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), OnSkipped("truststore", warn));
         byte[]? keyStore = PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location");
         if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore ?? [], (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
         if (keyStore is null) return;
         (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(
-            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), SkipIn("keystore", warn));
+            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), OnSkipped("keystore", warn));
         _keyStore = [own, .. chain];
         _clientCertificate = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
@@ -79,7 +79,7 @@ internal sealed class ClientSecurity : IDisposable
                 Login = profile.User is { } user ? new(profile.Mechanism ?? SaslClient.Sha512, user, profile.Password ?? "") : null,
             };
         }
-        catch (Exception e) when (IsAboutFiles(e))
+        catch (Exception e) when (IsUnusableFile(e))
         {
             throw new CommandException($"{profile}: {e.Message.ReplaceLineEndings(" ")}", ExitCodes.Usage);
         }
@@ -113,19 +113,20 @@ internal sealed class ClientSecurity : IDisposable
             return new ClientSecurity(
                 properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), folder);
         }
-        catch (Exception e) when (IsAboutFiles(e))
+        catch (Exception e) when (IsUnusableFile(e))
         {
             throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
 
-    private static bool IsAboutFiles(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException
+    private static bool IsUnusableFile(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException
         or CryptographicException or ArgumentException or InvalidOperationException;
 
     /// <summary>Writes each character as an escape, so that no path can change the meaning of a property file.</summary>
     private static string Escaped(string? path) => string.Concat((path ?? "").Select(letter => $"\\u{(int)letter:x4}"));
 
-    private static Action<SkippedBlock> SkipIn(string store, Action<string> warn) => block =>
+    /// <summary>Handles a PEM block that cannot be used: a damaged block is an error, and any other gives a warning.</summary>
+    private static Action<SkippedBlock> OnSkipped(string store, Action<string> warn) => block =>
     {
         string problem = $"the {store}: {block.Problem}";
         if (block.IsDamaged) throw new FormatException(problem);

@@ -22,8 +22,10 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
 
     public ClientSecurity? Security => security;
 
+    /// <summary>The bootstrap brokers.</summary>
     public IEnumerable<string> First => BrokerSocket.Split(brokers);
 
+    /// <summary>The advice when no bootstrap broker answers.</summary>
     public string AdviceForFirst => Profile switch
     {
         null => $"Start one with `chronik`, or name another with -b HOST:PORT or in {CommonOptions.BrokersVariable}.",
@@ -31,6 +33,7 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
         _ => $"This is {Profile}. Select another with `chronik profile use`, or name a broker with -b HOST:PORT.",
     };
 
+    /// <summary>The advice when a broker from the cluster's metadata does not answer.</summary>
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
     /// <exception cref="ClientException">The text is not a list of brokers.</exception>

@@ -14,20 +14,22 @@ internal static class BackupText
         if (status.Restores is { Count: > 0 } restores)
             yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores, status.Partitions.Leaderless)}";
         if (status.Backup is not { } backup) yield break;
+        // A node without a version has not answered.
         bool lacksLeaders = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
         string caveat = "";
         if (lacksLeaders) caveat = "; some partitions have no leader that answers";
         else if (backup.UnknownPartitions > 0) caveat = $"; the state of {Words.Count(backup.UnknownPartitions, "partition")} is unknown";
-        string age = backup switch
+        string state = backup switch
         {
             { PendingBytes: > 0, LostObjects: 0, HasUnknownAge: false } => $"is {Math.Max(1, Math.Ceiling(backup.SecondsBehind))} s behind",
+            // A partition of unknown state counts as 1 pending byte. Only bytes beyond those prove that the backup is behind.
             { LostObjects: 0 } when backup.PendingBytes > backup.UnknownPartitions =>
                 $"is {ClusterText.Size(backup.PendingBytes)} behind, for an unknown time",
             { State: BackupState.Failing } => "has a problem",
             { State: BackupState.UpToDate } when !lacksLeaders => "is up to date",
             _ => "may be behind",
         };
-        yield return $"backup: {backup.Store} {age}{caveat}";
+        yield return $"backup: {backup.Store} {state}{caveat}";
         if (Restorable(backup.RestorableTo, backup.HeldBackBy) is { } point) yield return $"backup: {point}";
         foreach (string warning in backup.Warnings ?? []) yield return $"backup: {warning}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
@@ -104,7 +106,7 @@ internal static class BackupText
         string Time(DateTimeOffset? time) => time is { } known ? LocalTime.Format(known.ToUnixTimeMilliseconds(), isForPeople) : "-";
     }
 
-    /// <summary>Null if there is nothing to say, as below level 7.</summary>
+    /// <summary>Null if there is nothing to say, as below level 7, which introduces restore points.</summary>
     private static string? Restorable(DateTimeOffset? time, string? heldBackBy)
     {
         if (time is not { } known) return heldBackBy is null ? null : $"the first restore point waits for {heldBackBy}";

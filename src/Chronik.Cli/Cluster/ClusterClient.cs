@@ -32,7 +32,7 @@ internal sealed class ClusterClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <param name="left">A shorter time limit than the usual one.</param>
+    /// <param name="left">The caller's remaining time. It is the time limit if it is shorter than the usual one.</param>
     /// <param name="topic">The only topic whose partitions are counted; null for all.</param>
     public Task<ClusterStatus> StatusAsync(CancellationToken stop, TimeSpan? left = null, string? topic = null) => SendAsync(
         HttpMethod.Get, topic is null ? "/cluster/status" : $"/cluster/status?topic={Uri.EscapeDataString(topic)}",
@@ -57,7 +57,7 @@ internal sealed class ClusterClient : IDisposable
     public Task<PlanAnswer> PlanAsync(CancellationToken stop) =>
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
-    /// <param name="from">The store of a trial, or null.</param>
+    /// <param name="from">For a trial restore: the store to read, whose cluster may still run. Otherwise null.</param>
     public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, bool isLatest, string? from, CancellationToken stop)
     {
         List<string> query = [];
@@ -79,6 +79,7 @@ internal sealed class ClusterClient : IDisposable
         HttpMethod.Post, $"/cluster/backup/verify{(isQuick ? "?quick=true" : "")}", ClusterJson.Default.VerifyAnswer, stop,
         eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
 
+    /// <summary>The living and deleted topics that the object store keeps.</summary>
     /// <param name="topic">Null for all.</param>
     public Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic, CancellationToken stop) =>
         SendAsync(HttpMethod.Get, KeptPath(topic ?? ""), ClusterJson.Default.ListKeptTopicAnswer, stop, RestoreTimeout);
@@ -106,7 +107,7 @@ internal sealed class ClusterClient : IDisposable
     }
 
     /// <param name="eachLine">
-    /// For an answer of several lines of JSON. The time limit is then for each line, and the last is returned.
+    /// For an answer of several lines of JSON. The time limit is then for each line, and the last line is returned.
     /// </param>
     /// <param name="takesConflict">True if the status 409 has an answer of the same type.</param>
     private async Task<T> SendAsync<T>(
@@ -117,13 +118,13 @@ internal sealed class ClusterClient : IDisposable
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(timeLimit);
         string body;
-        bool isGranted;
+        bool hasResult;
         bool isUnavailable;
         try
         {
             using HttpRequestMessage request = new(method, path);
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            isGranted = response.IsSuccessStatusCode || (takesConflict && response.StatusCode == HttpStatusCode.Conflict);
+            hasResult = response.IsSuccessStatusCode || (takesConflict && response.StatusCode == HttpStatusCode.Conflict);
             isUnavailable = response.StatusCode == HttpStatusCode.ServiceUnavailable;
             bool hasLines = eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
             body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);
@@ -150,7 +151,7 @@ internal sealed class ClusterClient : IDisposable
 
         try
         {
-            if (isGranted) return JsonSerializer.Deserialize(body, type)!;
+            if (hasResult) return JsonSerializer.Deserialize(body, type)!;
             string refusal = JsonSerializer.Deserialize(body, ClusterJson.Default.OperationAnswer)!.Message;
             throw isUnavailable ? new NodeUnavailableException(refusal) : new CommandException(refusal);
         }

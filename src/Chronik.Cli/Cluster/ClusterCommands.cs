@@ -149,9 +149,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         command.Add(_http);
         command.SetAction(async (parsed, stop) =>
         {
-            // The commands below "topic" have its --timeout.
+            // A subcommand of "topic" inherits the common --timeout. If the user has given that option, it wins over our own.
             double seconds = parsed.GetValue(parsed.GetResult(common.Timeout) is { Implicit: false } ? common.Timeout : _timeout);
-            string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is WaitFlag or NoWaitFlag);
+            string? lastWaitFlag = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is WaitFlag or NoWaitFlag);
             bool waitsByDefault = name is not ("add" or "can-stop");
             using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
             try
@@ -164,7 +164,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
                     IsDry = parsed.GetValue(_dry),
                     Cancels = parsed.GetValue(_cancel),
                     IsJson = parsed.GetValue(common.Json),
-                    Waits = wait is null ? waitsByDefault : wait == WaitFlag,
+                    Waits = lastWaitFlag is null ? waitsByDefault : lastWaitFlag == WaitFlag,
                     Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
                 };
                 return await action(run, parsed);
@@ -182,9 +182,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     {
         if ((parsed.GetValue(_http) ?? common.HttpOf(parsed)) is { } http) return new ClusterClient(http, security);
         if (common.BrokersOf(parsed) is null) return new ClusterClient(DefaultHttp, security);
-        using SocketDialer dialer = common.DialerOf(parsed, TextWriter.Null); // Reading the security has shown the warnings.
-        bool isOnlyVariable = parsed.GetValue(common.Brokers) is null && common.ProfileOf(parsed) is null;
-        return isOnlyVariable
+        using SocketDialer dialer = common.DialerOf(parsed, TextWriter.Null); // SecurityOf has already printed the warnings.
+        bool areBrokersFromEnvironment = parsed.GetValue(common.Brokers) is null && common.ProfileOf(parsed) is null;
+        return areBrokersFromEnvironment
             ? await HttpFinder.OpenOrAsync(DefaultHttp, dialer, security, terminal.Errors, stop)
             : await HttpFinder.OpenAsync(dialer, security, stop);
     }

@@ -18,6 +18,7 @@ internal static class ClusterProtocolCommands
             short? level = session.Get(wanted) is { } text ? (short)WholeNumbers.Read(text, "a level", short.MaxValue) : null;
             if (level is null && session.Get(dry)) throw new CommandException("--dry-run needs the new level", ExitCodes.Usage);
             ClusterLevel now = await ClusterLevel.ReadAsync(session.Cluster);
+            // A dry run always comes first, so that the user is not asked to confirm an impossible level.
             if (level is not null && await now.RaiseAsync(session.Cluster, level.Value, isDry: true) is { } note) session.Note(note);
             if (session.Get(dry))
             {

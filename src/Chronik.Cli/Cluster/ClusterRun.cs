@@ -10,7 +10,7 @@ namespace Chronik.Cli;
 /// <summary>One run of a command of <c>chronik cluster</c>. Each command returns the exit code.</summary>
 internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWriter errors, CancellationToken stop)
 {
-    private static readonly TimeSpan SilentWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProgressNoteDelay = TimeSpan.FromSeconds(5);
 
     public required string Verb { get; init; }
 
@@ -22,10 +22,10 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
     public required bool IsJson { get; init; }
 
-    /// <summary>Whether to follow the operation.</summary>
+    /// <summary>Whether to follow the operation: to print its progress until it is done.</summary>
     public required bool Waits { get; init; }
 
-    /// <summary>For how long; null until it is done.</summary>
+    /// <summary>How long to follow the operation; null until it is done.</summary>
     public required TimeSpan? Timeout { get; init; }
 
     private Following Follow => new(this, client, stop);
@@ -39,7 +39,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         json["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
         await ShowAsync(json, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status) + FailureText.Of(failures));
 
-        // Scripts wait for the exit code 0 to know that there is a controller, so failed records do not change it.
+        // Scripts wait for the exit code 0 to know that there is a controller, so dead letters and blocked schedules do not change it.
         return status.Problem is null ? ExitCodes.Done : throw new CommandException(status.Problem);
     }
 
@@ -67,7 +67,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     public async Task<int> CanStopAsync()
     {
         long began = TimeProvider.System.GetTimestamp();
-        StopAnswer answer = await AskToStopAsync();
+        StopAnswer answer = await AskWhetherCanStopAsync();
         string? lastPrinted = null;
         while (!answer.Ok && Waits && !HasTimedOut())
         {
@@ -75,7 +75,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
             if (text != lastPrinted) await errors.WriteLineAsync(text);
             lastPrinted = text;
             await Task.Delay(Following.Interval, stop);
-            answer = await AskToStopAsync();
+            answer = await AskWhetherCanStopAsync();
         }
 
         await ShowAsync(answer, ClusterJson.Default.StopAnswer, RiskText.Of);
@@ -88,26 +88,26 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     public async Task<int> ChangeFactorAsync(string? topic, int factor)
     {
         string path = topic is null ? "/cluster/replicas" : $"/cluster/topics/{Uri.EscapeDataString(topic)}/replicas";
-        await AskAsync(HttpMethod.Post, $"{path}?count={factor}{(IsDry ? "&dry-run=true" : "")}");
+        await SendAndPrintAsync(HttpMethod.Post, $"{path}?count={factor}{(IsDry ? "&dry-run=true" : "")}");
         return IsDry ? ExitCodes.Done : await Follow.FactorAsync(topic, factor);
     }
 
     /// <summary>Drains or removes a broker, makes it a standby, or cancels that.</summary>
     public async Task<int> EmptyAsync()
     {
-        await AskAsync(Cancels ? HttpMethod.Delete : HttpMethod.Post, $"/cluster/nodes/{Node}/{Verb}");
-        return Cancels ? ExitCodes.Done : await Follow.EmptyAsync(Node!.Value, Verb == "remove");
+        await SendAndPrintAsync(Cancels ? HttpMethod.Delete : HttpMethod.Post, $"/cluster/nodes/{Node}/{Verb}");
+        return Cancels ? ExitCodes.Done : await Follow.EmptyAsync(Node!.Value, removes: Verb == "remove");
     }
 
     public async Task<int> BalanceAsync()
     {
         if (IsDry) await ShowAsync(await client.PlanAsync(stop), ClusterJson.Default.PlanAnswer, ClusterText.Of);
-        else if (Cancels) await AskAsync(HttpMethod.Delete, "/cluster/moves");
-        else await AskAsync(HttpMethod.Post, "/cluster/balance");
+        else if (Cancels) await SendAndPrintAsync(HttpMethod.Delete, "/cluster/moves");
+        else await SendAndPrintAsync(HttpMethod.Post, "/cluster/balance");
         return IsDry || Cancels ? ExitCodes.Done : await Follow.BalanceAsync();
     }
 
-    /// <param name="from">The store of a trial, or null.</param>
+    /// <param name="from">For a trial restore: the store to read, whose cluster may still run. Otherwise null.</param>
     public async Task<int> RestoreAsync(bool isForced, bool isLatest, string? from)
     {
         string watching = !IsDry && !isForced && from is null ? ", and watching for 30 s whether its cluster runs" : "";
@@ -183,13 +183,13 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
     private async Task<T> AwaitStoreAsync<T>(Task<T> answer, string more = "")
     {
-        await Task.WhenAny(answer, Task.Delay(SilentWait, stop));
+        await Task.WhenAny(answer, Task.Delay(ProgressNoteDelay, stop));
         if (!answer.IsCompleted) await errors.WriteLineAsync($"reading the store{more} ...");
         return await answer;
     }
 
-    /// <summary>In a rolling restart, the node that is asked may be starting itself. A command that waits outlasts that.</summary>
-    private async Task<StopAnswer> AskToStopAsync()
+    /// <summary>In a rolling restart, the node that is asked may be starting itself. With --wait, that counts as "not yet".</summary>
+    private async Task<StopAnswer> AskWhetherCanStopAsync()
     {
         try
         {
@@ -201,7 +201,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         }
     }
 
-    private async Task AskAsync(HttpMethod method, string path)
+    private async Task SendAndPrintAsync(HttpMethod method, string path)
     {
         string message = (await client.AskAsync(method, path, stop)).Message;
         await SayAsync(message, message);

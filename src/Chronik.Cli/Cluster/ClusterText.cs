@@ -71,6 +71,7 @@ internal static class ClusterText
                 $"filling {transfer.Topic}-{transfer.Partition} on {transfer.To} from {transfer.From}: {done}");
         }
 
+        // False sorts first: partitions without a leader come first, and then users' topics come before internal ones.
         IEnumerable<PartitionTrouble> worstFirst =
             status.UnderReplicated.OrderBy(partition => partition.Leader.IsSome)
                 .ThenBy(partition => TopicNames.IsInternal(partition.Topic));
@@ -108,7 +109,7 @@ internal static class ClusterText
         null => string.Empty,
         < 1 => ", about 1 s",
         < 90 => string.Create(CultureInfo.InvariantCulture, $", about {seconds:0} s"),
-        < 5400 => string.Create(CultureInfo.InvariantCulture, $", about {seconds / 60:0} min"),
+        < 90 * 60 => string.Create(CultureInfo.InvariantCulture, $", about {seconds / 60:0} min"),
         _ => string.Create(CultureInfo.InvariantCulture, $", about {seconds / 3600:0.0} h"),
     };
 
@@ -152,7 +153,7 @@ internal static class ClusterText
 
     public static string Size(long bytes) => bytes switch
     {
-        < 1 << 20 => $"{(bytes + 1023) >> 10} KiB",
+        < 1 << 20 => $"{(bytes + 1023) >> 10} KiB", // Rounded up.
         < 1L << 30 => $"{bytes >> 20} MiB",
         _ => $"{(bytes / (double)(1L << 30)).ToString("0.0", CultureInfo.InvariantCulture)} GiB",
     };

@@ -9,6 +9,9 @@ namespace Chronik.Cli;
 internal sealed record FollowLine(bool Ended, int? ExitCode, string Message);
 
 /// <summary>Follows an operation until it is done. Prints its progress and the estimated time once a second.</summary>
+/// <remarks>
+/// Each poll of the cluster's status becomes a <c>Step</c>: a line to print, with an exit code if the command ends there.
+/// </remarks>
 internal sealed class Following(ClusterRun run, ClusterClient client, CancellationToken stop)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -18,11 +21,11 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     /// <summary>Follows until a broker has no replicas and leads no partition, or is removed.</summary>
     public Task<int> EmptyAsync(int node, bool removes)
     {
-        int? all = null;
+        int? all = null; // The number of the broker's replicas at the first poll.
         bool wasEmpty = false;
-        return FollowAsync(Step, WhenUnanswered);
+        return FollowAsync(StepOf, WhenUnanswered);
 
-        Step Step(ClusterStatus status)
+        Step StepOf(ClusterStatus status)
         {
             if (status.Nodes.FirstOrDefault(known => known.Id.Value == node) is not { } broker)
             {
@@ -38,7 +41,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
             wasEmpty = broker is { Replicas: 0, Leaders: 0 };
             if (wasEmpty)
             {
-                if (removes) return new(null, $"broker {node} is empty, and is being removed");
+                if (removes) return new(ExitCode: null, $"broker {node} is empty, and is being removed");
                 return new(ExitCodes.Done, broker.State == "standby"
                     ? $"broker {node} is a standby: it leads nothing and has no vote; status shows how far its copy is"
                     : $"broker {node} is empty: it has no replicas and leads nothing");
@@ -76,7 +79,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         NodeStatus? broker = status.Nodes.FirstOrDefault(known => known.Id.Value == node);
         if (broker is not { IsLive: true, IsReachable: true })
         {
-            return new(null, $"waiting for broker {node}");
+            return new(ExitCode: null, $"waiting for broker {node}");
         }
 
         Step step = BalanceStep(status);
@@ -87,17 +90,18 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     /// <param name="topic">Null for all.</param>
     public Task<int> FactorAsync(string? topic, int factor)
     {
-        return FollowAsync(Step, topic: topic);
+        return FollowAsync(StepOf, topic: topic);
 
-        Step Step(ClusterStatus status)
+        Step StepOf(ClusterStatus status)
         {
             PartitionCounts count = status.Partitions;
             if (count is { UnderReplicated: 0, Moving: 0 })
                 return new(ExitCodes.Done, $"each partition of {topic ?? "all topics"} has {factor} replica(s)");
             if (status is { Balancer.State: "stopped", Moves.Count: 0 })
                 return new(ExitCodes.NotDone, $"no replicas are added: {status.Balancer.Reason}");
+            // A partition may count as both under-replicated and moving.
             int left = Math.Min(count.All, count.UnderReplicated + count.Moving);
-            return new(null, $"{left} partitions left{Progress(status.Moves)}{Estimate(status)}{Reason(status)}");
+            return new(ExitCode: null, $"{left} partitions left{Progress(status.Moves)}{Estimate(status)}{Reason(status)}");
         }
     }
 
@@ -115,11 +119,11 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     public Task<int> RestoreAsync(string topic)
     {
         bool wasMissing = false; // Behind a load balancer, the first node that answers may not know the new topic yet.
-        return FollowAsync(Step, topic: topic);
+        return FollowAsync(StepOf, topic: topic);
 
-        Step Step(ClusterStatus status)
+        Step StepOf(ClusterStatus status)
         {
-            bool isGone = wasMissing && status.Partitions.All == 0;
+            bool isGone = wasMissing && status.Partitions.All == 0; // Missing in two polls in a row.
             wasMissing = status.Partitions.All == 0;
             if (isGone) return new(ExitCodes.NotDone, $"it was cancelled: {topic} is deleted");
             List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
@@ -130,13 +134,13 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     }
 
     private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores, int waiting) =>
-        new(null, text + BackupText.Left(restores, waiting), IsPrintedOnce: restores.Any(restore => restore.Problem is not null));
+        new(ExitCode: null, text + BackupText.Left(restores, waiting), IsPrintedOnce: restores.Any(restore => restore.Problem is not null));
 
     private static Step BalanceStep(ClusterStatus status)
     {
         if (status.Balancer is not { } balancer)
         {
-            return new(null, "there is no controller at the moment");
+            return new(ExitCode: null, "there is no controller at the moment");
         }
 
         return balancer.State switch
@@ -167,7 +171,9 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     private static string Reason(ClusterStatus status) =>
         status.Balancer is { State: "paused" or "waiting" or "stopped", Reason: { } reason } ? $"; {reason}" : string.Empty;
 
-    private async Task<int> FollowAsync(Func<ClusterStatus, Step> step, Func<ClusterStatus, Step?>? silent = null, string? topic = null)
+    /// <param name="whenUnanswered">Gets the last status when the node does not answer. Returns null to keep polling.</param>
+    private async Task<int> FollowAsync(
+        Func<ClusterStatus, Step> step, Func<ClusterStatus, Step?>? whenUnanswered = null, string? topic = null)
     {
         if (!run.Waits) return ExitCodes.Done;
         long began = TimeProvider.System.GetTimestamp();
@@ -192,8 +198,8 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 }
                 catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(lastAnswerAt) < SilenceTimeout)
                 {
-                    Step? conclusion = last is null ? null : silent?.Invoke(last);
-                    current = conclusion ?? new(null, e.Message);
+                    Step? conclusion = last is null ? null : whenUnanswered?.Invoke(last);
+                    current = conclusion ?? new(ExitCode: null, e.Message);
                 }
 
                 if (!current.IsPrintedOnce || current != previous) await PrintAsync(current);
@@ -228,5 +234,6 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         new FollowLine(step.ExitCode is not null, step.ExitCode, step.Text), Json.Default.FollowLine, line => line.Message);
 
     /// <param name="ExitCode">Null while the operation continues.</param>
+    /// <param name="IsPrintedOnce">True if the line is not printed again while it stays the same.</param>
     private sealed record Step(int? ExitCode, string Text, bool IsPrintedOnce = false);
 }

@@ -38,6 +38,7 @@ internal static class BrokerCommand
     {
         ParseResult parsed = LiteralParser.Parse(Create("chronik", flags: []), JoinValues([.. WithRegistryAt(UsualRegistry, args)]));
         List<(string Option, string Value)> given = [];
+        // The tokens must come in pairs: an option, and its value.
         for (int i = 0; i < parsed.Tokens.Count; i += 2)
         {
             string word = parsed.Tokens[i].Value;
@@ -58,6 +59,7 @@ internal static class BrokerCommand
         {
             bool isAlone = args[i] == Registry && (i + 1 == args.Length || args[i + 1].StartsWith('-'));
             yield return isAlone ? $"{Registry}={address}" : args[i];
+            // Pass an option's value on unexamined, because the value may itself be "--registry".
             if (!isAlone && ValueOptions.Contains(args[i]) && i + 1 < args.Length) yield return args[++i];
         }
     }

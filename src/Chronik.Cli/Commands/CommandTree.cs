@@ -99,6 +99,7 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
         }
         catch (ClientException e) when (TopicSuggestion.IsMissing(e))
         {
+            // A topic does not exist. Fail with a message that suggests a similar name, if there is one.
             CommandException.ThrowIfAny(await TopicSuggestion.MessagesAsync(session.Cluster, [e]));
         }
 
@@ -106,16 +107,16 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     });
 
     /// <summary>An argument for existing topics, which the shell can complete.</summary>
-    public Argument<T> Topic<T>(string name) => Completed<T>(name, async cluster =>
+    public Argument<T> Topic<T>(string name) => WithCompletion<T>(name, async cluster =>
         (await cluster.MetadataAsync(null)).Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name!));
 
     /// <summary>An argument for existing groups, which the shell can complete.</summary>
-    public Argument<T> Group<T>(string name) => Completed<T>(name, async cluster =>
+    public Argument<T> Group<T>(string name) => WithCompletion<T>(name, async cluster =>
         (await GroupListing.ListAsync(cluster)).Select(group => group.Group));
 
     private static bool IsOneWord(string name) => name.All(one => char.IsLetterOrDigit(one) || "._-=:+/@".Contains(one));
 
-    private Argument<T> Completed<T>(string name, Func<KafkaCluster, Task<IEnumerable<string>>> list)
+    private Argument<T> WithCompletion<T>(string name, Func<KafkaCluster, Task<IEnumerable<string>>> list)
     {
         Argument<T> argument = new(name) { HelpName = name };
         argument.CompletionSources.Add(context =>

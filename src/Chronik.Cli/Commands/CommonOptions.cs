@@ -14,7 +14,7 @@ internal sealed class CommonOptions(Terminal terminal)
 
     private ParseResult? _profileReadFor;
     private Profile? _profile;
-    private bool _mustReportSkippedProfile;
+    private bool _mustReportSkippedProfile; // ProfileOf sets it, and SecurityOf prints the note.
 
     public ProfileStore Profiles { get; } = new(terminal.Variables);
 
@@ -41,7 +41,7 @@ internal sealed class CommonOptions(Terminal terminal)
 
     public Option<bool> Json { get; } = new("--json") { Description = "JSON instead of text", Recursive = true };
 
-    /// <summary>Only commands that ask have this option.</summary>
+    /// <summary>Only commands that ask for confirmation have this option.</summary>
     public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask. Without a terminal, nothing is asked anyway" };
 
     public Option<double> Timeout { get; } = new("--timeout")
@@ -118,10 +118,12 @@ internal sealed class CommonOptions(Terminal terminal)
         if (Variable(ProfileVariable) is { } named) return Profiles.Get(named);
         if (Profiles.Selection is not { } selection) return null;
         Profile selected = Profiles.Get(selection.Name);
+        // A profile that only `chronik local up` has selected is skipped while another broker listens at the default address.
         skipsLocalProfile = new LocalProfile(Profiles, LocalProfile.IsListening).Yields(selection, selected);
         return skipsLocalProfile ? null : selected;
     }
 
-    // An empty variable names no cluster, and the command fails. It must not go to the selected one by a script's mistake.
+    // An empty variable does not count as unset, so the command fails. Otherwise a script's mistake would send the command to the cluster
+    // of the selected profile.
     private string? Variable(string name) => terminal.Variables(name);
 }

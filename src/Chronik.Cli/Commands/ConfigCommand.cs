@@ -92,20 +92,22 @@ internal static class ConfigCommand
                 session.Note(TerminalText.Escape(warning));
         }
 
-        long changed = Stopwatch.GetTimestamp();
+        long changedAt = Stopwatch.GetTimestamp();
         while (true)
         {
             SettingRow[] rows = [.. (await ReadAsync(session, owner)).Where(row => wanted.Exists(one => one.Name == row.Name))];
-            if (rows.All(IsNew) || Stopwatch.GetElapsedTime(changed) > PropagationTimeout) return rows;
+            if (rows.All(ShowsChange) || Stopwatch.GetElapsedTime(changedAt) > PropagationTimeout) return rows;
             await Task.Delay(RetryTimeout.Backoff, session.Stop);
         }
 
-        bool IsNew(SettingRow row) => wanted.FindLast(one => one.Name == row.Name).Value is { } value
+        // A wanted value of null is a reset: the setting must then come from another source than its owner.
+        bool ShowsChange(SettingRow row) => wanted.FindLast(one => one.Name == row.Name).Value is { } value
             ? row.Source == owner.OwnSource && row.Value == Amounts.Plain(row.Name, value)
             : row.Source != owner.OwnSource;
     }
 
-    // The default of all brokers lists only changed settings. The first broker lists the other changeable ones.
+    // OfBroker(null) stands for the defaults of all brokers, and lists only the settings that were changed. So the other changeable
+    // settings are read from the broker with the lowest id.
     private static async Task<IReadOnlyList<SettingRow>> ReadAsync(Session session, SettingsOwner owner)
     {
         IReadOnlyList<SettingRow> own = await owner.ReadAsync(session.Cluster);

@@ -28,13 +28,13 @@ internal sealed class ConsumeCommand(Runner run)
 
     private readonly Option<int[]> _partitions = new("--partition", "-p") { Description = "Only this partition; may be repeated" };
 
-    public static Command Create(Runner run) => new ConsumeCommand(run).Describe();
+    public static Command Create(Runner run) => new ConsumeCommand(run).BuildCommand();
 
     /// <summary>The end of the committed records in each partition.</summary>
     public static Task<Dictionary<int, long>> EndsAsync(Session session, string topic, IReadOnlyCollection<int> partitions) =>
         PartitionOffsets.ListAsync(session.Cluster, topic, partitions, PartitionOffsets.End, isCommitted: true);
 
-    private Command Describe()
+    private Command BuildCommand()
     {
         _topics.Arity = ArgumentArity.OneOrMore;
         Command command = new("consume", "Prints the records of topics, each on a line")
@@ -54,6 +54,7 @@ internal sealed class ConsumeCommand(Runner run)
         long maxRecords = session.Get(_count) ?? long.MaxValue;
         using SchemaLookup schemas = new(session, _registry);
         RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: topics.Length > 1, maxRecords);
+        // The listed options cannot be combined with a share group.
         if (_share.GroupOf(session, topics, [_from, _group, _partitions, _print.Filter]) is { } shareGroup)
         {
             await new ShareReading(session, topics[0], output, _share.AnswerOf(session))
@@ -67,15 +68,15 @@ internal sealed class ConsumeCommand(Runner run)
 
         // A mistake in the last topic must not show only after the first one is printed and committed.
         List<Source> sources = [];
-        foreach (string topic in topics) sources.Add(new Source(topic, await ChooseAsync(session, topic, reading)));
+        foreach (string topic in topics) sources.Add(new Source(topic, await ChoosePartitionsAsync(session, topic, reading)));
         bool waits = reading.IsEndless || reading.Group is not null;
         if (waits && sources.Count > 1) await ReadTogetherAsync(session, sources, reading);
         else await ReadInTurnAsync(session, sources, reading);
-        bool isWhole = !waits && position is null && isOfAllPartitions;
-        output.Explain(hasReadAll: isWhole && !session.Stop.IsCancellationRequested);
+        bool coversWholeTopics = !waits && position is null && isOfAllPartitions;
+        output.Explain(hasReadAll: coversWholeTopics && !session.Stop.IsCancellationRequested);
     }
 
-    private async Task<int[]> ChooseAsync(Session session, string topic, ReadOptions reading)
+    private async Task<int[]> ChoosePartitionsAsync(Session session, string topic, ReadOptions reading)
     {
         MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(topic);
         int[] wanted = described.Choose(session.Get(_partitions));
@@ -85,7 +86,7 @@ internal sealed class ConsumeCommand(Runner run)
         return wanted;
     }
 
-    /// <summary>Each topic has its own connections, and its own member in a group. A failure or the last record ends all of them.</summary>
+    /// <summary>Each topic has its own connections, and its own member in a group. A failure, or reaching --count, ends all.</summary>
     private static async Task ReadTogetherAsync(Session session, List<Source> sources, ReadOptions reading)
     {
         using CancellationTokenSource stopAll = CancellationTokenSource.CreateLinkedTokenSource(session.Stop);

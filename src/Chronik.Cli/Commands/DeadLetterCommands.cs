@@ -7,6 +7,10 @@ namespace Chronik.Cli;
 internal sealed record LetterCount(string Group, int Open);
 
 /// <summary><c>chronik dead-letter</c>: lists and counts dead letters, sends their records back, and dismisses them.</summary>
+/// <remarks>
+/// A dead letter stands for a record that a group gave up on. The letter is open until it is handled: sent back or dismissed. Marks record
+/// which letters are handled.
+/// </remarks>
 internal sealed class DeadLetterCommands(Runner run)
 {
     private const string WhichTopic =
@@ -75,8 +79,8 @@ internal sealed class DeadLetterCommands(Runner run)
 
     private async Task ListAsync(Session session)
     {
-        bool hasState = session.Get(_handled);
-        IReadOnlyList<DeadLetter> all = await ReadAsync(session, hasState).ToListAsync(session.Stop);
+        bool showsState = session.Get(_handled);
+        IReadOnlyList<DeadLetter> all = await ReadAsync(session, showsState).ToListAsync(session.Stop);
         session.Show(all, Json.Default.IReadOnlyListDeadLetter, letters =>
         {
             Table table = new(["TIME", "PARTITION", "OFFSET", "ORIGIN", "GROUP", "DELIVERIES", .. State("STATE"), "CAUSE"]);
@@ -91,7 +95,7 @@ internal sealed class DeadLetterCommands(Runner run)
             return table;
         });
 
-        string[] State(string cell) => hasState ? [cell] : [];
+        string[] State(string cell) => showsState ? [cell] : [];
     }
 
     private async Task CountAsync(Session session)
@@ -117,7 +121,7 @@ internal sealed class DeadLetterCommands(Runner run)
         session, new Wording("Dismiss", "Would dismiss", "Dismissed"),
         (choice, isDry) => LetterDismissal.RunAsync(session.Cluster, choice, isDry));
 
-    /// <param name="handle">Handles the letters; its flag asks for a dry run. One always comes first, to word the question.</param>
+    /// <param name="handle">Handles the letters; true asks for a dry run. A dry run always comes first, for the confirmation.</param>
     private async Task HandleAsync(Session session, Wording verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
     {
         OpenSsl.Require();

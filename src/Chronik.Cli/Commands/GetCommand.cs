@@ -43,7 +43,7 @@ internal sealed class GetCommand(Runner run)
         bool exists = false;
         await foreach (KeyPage page in pages)
         {
-            exists |= !page.IsEmpty || page.Version > 0;
+            exists |= !page.IsEmpty || page.Version > 0; // A key with a version exists, even if the page has none of its records.
             page.ForEach((in record) =>
             {
                 if (record.IsValueNull && !isHistory) throw new CommandException($"{topic}: the key {session.Get(_key)} is deleted");

@@ -6,14 +6,14 @@ namespace Chronik.Cli;
 /// <param name="consumer">Reads the partitions that the group assigns to this member.</param>
 /// <param name="position">Where to start in partitions without a committed offset; null for their start.</param>
 /// <param name="isEndless">Whether to wait for new records at the end.</param>
-/// <param name="partitionCount">Partitions that are added later begin at their start.</param>
+/// <param name="partitionCount">The count when the command began. Partitions that are added later begin at their start.</param>
 internal sealed class GroupReading(
     Session session, string topic, string group, Consumer consumer, Position? position, bool isEndless, int partitionCount)
 {
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
     private readonly RetryTimeout _retries = session.Cluster.NewRetryTimeout(); // For the coordinator.
-    private Dictionary<int, long> _committed = [];
+    private Dictionary<int, long> _committed = []; // By assigned partition; negative if nothing is committed.
     private bool _hasCheckedPosition;
 
     /// <summary>Reads to the end of the partitions, or without end. Always leaves the group afterwards.</summary>
@@ -40,9 +40,10 @@ internal sealed class GroupReading(
             await ReadAsync(member);
             return true;
         }
-        catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true }) // Those have used up --timeout.
+        // A temporary ClientException has already been retried until --timeout, so it is not retried again.
+        catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true })
         {
-            _retries.Fail(e.Message); // Another broker may coordinate the group now.
+            _retries.Fail(e.Message); // Throws when the time is up. Until then, retry: the group may have another coordinator now.
             return false;
         }
     }
@@ -59,7 +60,7 @@ internal sealed class GroupReading(
             try
             {
                 if (assigned.Length > 0) await ReadAsync(member, assigned);
-                else if (isEndless) await WaitAsync(member);
+                else if (isEndless) await WaitForRebalanceAsync(member);
             }
             catch (OperationCanceledException) when (session.Stop.IsCancellationRequested)
             {
@@ -68,6 +69,7 @@ internal sealed class GroupReading(
 
             bool isMember = await CommitAsync(member);
             if (consumer.HasEnough) return;
+            // A refused commit or heartbeat means a rebalance, which may have cut the reading short. Then the member joins again.
             bool isAtEnd = !isEndless && isMember && await member.HeartbeatAsync();
             isOver |= isAtEnd;
         }
@@ -106,12 +108,13 @@ internal sealed class GroupReading(
     private Position StartPositionOf(int partition) => partition < partitionCount && position is { } chosen ? chosen : Position.Start;
 
     // Other members read all partitions at the moment.
-    private async Task WaitAsync(GroupMember member)
+    private async Task WaitForRebalanceAsync(GroupMember member)
     {
         while (await member.HeartbeatAsync())
             await Task.Delay(GroupMember.HeartbeatInterval, session.Stop);
     }
 
+    /// <summary>Commits the offsets that have advanced. False if the member must join the group again.</summary>
     private async Task<bool> CommitAsync(GroupMember member)
     {
         KeyValuePair<int, long>[] read =

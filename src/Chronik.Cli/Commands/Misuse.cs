@@ -17,14 +17,15 @@ internal static class Misuse
         CommandResult current = parsed.CommandResult;
         string name = NameOf(current);
         int dashes = Array.IndexOf(args, "--");
-        int wordsAfterDashes = dashes < 0 ? 0 : args.Length - dashes - 1; // Not options.
+        int wordsAfterDashes = dashes < 0 ? 0 : args.Length - dashes - 1; // Words after "--" are never options.
         string[] words = [.. current.Tokens.Select(token => token.Value), .. parsed.UnmatchedTokens];
         string? unmatched = parsed.UnmatchedTokens is [var first, ..] ? first : null;
         bool lacksCommand = current.Command.Subcommands.Count > 0;
         if (lacksCommand && unmatched is not null && !unmatched.StartsWith('-')) return NoCommand(current, unmatched);
-        string? given = words.SkipLast(wordsAfterDashes).FirstOrDefault(word => word.Length > 1 && word.StartsWith('-'));
-        if (given is not null) return NoOption(current, given.Split('=')[0]);
+        string? unknownOption = words.SkipLast(wordsAfterDashes).FirstOrDefault(word => word.Length > 1 && word.StartsWith('-'));
+        if (unknownOption is not null) return NoOption(current, unknownOption.Split('=')[0]);
         if (unmatched is not null) return ExtraWord(current, unmatched);
+        // A missing subcommand is no misuse: the help is shown instead.
         ParseError? error = parsed.Errors.FirstOrDefault(one => !lacksCommand || one.SymbolResult is not CommandResult);
         if (error is null) return null;
         return error.SymbolResult switch
@@ -51,8 +52,8 @@ internal static class Misuse
     {
         string name = NameOf(current);
         if (Hints.ForOption(name, option) is { } hint) return $"there is no option {option}{hint}";
-        IEnumerable<Command> neighbours = current.Command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands);
-        if (neighbours.SelectMany(NamesOfOptions).Contains(option)) return $"{name} has no {option}";
+        IEnumerable<Command> siblingCommands = current.Command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands);
+        if (siblingCommands.SelectMany(NamesOfOptions).Contains(option)) return $"{name} has no {option}";
         IEnumerable<string> known = SelfAndParents(current).SelectMany(level => NamesOfOptions(level.Command));
         return $"there is no option {option}{SuggestionOr(HelpHint, option, known)}";
     }

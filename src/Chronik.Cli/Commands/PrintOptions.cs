@@ -55,11 +55,11 @@ internal sealed class PrintOptions
 
     public IEnumerable<Option> All => [_filter, _layout, _keyFormat, _valueFormat, _separator, _headers, _timestamps, _offsets];
 
-    /// <param name="most">How many records to print.</param>
-    public RecordOutput OutputOf(Session session, SchemaLookup schemas, Progress progress, bool hasTopics, long most)
+    /// <param name="maxRecords">How many records to print.</param>
+    public RecordOutput OutputOf(Session session, SchemaLookup schemas, Progress progress, bool hasTopics, long maxRecords)
     {
         RecordPrinter printer = new(session.Terminal.Output, FormatOf(session, hasTopics));
-        return new RecordOutput(printer, DecoderOf(session, schemas), FilterOf(session), progress, most, session.Terminal.Errors);
+        return new RecordOutput(printer, DecoderOf(session, schemas), FilterOf(session), progress, maxRecords, session.Terminal.Errors);
     }
 
     /// <exception cref="ClientException">The filter or a format is not understood.</exception>
@@ -70,8 +70,8 @@ internal sealed class PrintOptions
     private SchemaDecoder DecoderOf(Session session, SchemaLookup schemas)
     {
         bool isForPeople = session.Terminal.IsOutputRead && !session.IsJson;
-        string? unchosen = isForPeople || session.Get(_filter) is not null ? ValueFormats.Auto : null;
-        return new SchemaDecoder(schemas.Find, Chosen(session, _keyFormat) ?? unchosen, Chosen(session, _valueFormat) ?? unchosen);
+        string? fallback = isForPeople || session.Get(_filter) is not null ? ValueFormats.Auto : null;
+        return new SchemaDecoder(schemas.Find, Chosen(session, _keyFormat) ?? fallback, Chosen(session, _valueFormat) ?? fallback);
     }
 
     /// <exception cref="CommandException">A format is not understood, or options contradict each other.</exception>
@@ -100,9 +100,9 @@ internal sealed class PrintOptions
 
     private List<LayoutPart>? LayoutOf(Session session, bool hasTopics)
     {
-        List<LayoutPart> before = PartsBeforeValue(session, hasTopics);
-        if (session.Get(_layout) is not { } text) return session.IsJson ? null : [.. before, new(LayoutKind.Value), LayoutPart.Of("\n")];
-        if (session.IsJson || before.Count > 0)
+        List<LayoutPart> prefix = PartsBeforeValue(session, hasTopics);
+        if (session.Get(_layout) is not { } text) return session.IsJson ? null : [.. prefix, new(LayoutKind.Value), LayoutPart.Of("\n")];
+        if (session.IsJson || prefix.Count > 0)
             throw Usage("--format says all that is printed: leave out --json, -K, --headers, --timestamps and --offsets");
         return RecordLayout.Parse(text);
     }
