@@ -106,12 +106,13 @@ public sealed class NodeStorage : IDisposable
             }
             catch (StorageException damage) when (damage.IsDamage && identity?.MetadataVoters.Any(voter => voter.Id != nodeId) == true)
             {
+                // The cluster has other nodes, which can restore the replicas. Keep the damaged files, and start empty.
                 identity = DataDirectory.SetAside(disk, directory, identity);
                 storage = DataDirectory.Recover(new StorageContext(options, disk, pool, time), nodeId, clusterId, identity, held, progress);
                 storage.Damage = damage.Message;
             }
 
-            held = null;
+            held = null; // The storage now owns the lock.
             return storage;
         }
         catch (Exception e) when (e is UnauthorizedAccessException or IOException and not StorageException)
@@ -175,10 +176,15 @@ public sealed class NodeStorage : IDisposable
     /// </summary>
     public long RoomToFollow => _space.RoomToFollow;
 
-    /// <summary>Scheduled records and dead letters may use 3/8 of the reserve, because retention waits for their delivery.</summary>
+    /// <summary>
+    /// Scheduled records and dead letters may use 3/8 of the reserve (the followers' half, less 1/8), because retention waits for their
+    /// delivery.
+    /// </summary>
     internal bool HasRoomToDeliver => RoomToFollow > _options.ReserveBytes / 8;
 
-    /// <summary>Cancellations may use a quarter of the reserve, so that they leave room for deliveries.</summary>
+    /// <summary>
+    /// Cancellations of scheduled records may use 1/4 of the reserve (the followers' half, less 1/4), which leaves room for deliveries.
+    /// </summary>
     internal bool HasRoomToCancel => RoomToFollow > _options.ReserveBytes / 4;
 
     /// <summary>Raised with the new value when <see cref="HasRoom"/> has changed, on the thread that read it.</summary>
@@ -331,7 +337,10 @@ public sealed class NodeStorage : IDisposable
     public void CarryOver(PartitionId group, Action<Exception?>? done = null) =>
         _maintenance.Add(new CarryOver(Wal, _maintenance, group, done).Begin);
 
-    /// <summary>Asks for the work that <see cref="Wal.TryBeginPurge"/> still needs, if any. Call this regularly.</summary>
+    /// <summary>
+    /// While the WAL is deleting its old files (<see cref="Wal.TryBeginPurge"/>), asks the partitions that still need these files for a
+    /// checkpoint. Call this regularly.
+    /// </summary>
     internal void ContinuePurge()
     {
         if (!Wal.IsPurging) return;

@@ -149,7 +149,10 @@ internal sealed class StorageMaintenance(
         }
     }
 
-    /// <summary>Returns false if space or file handles were short, so the work must be repeated later.</summary>
+    /// <summary>
+    /// Returns false if space or file handles were short, so the work must be repeated later. True means that the work has ended, with
+    /// success or with <paramref name="failure"/>. After the storage has failed, the work does not run at all.
+    /// </summary>
     private bool TryDo(Action work, out Exception? failure)
     {
         failure = context.Latch.Failure;
@@ -160,7 +163,7 @@ internal sealed class StorageMaintenance(
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
-            context.Ballast.Release();
+            context.Ballast.Release(); // Deletes a file that only reserves space, for the next attempt.
             lock (_lock)
             {
                 _isDeferred = !_stopping;
@@ -223,7 +226,7 @@ internal sealed class StorageMaintenance(
         if (jobs.Count == 0) return;
         long started = Stopwatch.GetTimestamp();
         string directory = Path.Combine(context.Options.DataDirectory, DataDirectory.CheckpointsName);
-        bool newLogs = false;
+        bool mayHaveNewFolders = false;
         foreach (CheckpointJob job in jobs)
         {
             if (job.Capture is not { } capture) continue;
@@ -235,10 +238,10 @@ internal sealed class StorageMaintenance(
 
             if (!capture.NamesChanged) continue;
             context.Disk.SyncDirectory(capture.Log.Directory);
-            newLogs = true;
+            mayHaveNewFolders = true;
         }
 
-        if (newLogs) context.Disk.SyncDirectory(Path.Combine(context.Options.DataDirectory, DataDirectory.LogsName));
+        if (mayHaveNewFolders) context.Disk.SyncDirectory(Path.Combine(context.Options.DataDirectory, DataDirectory.LogsName));
         foreach (CheckpointJob job in jobs)
         {
             CheckpointFile.WriteTemporary(context.Disk, directory, job.Stored);
@@ -268,7 +271,8 @@ internal sealed class StorageMaintenance(
 internal sealed record CheckpointJob(StoredCheckpoint Stored, LogCapture? Capture, Action<Exception?>? Done);
 
 /// <summary>
-/// Reads a partition's entries on the maintenance thread. The WAL's thread writes them, and then the maintenance thread releases old files.
+/// Copies a partition's entries to the end of the WAL, to free the oldest WAL files. The maintenance thread reads the entries, the WAL's
+/// thread writes them, and then the maintenance thread releases the old files.
 /// </summary>
 internal sealed class CarryOver(Wal wal, StorageMaintenance maintenance, PartitionId partitionId, Action<Exception?>? done) : IWalCompletion
 {

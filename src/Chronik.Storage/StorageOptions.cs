@@ -102,7 +102,9 @@ public sealed record LogOptions
     /// <summary>Maximum time between the timestamps of a segment's first batch and a later one, in milliseconds (segment.ms).</summary>
     public long SegmentMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
-    /// <summary>True if the jump of a recovery begins a segment. It outlasts the records before it, and would keep their file.</summary>
+    /// <summary>
+    /// True if a jump begins a new segment. Retention keeps a jump longer than the records before it, so it must not share their file.
+    /// </summary>
     internal bool RollsAtJump { get; init; }
 
     /// <summary>Bytes between two entries of a segment's index (index.interval.bytes).</summary>

@@ -143,7 +143,7 @@ public sealed class WalWrite
 
     public IWalCompletion? Completion { get; set; }
 
-    /// <summary>True if the placed batches are durable, so that the WAL only refers to them.</summary>
+    /// <summary>True if the batches are durable in their segment, so that the WAL only refers to them.</summary>
     internal bool IsDirect { get; set; }
 
     internal long ReferencedBytes => IsDirect ? Placement!.Bytes : 0;
@@ -151,7 +151,8 @@ public sealed class WalWrite
     internal long QueuedBytes { get; set; }
 
     /// <summary>
-    /// For entries that are copied to the end of the WAL: the partition's <see cref="WalGroup.Submissions"/> when they were read.
+    /// For entries that are copied to the end of the WAL: how many writes of the partition had started when the entries were read (<see
+    /// cref="WalGroup.Submissions"/>). The WAL refuses the copy if that number has changed. Null for other writes.
     /// </summary>
     internal long? CarriedAt { get; init; }
 

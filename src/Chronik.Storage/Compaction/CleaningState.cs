@@ -34,7 +34,10 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
         return from;
     }
 
-    /// <summary>The pass removes tombstones below this offset.</summary>
+    /// <summary>
+    /// A pass may remove tombstones below this offset: the lowest of the limit that all replicas allow, the end of the last pass, and the
+    /// start of the tombstones that are still retained.
+    /// </summary>
     internal KafkaOffset RemovableTombstonesTo(CleaningTerms terms)
     {
         KafkaOffset retainedFrom = RetainedTombstonesFrom(terms.NowMs, terms.DeleteRetentionMs);
@@ -56,7 +59,8 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
         KafkaOffset last = passes.Count > 0 ? passes[^1].To : KafkaOffset.Zero;
         KafkaOffset cleanedTo = to > CleanedTo ? to : CleanedTo;
         if (cleanedTo > last) passes.Add(new CleaningPassed(cleanedTo, atMs));
-        while (passes.Count > StepsOfRetention * 2) passes.RemoveAt(0); // Its tombstones then wait as long as those of the next entry.
+        // Limit the list to twice its usual length. The tombstones of a dropped entry wait as long as those of the next entry.
+        while (passes.Count > StepsOfRetention * 2) passes.RemoveAt(0);
         return this with { CleanedTo = cleanedTo, Passes = passes.ToImmutable() };
     }
 }

@@ -18,6 +18,7 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
 
     public (ulong Low, ulong High) Compute(ReadOnlySpan<byte> bytes)
     {
+        // All constants in this file come from SipHash's specification.
         State state = new(
             key0 ^ 0x736f6d6570736575, key1 ^ 0x646f72616e646f6d ^ 0xee, key0 ^ 0x6c7967656e657261, key1 ^ 0x7465646279746573);
         ulong last = (ulong)bytes.Length << 56;
@@ -50,12 +51,12 @@ internal readonly struct KeyHash(ulong key0, ulong key1)
         public (ulong Low, ulong High) End()
         {
             _v2 ^= 0xee;
-            ulong low = Half();
+            ulong low = FinishHalf();
             _v1 ^= 0xdd;
-            return (low, Half());
+            return (low, FinishHalf());
         }
 
-        private ulong Half()
+        private ulong FinishHalf()
         {
             for (int i = 0; i < 4; i++) Round();
             return _v0 ^ _v1 ^ _v2 ^ _v3;

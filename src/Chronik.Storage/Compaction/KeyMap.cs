@@ -11,14 +11,14 @@ internal sealed unsafe class KeyMap : IDisposable
     public const int BytesPerKey = 30; // An entry of 24 bytes, and a quarter more: a fuller table would be slow.
 
     private readonly KeyHash _hash = KeyHash.New();
-    private readonly ulong _slots;
+    private readonly ulong _tableLength;
     private Entry* _entries;
 
     public KeyMap(long capacity)
     {
         Capacity = capacity;
-        _slots = (ulong)(capacity + (capacity / 4) + 1);
-        _entries = (Entry*)NativeMemory.AllocZeroed((nuint)_slots, (nuint)sizeof(Entry));
+        _tableLength = (ulong)(capacity + (capacity / 4) + 1);
+        _entries = (Entry*)NativeMemory.AllocZeroed((nuint)_tableLength, (nuint)sizeof(Entry));
     }
 
     public long Capacity { get; }
@@ -29,19 +29,19 @@ internal sealed unsafe class KeyMap : IDisposable
     public bool TryPut(ReadOnlySpan<byte> key, long offset)
     {
         Entry* entry = Find(key, out Entry wanted);
-        if (entry->OffsetAndOne == 0)
+        if (entry->OffsetPlusOne == 0)
         {
             if (Count == Capacity) return false;
             Count++;
             *entry = wanted;
         }
 
-        entry->OffsetAndOne = offset + 1;
+        entry->OffsetPlusOne = offset + 1;
         return true;
     }
 
     /// <summary>Returns -1 for an unknown key.</summary>
-    public long LastOf(ReadOnlySpan<byte> key) => Find(key, out _)->OffsetAndOne - 1;
+    public long LastOf(ReadOnlySpan<byte> key) => Find(key, out _)->OffsetPlusOne - 1;
 
     public void Dispose()
     {
@@ -49,18 +49,20 @@ internal sealed unsafe class KeyMap : IDisposable
         _entries = null;
     }
 
+    /// <summary>Returns the key's entry, or the free entry where the key belongs (linear probing).</summary>
     private Entry* Find(ReadOnlySpan<byte> key, out Entry wanted)
     {
         ObjectDisposedException.ThrowIf(_entries is null, this);
         (ulong low, ulong high) = _hash.Compute(key);
         wanted = new Entry { Low = low, High = high };
-        ulong at = Math.BigMul(low, _slots, out _);
+        // The high half of the product maps the hash to an index of the table, without a division.
+        ulong at = Math.BigMul(low, _tableLength, out _);
         while (true)
         {
             Entry* entry = _entries + at;
-            if (entry->OffsetAndOne == 0 || (entry->Low == low && entry->High == high)) return entry;
+            if (entry->OffsetPlusOne == 0 || (entry->Low == low && entry->High == high)) return entry;
             at++;
-            if (at == _slots) at = 0;
+            if (at == _tableLength) at = 0;
         }
     }
 
@@ -68,6 +70,6 @@ internal sealed unsafe class KeyMap : IDisposable
     {
         public ulong Low;
         public ulong High;
-        public long OffsetAndOne; // 0 marks a free entry.
+        public long OffsetPlusOne; // 0 marks a free entry.
     }
 }

@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>How far a log is compacted, and the files of passes that the writer has not yet put in place.</summary>
+/// <remarks>A pass is one run of compaction, which rewrites segments into new files. The writer is the partition's actor.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogCompaction
 {
@@ -11,11 +12,11 @@ public sealed class LogCompaction
     private readonly FailureLatch _latch;
     private readonly Lock _filesLock = new(); // Held while creating or deleting files that no checkpoint lists.
     private volatile CleaningState _state = CleaningState.None;
-    private volatile bool _hasTombstones; // The last pass kept some that a later one may remove.
+    private volatile bool _hasTombstones; // The last pass kept tombstones that a later pass may remove.
     private long _durablyCleanedTo;
     private long _tombstonesMayGoTo;
     private bool _fillsReplica;
-    private int _rewritten; // The number of the latest rewritten segment.
+    private int _lastFileNumber; // The number of the latest rewritten segment.
     private bool _closed;
 
     internal LogCompaction(PartitionLog log, IDisk disk, FailureLatch latch)
@@ -75,6 +76,7 @@ public sealed class LogCompaction
 
         int end = at;
         while (end < segments.Length && rewritten.Old.Contains(segments[end])) end++;
+        // Retention deletes from the front, so old segments can be missing only at the start of the log.
         Invariant.Require(segments[end - 1] == rewritten.Old[^1] && (at == 0 || segments[at] == rewritten.Old[0]));
         if (rewritten.TombstonesTo > _state.TombstonesTo) _state = _state with { TombstonesTo = rewritten.TombstonesTo };
         _log.Exchange(at, end, replacement); // Last, so that a reader who finds the new segment also sees TombstonesTo.
@@ -102,11 +104,11 @@ public sealed class LogCompaction
     {
         _state = state;
         _durablyCleanedTo = state.CleanedTo.Value;
-        _rewritten = files.Select(file => file.Rewritten).DefaultIfEmpty().Max();
+        _lastFileNumber = files.Select(file => file.Rewritten).DefaultIfEmpty().Max();
     }
 
     /// <summary>A number that no file of the log has in its name. Thread-safe.</summary>
-    internal int NextNumber() => Interlocked.Increment(ref _rewritten);
+    internal int NextNumber() => Interlocked.Increment(ref _lastFileNumber);
 
     /// <summary>A checkpoint now holds this state. Thread-safe.</summary>
     internal void MadeDurable(CleaningState state) => Volatile.Write(ref _durablyCleanedTo, state.CleanedTo.Value);

@@ -5,7 +5,9 @@ namespace Chronik.Storage;
 
 /// <summary>The newest deletion mark of each key that a pass has read, and the rule for which records it erases. One thread.</summary>
 /// <remarks>
-/// Tombstones with a version stay. A replica that was away needs them to tell a key's old versions from those that began at 1 again.
+/// A key's versions begin at 1 again after a tombstone. A mark erases the versions up to its number, and all records of the key before the
+/// last tombstone that precedes the mark. Tombstones with a version stay, because a replica that was away needs them to see where the
+/// versions began again.
 /// </remarks>
 internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, StorageFault fault)
 {
@@ -27,15 +29,18 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
         return true;
     }
 
-    /// <summary>Notes a marked key's tombstone. True if this record must go, or if it shows that earlier ones may have to.</summary>
+    /// <summary>
+    /// If the record is a marked key's latest tombstone before the mark so far, stores its offset and returns true, because earlier records
+    /// may have to be erased. For any other record, returns whether the record itself is erased.
+    /// </summary>
     public bool Survey(in RecordView record)
     {
         if (!IsTombstone(record)) return Erases(record);
         (ulong, ulong) key = _hash.Compute(record.Key);
         if (!_marks.TryGetValue(key, out Mark mark)) return false;
-        bool isLatestBeforeMark = mark.CountedFrom <= record.Offset && record.Offset <= mark.Offset;
+        bool isLatestBeforeMark = mark.VersionsRestartAt <= record.Offset && record.Offset <= mark.Offset;
         if (!isLatestBeforeMark) return false;
-        if (fault != StorageFault.KeepEarlierVersions) _marks[key] = mark with { CountedFrom = record.Offset };
+        if (fault != StorageFault.KeepEarlierVersions) _marks[key] = mark with { VersionsRestartAt = record.Offset };
         return true;
     }
 
@@ -44,11 +49,12 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
     {
         if (record.IsKeyNull || !_marks.TryGetValue(_hash.Compute(record.Key), out Mark mark)) return false;
         if (record.Offset >= mark.Offset || IsTombstone(record)) return false;
-        return record.Offset < mark.CountedFrom || VersionHeader.Read(record) <= mark.Version || fault == StorageFault.EraseLaterVersions;
+        return record.Offset < mark.VersionsRestartAt || VersionHeader.Read(record) <= mark.Version
+            || fault == StorageFault.EraseLaterVersions;
     }
 
     private static bool IsTombstone(in RecordView record) => record.IsValueNull && VersionHeader.Read(record) > 0;
 
-    /// <param name="CountedFrom">The key's versions began at 1 again here, so all its earlier records go.</param>
-    private readonly record struct Mark(KafkaOffset Offset, long Version, KafkaOffset CountedFrom);
+    /// <param name="VersionsRestartAt">The key's versions began at 1 again here, so all its earlier records go.</param>
+    private readonly record struct Mark(KafkaOffset Offset, long Version, KafkaOffset VersionsRestartAt);
 }

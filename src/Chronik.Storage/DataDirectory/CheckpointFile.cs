@@ -19,7 +19,7 @@ internal readonly record struct SegmentInfo(
 }
 
 /// <param name="WalEnd">
-/// The end of the WAL when the checkpoint was taken. If the WAL deletes the partition after it, the checkpoint is void.
+/// The end of the WAL when the checkpoint was taken. A deletion of the partition later in the WAL makes the checkpoint void.
 /// </param>
 /// <param name="Segments">Oldest first.</param>
 internal sealed record StoredCheckpoint(PartitionId Group, Checkpoint Checkpoint, WalPosition WalEnd, SegmentInfo[] Segments)
@@ -47,10 +47,10 @@ internal static class CheckpointFile
     {
         Checkpoint checkpoint = stored.Checkpoint;
         bool isCleaned = !stored.Cleaning.IsNone || Array.Exists(stored.Segments, segment => segment.Rewritten > 0);
-        bool isAhead = checkpoint.LogEndOffset != checkpoint.NextOffset;
+        bool hasSeparateLogEnd = checkpoint.LogEndOffset != checkpoint.NextOffset;
         int version = Version;
         if (isCleaned) version = VersionWithCleaning;
-        else if (isAhead) version = VersionWithLogEnd;
+        else if (hasSeparateLogEnd) version = VersionWithLogEnd;
         Header header = new()
         {
             Version = version,
@@ -70,7 +70,7 @@ internal static class CheckpointFile
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
         writer.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<Header>(in header)));
-        if (isAhead || isCleaned) writer.Write(checkpoint.LogEndOffset.Value);
+        if (hasSeparateLogEnd || isCleaned) writer.Write(checkpoint.LogEndOffset.Value);
         if (isCleaned) Write(writer, stored.Cleaning);
         ReadOnlySpan<byte> segments = MemoryMarshal.AsBytes<SegmentInfo>(stored.Segments);
         int size = Marshal.SizeOf<SegmentInfo>();
@@ -79,6 +79,7 @@ internal static class CheckpointFile
         writer.Write(checkpoint.State.Span);
         writer.Flush();
         Span<byte> all = bytes.GetBuffer().AsSpan(0, (int)bytes.Length);
+        // The checksum is the header's first field, and covers all bytes after that field.
         uint crc = Crc32C.Append(0, all[sizeof(uint)..]);
         MemoryMarshal.Write(all, in crc);
 
@@ -114,8 +115,8 @@ internal static class CheckpointFile
         SegmentInfo[] segments = new SegmentInfo[header.Segments];
         Span<byte> target = MemoryMarshal.AsBytes(segments.AsSpan());
         int size = Marshal.SizeOf<SegmentInfo>();
-        int stored = header.Version >= VersionWithCleaning ? size : SegmentInfo.BytesUncompacted;
-        for (int i = 0; i < segments.Length; i++) reader.BaseStream.ReadExactly(target.Slice(i * size, stored));
+        int storedSize = header.Version >= VersionWithCleaning ? size : SegmentInfo.BytesUncompacted;
+        for (int i = 0; i < segments.Length; i++) reader.BaseStream.ReadExactly(target.Slice(i * size, storedSize));
         Checkpoint checkpoint = new(
             new LogIndex(header.Index), new Term(header.Term), new KafkaOffset(header.NextOffset), new KafkaOffset(header.LogStartOffset),
             new HardState(new Term(header.HardStateTerm), new NodeId(header.HardStateVote)),

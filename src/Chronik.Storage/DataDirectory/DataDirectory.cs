@@ -16,17 +16,17 @@ internal static class DataDirectory
     /// <summary>Creates the data directory and its missing parents, and syncs their names.</summary>
     public static void Make(IDisk disk, string directory)
     {
-        List<string> changed = [];
+        List<string> parentsToSync = [];
         string at = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         while (!disk.DirectoryExists(at) && Path.GetDirectoryName(at) is { } parent)
         {
-            changed.Add(parent);
+            parentsToSync.Add(parent);
             at = parent;
         }
 
-        if (changed.Count == 0) return;
+        if (parentsToSync.Count == 0) return;
         disk.CreateDirectory(directory);
-        foreach (string above in changed) disk.SyncDirectory(above);
+        foreach (string above in parentsToSync) disk.SyncDirectory(above);
     }
 
     public static string LogOf(string directory, PartitionId partitionId) => Path.Combine(directory, LogsName, partitionId.ToString());
@@ -47,6 +47,7 @@ internal static class DataDirectory
         return new PartitionId(new TopicId(id), partition);
     }
 
+    /// <summary>For a directory without an identity file: throws if it already has one of the storage's folders.</summary>
     public static void RefuseForeign(IDisk disk, string directory)
     {
         foreach (DiskEntry entry in disk.List(directory))
@@ -57,6 +58,7 @@ internal static class DataDirectory
     }
 
     /// <summary>Recovers the content of a directory, or creates what a new one needs.</summary>
+    /// <param name="held">The lock on the directory. The returned storage releases it when it is disposed.</param>
     public static NodeStorage Recover(
         StorageContext context, NodeId nodeId, string? clusterId, NodeIdentity? identity, IDisposable held,
         Action<RecoveryProgress>? progress)
@@ -64,6 +66,7 @@ internal static class DataDirectory
         StorageOptions options = context.Options;
         IDisk disk = context.Disk;
         string directory = options.DataDirectory;
+        // The ballast is a file that only reserves space. On a full disk, delete it so that the node can start.
         if (options.BallastBytes > 0 && disk.FreeBytes(directory) < options.BallastBytes) context.Ballast.Release();
         WalFiles walFiles = new(disk, Path.Combine(directory, WalName), options);
         WalRecovery recovery = new(walFiles, disk, progress);
@@ -78,14 +81,15 @@ internal static class DataDirectory
             disk.SyncDirectory(directory);
             recovery.Finish();
 
-            // The last process may have ended before it synced a checkpoint's name. Files that only the former one needs go now.
+            // The last process may have ended before it synced the rename of a checkpoint. Sync the rename now, because this start deletes
+            // files that only the previous checkpoint needs.
             disk.SyncDirectory(Path.Combine(directory, CheckpointsName));
             foreach (PartitionId deleted in recovery.Deleted)
             {
                 // A crash interrupted the deletion, unless the partition was created again since.
-                bool isNew = recovery.Found.TryGetValue(deleted, out RecoveringGroup? fresh)
+                bool isRecreated = recovery.Found.TryGetValue(deleted, out RecoveringGroup? fresh)
                     && (fresh.Stored is not null || fresh.ReferencedFiles().Count > 0);
-                if (!isNew) RemoveGroup(disk, directory, deleted);
+                if (!isRecreated) RemoveGroup(disk, directory, deleted);
             }
 
             return new NodeStorage(context, held, identity, walFiles, recovery);

@@ -34,16 +34,19 @@ internal static class IdentityFile
         if (!int.TryParse(format, NumberStyles.None, CultureInfo.InvariantCulture, out int version)
             || version is < OldestFormat or > NewestFormat)
             throw new StorageException($"{path} has {FormatKey} = {format}, this program reads {OldestFormat} to {NewestFormat}");
-        int level = Level(version < 2 ? "1" : Value(values, LevelKey, path));
+        // A file of format 1 has no level, which means level 1.
+        int level = ParseLevel(version < 2 ? "1" : Value(values, LevelKey, path));
         string node = Value(values, NodeKey, path);
         if (node != nodeId.Value.ToString(CultureInfo.InvariantCulture))
             throw new StorageException(
                 $"{path} has {NodeKey} = {node}, but this node's id is {nodeId}: it is another node's data directory");
+        // An old file has no directory id. Guid.Empty makes the recovery create one.
         if (!values.TryGetValue(DirectoryKey, out string? id))
-            return new NodeIdentity(Cluster(Value(values, ClusterKey, path)), nodeId, Guid.Empty, []);
+            return new NodeIdentity(CheckCluster(Value(values, ClusterKey, path)), nodeId, Guid.Empty, []);
         if (!Guid.TryParse(id, out Guid directoryId)) throw new StorageException($"{path} has {DirectoryKey} = {id}, which is not an id");
-        return values.TryGetValue(ClusterKey, out string? formed)
-            ? new NodeIdentity(Cluster(formed), nodeId, directoryId, Voters(Value(values, VotersKey, path), VotersKey, path))
+        // A node without a cluster has an empty cluster id. Its promises are the clusters that it has agreed to create.
+        return values.TryGetValue(ClusterKey, out string? storedCluster)
+            ? new NodeIdentity(CheckCluster(storedCluster), nodeId, directoryId, Voters(Value(values, VotersKey, path), VotersKey, path))
             {
                 Level = level,
                 IsStandby = values.ContainsKey(StandbyKey),
@@ -55,14 +58,14 @@ internal static class IdentityFile
                 Promises = values.TryGetValue(PromisesKey, out string? promises) ? Promises(promises, path) : [],
             };
 
-        int Level(string text) =>
+        int ParseLevel(string text) =>
             int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int level)
             && level >= FeatureLevel.Oldest && level <= newestLevel
                 ? level
                 : throw new StorageException(
                     $"{path} has {LevelKey} = {text}, this program speaks {FeatureLevel.Name} {FeatureLevel.Oldest} to {newestLevel}");
 
-        string Cluster(string cluster) => clusterId is null || clusterId == cluster
+        string CheckCluster(string cluster) => clusterId is null || clusterId == cluster
             ? cluster
             : throw new StorageException($"{path} has {ClusterKey} = {cluster}, but this node's cluster is {clusterId}");
     }

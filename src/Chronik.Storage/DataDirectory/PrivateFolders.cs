@@ -21,26 +21,26 @@ public static class PrivateFolders
     /// <param name="warning">Called for each folder that was or still is world-readable.</param>
     public static void Close(string directory, Action<string> warning)
     {
-        if (OperatingSystem.IsWindows() || !IsOpen(directory)) return;
+        if (OperatingSystem.IsWindows() || !OthersMayEnter(directory)) return;
         foreach (string folder in Names.Select(name => Path.Combine(directory, name)))
         {
-            if (!IsOpen(folder)) continue;
-            warning(TryClose(folder)
+            if (!OthersMayEnter(folder)) continue;
+            warning(TryMakePrivate(folder)
                 ? $"every user of this machine could read {folder}; it now has mode 0700"
                 : $"every user of this machine can read records and credentials in {folder}; run chmod 700 {directory}");
         }
     }
 
     [UnsupportedOSPlatform("windows")]
-    private static bool IsOpen(string folder) => File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute);
+    private static bool OthersMayEnter(string folder) => File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute);
 
     [UnsupportedOSPlatform("windows")]
-    private static bool TryClose(string folder)
+    private static bool TryMakePrivate(string folder)
     {
         try
         {
             File.SetUnixFileMode(folder, OwnerOnly);
-            return !IsOpen(folder); // Some network file systems ignore modes.
+            return !OthersMayEnter(folder); // Some network file systems ignore modes.
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -8,12 +8,16 @@ namespace Chronik.Storage;
 /// Keeps records that a replica must give up, and that no other node may have. Each occasion gets a folder with files of Kafka's record
 /// batches. Only an operator reads or deletes them.
 /// </summary>
+/// <remarks>
+/// A folder is named PARTITION.N, where N counts from 1. So its name without the extension is the partition. After metadata were set aside,
+/// this node may have replicas that only those metadata knew. The caller's check for such replicas is the review.
+/// </remarks>
 internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, FailureLatch latch)
 {
     public const string Name = "set-aside";
 
-    private const string Moving = "moving"; // An empty file, until the folder has all segments.
-    private const string Reviewed = "reviewed"; // An empty file beside metadata that no replica of this node depends on.
+    private const string MovingFlag = "moving"; // An empty file, until the folder has all segments.
+    private const string ReviewedFlag = "reviewed"; // An empty file beside metadata that no replica of this node depends on.
 
     private readonly string _root = Path.Combine(directory, Name);
     private readonly ConcurrentDictionary<string, string> _unfinished = new(); // The folders that are moving, by their partitions.
@@ -26,7 +30,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     private IEnumerable<string> Folders => List(_root).Where(entry => entry.IsDirectory).Select(entry => Path.Combine(_root, entry.Name));
 
     private IEnumerable<string> MetadataToReview => Folders.Where(
-        folder => Path.GetFileNameWithoutExtension(folder) == $"{PartitionId.Metadata}" && !Has(folder, Reviewed));
+        folder => Path.GetFileNameWithoutExtension(folder) == $"{PartitionId.Metadata}" && !Has(folder, ReviewedFlag));
 
     /// <summary>The folders of the wanted partitions that still have records.</summary>
     public IEnumerable<(PartitionId Id, string Folder)> FoldersWithRecords(Func<PartitionId, bool> isWanted)
@@ -42,7 +46,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     {
         try
         {
-            foreach (string folder in MetadataToReview) Mark(folder, Reviewed);
+            foreach (string folder in MetadataToReview) CreateFlag(folder, ReviewedFlag);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -50,13 +54,14 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         }
     }
 
-    /// <summary>Makes a review necessary, although no metadata are set aside.</summary>
-    public void DemandReview() => Create(PartitionId.Metadata);
+    /// <summary>Makes a review necessary by creating an empty folder for the metadata.</summary>
+    public void DemandReview() => CreateFolder(PartitionId.Metadata);
 
     /// <summary>Call at the start, before any log is opened.</summary>
     public void FindUnfinished()
     {
-        foreach (string folder in Folders.Where(path => Has(path, Moving))) _unfinished[Path.GetFileNameWithoutExtension(folder)] = folder;
+        foreach (string folder in Folders.Where(path => Has(path, MovingFlag)))
+            _unfinished[Path.GetFileNameWithoutExtension(folder)] = folder;
     }
 
     /// <summary>True if a crash or an error has interrupted <see cref="MoveLog"/>. The log must be neither used nor deleted.</summary>
@@ -68,7 +73,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     {
         try
         {
-            return Copy(group, from, KafkaOffset.Zero);
+            return CopyFromWal(group, from, KafkaOffset.Zero);
         }
         catch (Exception e) when (e is UnauthorizedAccessException or IOException and not StorageException)
         {
@@ -80,12 +85,12 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     public string? MoveLog(PartitionId group, KafkaOffset logEnd)
     {
         // The copy comes first: the WAL may refer to the segments.
-        string? folder = _unfinished.GetValueOrDefault($"{group}") ?? Copy(group, wal.FirstOf(group), logEnd);
+        string? folder = _unfinished.GetValueOrDefault($"{group}") ?? CopyFromWal(group, wal.FirstOf(group), logEnd);
         string log = DataDirectory.LogOf(directory, group);
         if (!IsUnfinished(group) && !SegmentsIn(log).Any()) return folder;
-        folder ??= Create(group);
+        folder ??= CreateFolder(group);
         _unfinished[$"{group}"] = folder;
-        Mark(folder, Moving);
+        CreateFlag(folder, MovingFlag);
         disk.SyncDirectory(folder);
         MoveSegments(log, folder);
         _unfinished.TryRemove($"{group}", out _);
@@ -103,7 +108,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         }
 
         disk.SyncDirectory(folder);
-        disk.Delete(Path.Combine(folder, Moving));
+        disk.Delete(Path.Combine(folder, MovingFlag));
         disk.SyncDirectory(folder); // Otherwise a later start could move the segments of the next replica.
     }
 
@@ -112,9 +117,9 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
 
     private bool Has(string folder, string name) => disk.FileExists(Path.Combine(folder, name));
 
-    private void Mark(string folder, string name) => disk.Open(Path.Combine(folder, name), DiskOpen.Replace).Dispose();
+    private void CreateFlag(string folder, string name) => disk.Open(Path.Combine(folder, name), DiskOpen.Replace).Dispose();
 
-    private string? Copy(PartitionId group, LogIndex from, KafkaOffset after)
+    private string? CopyFromWal(PartitionId group, LogIndex from, KafkaOffset after)
     {
         string? folder = null;
         IDiskFile? file = null;
@@ -122,7 +127,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         {
             foreach (LogEntry entry in wal.ReadBatches(group, from).Where(entry => entry.NextOffset > after))
             {
-                folder ??= Create(group);
+                folder ??= CreateFolder(group);
                 SegmentName name = new(new RecordBatchView(entry.Payload.Span).BaseOffset.Value, 0);
                 file ??= disk.Open(Path.Combine(folder, name.LogFile), DiskOpen.CreateNew);
                 file.Write(entry.Payload.Span, file.Length);
@@ -138,7 +143,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         }
     }
 
-    private string Create(PartitionId group)
+    private string CreateFolder(PartitionId group)
     {
         string folder = Enumerable.InfiniteSequence(1, 1).Select(n => Path.Combine(_root, $"{group}.{n}"))
             .First(path => !disk.DirectoryExists(path));

@@ -2,9 +2,13 @@ namespace Chronik.Storage;
 
 /// <summary>Measures free disk space, and decides whether it is enough. Thread-safe.</summary>
 /// <param name="ballastWanted">Called when the ballast should be created.</param>
+/// <remarks>
+/// The reserve is the free space that clients may not fill. The ballast is a file that the node creates when the disk is nearly full, and
+/// deletes to gain space when the disk is full.
+/// </remarks>
 internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider time, Ballast ballast, Action ballastWanted)
 {
-    private const int NearlyFull = 16; // Times the reserve.
+    private const int NearlyFullFactor = 16; // The disk is nearly full when less than this many times the reserve is free.
 
     // A fast disk can fill the whole reserve within a second.
     private static readonly TimeSpan DefaultAge = TimeSpan.FromSeconds(1);
@@ -17,7 +21,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
     /// <summary>See <see cref="NodeStorage.RoomChanged"/>.</summary>
     public event Action<bool>? RoomChanged;
 
-    /// <summary>At most 1 s old; at most 50 ms when the disk is nearly full.</summary>
+    /// <summary>At most 1 s old; at most 50 ms when the disk is nearly full. A new measurement may ask for the ballast.</summary>
     public long FreeBytes
     {
         get
@@ -25,8 +29,8 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
             long now = time.GetTimestamp();
             long at = Volatile.Read(ref _freeBytesAt);
             long free = Volatile.Read(ref _freeBytes);
-            TimeSpan age = free < NearlyFull * options.ReserveBytes ? NearlyFullAge : DefaultAge;
-            if (at != 0 && time.GetElapsedTime(at, now) < age) return free;
+            TimeSpan maxAge = free < NearlyFullFactor * options.ReserveBytes ? NearlyFullAge : DefaultAge;
+            if (at != 0 && time.GetElapsedTime(at, now) < maxAge) return free;
             free = disk.FreeBytes(options.DataDirectory);
             Volatile.Write(ref _freeBytes, free);
             Volatile.Write(ref _freeBytesAt, now); // Last, so that no thread uses the initial value of _freeBytes.
@@ -35,6 +39,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
         }
     }
 
+    /// <summary>True if more than the reserve is free. Raises <see cref="RoomChanged"/> when the answer changes.</summary>
     public bool HasRoom
     {
         get
@@ -48,7 +53,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
         }
     }
 
-    /// <summary>See <see cref="NodeStorage.RoomToFollow"/>.</summary>
+    /// <summary>The bytes that followers on this node may still write. They may use half of the reserve; deletions need the rest.</summary>
     public long RoomToFollow => Math.Max(0, FreeBytes - (options.ReserveBytes / 2));
 
     /// <summary>Creates the ballast if it is missing and the disk is filling up.</summary>
@@ -57,6 +62,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
         if (WantsBallast(FreeBytes)) ballast.Make();
     }
 
-    private bool WantsBallast(long free) => free < NearlyFull * options.ReserveBytes
+    // Twice the ballast: after the file is written, as much again must be free above the reserve.
+    private bool WantsBallast(long free) => free < NearlyFullFactor * options.ReserveBytes
         && free > options.ReserveBytes + (2L * options.BallastBytes) && ballast.IsMissing;
 }

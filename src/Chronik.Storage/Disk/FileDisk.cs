@@ -82,7 +82,7 @@ public sealed class FileDisk : IDisk
         if (!OperatingSystem.IsLinux()) return;
         try
         {
-            // Linux reports lost writes once per handle. The handle that syncs must get that report, so this one is separate.
+            // Linux reports lost writes once per handle. The handle that syncs must get that report, so wait on a separate handle.
             using SafeFileHandle handle = File.OpenHandle(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             Posix.AwaitWriteback(handle, position, length);
@@ -120,7 +120,7 @@ public sealed class FileDisk : IDisk
         try
         {
             return new FileStream(
-                System.IO.Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1,
+                System.IO.Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 1,
                 FileOptions.DeleteOnClose);
         }
         catch (IOException failure) when (FileRetry.IsSharingViolation(failure))

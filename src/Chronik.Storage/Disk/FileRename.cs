@@ -32,6 +32,7 @@ internal static partial class FileRename
         uint flags = WriteThrough | CopyAllowed | (overwrite ? ReplaceExisting : 0);
         if (MoveFileEx(WindowsPath(Path.GetFullPath(from)), WindowsPath(Path.GetFullPath(to)), flags)) return;
         int error = Marshal.GetLastPInvokeError();
+        // If the source is missing, report a missing file, also when Windows reports a missing folder.
         throw Failure(File.Exists(from) || error != PathNotFound ? error : FileNotFound, from, to);
     }
 

@@ -183,6 +183,7 @@ internal static unsafe partial class Posix
 
             total -= written;
             position += written;
+            // The write may be partial. Skip the vectors that were written in full, and then the written part of the next one.
             while (count > 0 && written >= vectors->Length)
             {
                 written -= (nint)vectors->Length;

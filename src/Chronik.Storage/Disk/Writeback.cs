@@ -10,6 +10,7 @@ namespace Chronik.Storage;
 /// segments together have more than <see cref="TotalBytes"/>, the ones that have waited longest are due, too. Any thread may append; the
 /// maintenance thread starts the writes.
 /// </remarks>
+/// <param name="wanted">Wakes the maintenance thread when a segment is due.</param>
 internal sealed class Writeback(Action wanted)
 {
     /// <summary>New bytes of a segment that are worth a call. A disk writes them in about 1 ms.</summary>
@@ -23,10 +24,10 @@ internal sealed class Writeback(Action wanted)
 
     private readonly Lock _lock = new();
     private readonly Queue<StartedWrite> _inFlight = new();
-    private readonly LinkedList<Segment> _gathering = new();
+    private readonly LinkedList<Segment> _gathering = new(); // Segments with new bytes that are not due yet, oldest first.
     private List<Segment> _due = [];
-    private List<Segment> _running = [];
-    private long _bytes;
+    private List<Segment> _running = []; // The due segments that Run works on, outside the lock.
+    private long _gatheredBytes;
     private long _sinceStep; // New bytes of all segments since one became due.
     private long _bytesInFlight; // Sum of _inFlight.
 
@@ -39,10 +40,10 @@ internal sealed class Writeback(Action wanted)
             bool wasIdle = _due.Count == 0;
             if (segment.WritebackNode is null) segment.WritebackNode = _gathering.AddLast(segment);
             segment.UnwrittenBytes += bytes;
-            _bytes += bytes;
+            _gatheredBytes += bytes;
             _sinceStep += bytes;
             if (segment.UnwrittenBytes >= StepBytes && _sinceStep >= StepBytes) MakeDue(segment);
-            while (_bytes > TotalBytes) MakeDue(_gathering.First!.Value);
+            while (_gatheredBytes > TotalBytes) MakeDue(_gathering.First!.Value);
             wake = wasIdle && _due.Count > 0;
         }
 
@@ -59,7 +60,7 @@ internal sealed class Writeback(Action wanted)
     {
         lock (_lock)
         {
-            if (segment.WritebackNode is not null) Take(segment);
+            if (segment.WritebackNode is not null) StopGathering(segment);
         }
     }
 
@@ -109,13 +110,13 @@ internal sealed class Writeback(Action wanted)
     private void MakeDue(Segment segment)
     {
         _sinceStep = 0;
-        Take(segment);
+        StopGathering(segment);
         _due.Add(segment);
     }
 
-    private void Take(Segment segment)
+    private void StopGathering(Segment segment)
     {
-        _bytes -= segment.UnwrittenBytes;
+        _gatheredBytes -= segment.UnwrittenBytes;
         segment.UnwrittenBytes = 0;
         _gathering.Remove(segment.WritebackNode!);
         segment.WritebackNode = null;

@@ -15,7 +15,7 @@ internal readonly record struct LogTail(KafkaOffset JumpStart, bool FollowsRecor
 internal sealed class JumpSearch(PartitionLog log)
 {
     private long _recordEnd; // The end of any batch with records, or 0. No jump fits into the billion offsets after it.
-    private volatile Searched? _last;
+    private volatile Searched? _lastSearch;
 
     /// <param name="start">The start of the log.</param>
     /// <param name="limit">The end of a committed batch.</param>
@@ -25,12 +25,12 @@ internal sealed class JumpSearch(PartitionLog log)
         LogTail noJump = new(limit, FollowsRecord: true);
         bool isNearRecord = limit.Value - Volatile.Read(ref _recordEnd) is >= 0 and < RecoveryGaps.Offsets;
         if (isNearRecord) return noJump;
-        Segment[] segments = log.Segments; // Compaction may remove the batches before a jump.
-        if (_last is { } last && last.Segments == segments && last.Start == start && last.Limit == limit) return last.Tail;
+        Segment[] segments = log.Segments; // Part of the cache's key, because compaction may remove the batches before a jump.
+        if (_lastSearch is { } last && last.Segments == segments && last.Start == start && last.Limit == limit) return last.Tail;
         try
         {
             if (Search(start, limit) is not { } tail) return noJump;
-            _last = new Searched(segments, start, limit, tail);
+            _lastSearch = new Searched(segments, start, limit, tail);
             return tail;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -44,9 +44,10 @@ internal sealed class JumpSearch(PartitionLog log)
     private LogTail? Search(KafkaOffset start, KafkaOffset limit)
     {
         KafkaOffset jumpStart = limit;
-        KafkaOffset emptyTo = limit;
+        KafkaOffset emptyRunEnd = limit;
         for (KafkaOffset at = limit; at > start;)
         {
+            // A read returns at least one batch, so this reads exactly the batch before the offset.
             BufferSlice bytes = log.ReadBatches(new KafkaOffset(at.Value - 1), log.NextOffset, maxBytes: 1);
             if (bytes.Length == 0) return null;
             try
@@ -60,8 +61,9 @@ internal sealed class JumpSearch(PartitionLog log)
                 }
 
                 at = batch.BaseOffset;
-                if (batch.IsControl) emptyTo = at;
-                else if (emptyTo - at >= RecoveryGaps.Offsets) jumpStart = at > start ? at : start;
+                // A marker interrupts a run of empty batches. A run that spans enough offsets is a jump.
+                if (batch.IsControl) emptyRunEnd = at;
+                else if (emptyRunEnd - at >= RecoveryGaps.Offsets) jumpStart = at > start ? at : start;
             }
             finally
             {

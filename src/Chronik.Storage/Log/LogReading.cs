@@ -172,6 +172,7 @@ public static class LogReading
             nextBase = at + 1 < segments.Length ? segments[at + 1].BaseOffset : -1;
             if (at < 0) return null;
             if (segments[at].TryAcquire()) return segments[at];
+            // The segment was released meanwhile. If compaction has replaced it, the next round finds the replacement.
             if (log.IsClosed || offset < log.LogStartOffset.Value) return null;
         }
     }
@@ -189,7 +190,7 @@ public static class LogReading
             if (end > start)
             {
                 FileRecords records = new(segment, start, (int)(end - start)) { BeginsEmpty = !first.HasRecords, HasMore = hasMore };
-                segment = null;
+                segment = null; // The records now own the reference.
                 return records;
             }
 
@@ -253,17 +254,19 @@ public static class LogReading
     {
         (long from, long limit, int maxBytes, bool atLeastOneBatch) = bounds;
 
-        // Read the bytes before the next offset: see the remarks of PartitionLog.
+        // Read the segment's size first, and the log's next offset second. The writer publishes them in the opposite order, so the next
+        // offset covers all of these bytes.
         long bytes = segment.Bytes;
-        long segmentNext = nextBase >= 0 ? nextBase : log.NextOffset.Value;
+        long segmentEndOffset = nextBase >= 0 ? nextBase : log.NextOffset.Value;
         long start = segment.PositionOf(from, bytes, out long lookedAt, out first);
         if (start >= bytes)
         {
+            // No batch has the offset. This call throws if damage is the reason.
             segment.CheckReach(from, lookedAt, bytes, isComplete: nextBase >= 0, log.Pool);
             return default;
         }
 
-        long end = limit >= segmentNext ? bytes : segment.EndBefore(limit, bytes);
+        long end = limit >= segmentEndOffset ? bytes : segment.EndBefore(limit, bytes);
         if (end - start <= maxBytes) return new ByteRange(start, end, HasMore: nextBase >= 0 && limit > nextBase);
 
         // Each index entry is the start of a batch. So the last entry that fits is a good end, and costs only one read.

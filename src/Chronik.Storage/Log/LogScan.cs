@@ -76,10 +76,10 @@ public sealed class LogScan : IDisposable
         }
     }
 
-    /// <summary>Drops whole pages only, because the next piece needs the last one.</summary>
+    /// <summary>Drops whole pages only, because the next piece needs the partly read page.</summary>
     private void DropCache()
     {
-        long to = _position == _segment!.Bytes ? _position : _position & -Environment.SystemPageSize;
+        long to = _position == _segment!.Bytes ? _position : _position & -Environment.SystemPageSize; // Rounds down to a page.
         if (to == _droppedTo) return;
         _file!.DropCache(_droppedTo, to - _droppedTo);
         _droppedTo = to;

@@ -10,6 +10,11 @@ namespace Chronik.Storage;
 /// never see bytes whose offsets they do not know. Appends are not synced until the next checkpoint. After a crash the log ends at the last
 /// checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
 /// <para>LogStartOffset &lt;= NextOffset, and DurableTo &lt;= NextOffset. Placed batches follow NextOffset.</para>
+/// <para>
+/// A batch is placed when it is written behind the end of the active segment before its commit, and published when readers may see it.
+/// A sealed segment takes no more batches, because the WAL may refer to placed bytes behind its end. An unlisted segment is a file that
+/// the WAL referred to at the start, but of which the checkpoint has no bytes.
+/// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionLog
@@ -34,7 +39,7 @@ public sealed class PartitionLog
     private long _appendedMs; // Time of the last append; 0 before the first.
     private bool _directoryMade;
     private bool _isPrepared; // True while the active segment is open.
-    private bool _namesChanged;
+    private bool _namesChanged; // True if the folder has new files, so the next checkpoint must sync it.
     private bool _closed;
 
     internal PartitionLog(PartitionId partitionId, LogOptions options, StorageContext context, Writeback writeback, GroupFiles found)
@@ -180,8 +185,10 @@ public sealed class PartitionLog
             if (HasPlaced) batches = batches[PublishPlaced(batches)..];
             while (!batches.IsEmpty)
             {
+                // After a restart, batches may already lie in files that the WAL refers to. Take the batches of one file at a time, and
+                // write only those that are not there.
                 ReadOnlySpan<BufferSlice> part = batches[..(_referenced?.CountBeforeNextFile(batches, _next) ?? batches.Length)];
-                int count = _referenced is null ? 0 : FindInPlace(part);
+                int count = _referenced is null ? 0 : AdoptPlaced(part);
                 if (count == 0) count = Write(part);
                 Publish(_segments[^1], batches[..count], areCold);
                 batches = batches[count..];
@@ -239,7 +246,7 @@ public sealed class PartitionLog
             if (!segments[i].Dirty) segments[i].CloseFiles();
     }
 
-    /// <summary>Begins an empty segment, so that a pass may clean the active one. Only the writer calls this.</summary>
+    /// <summary>Begins an empty segment, so that compaction may clean the active one. Only the writer calls this.</summary>
     internal void CloseSegment()
     {
         if (_segments is not [.., { Bytes: > 0 } active] || _latch.Failure is not null) return;
@@ -346,7 +353,7 @@ public sealed class PartitionLog
     /// Returns how many of the first batches are on disk already, because they were placed before a restart. Their file becomes the active
     /// segment.
     /// </summary>
-    private int FindInPlace(ReadOnlySpan<BufferSlice> batches)
+    private int AdoptPlaced(ReadOnlySpan<BufferSlice> batches)
     {
         if (_storage.PlantedFault != StorageFault.CopyReferenced && _segments is not [.., { Bytes: 0 }])
         {
@@ -402,15 +409,15 @@ public sealed class PartitionLog
             _directoryMade = true;
         }
 
-        bool isTaken = _referenced?.HasFileAt(_next) == true;
-        Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isTaken ? Compaction.NextNumber() : 0);
+        bool isNameTaken = _referenced?.HasFileAt(_next) == true;
+        Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isNameTaken ? Compaction.NextNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
         return segment;
     }
 
-    /// <summary>Returns how many of the first batches were in place. Seals the segment if the next one is not the placed one.</summary>
+    /// <summary>Publishes and counts the leading placed batches. Seals the segment if a batch differs from the placed one.</summary>
     private int PublishPlaced(ReadOnlySpan<BufferSlice> batches)
     {
         int count = _placed!.Take(batches);
@@ -472,17 +479,19 @@ public sealed class PartitionLog
         _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, firstOffset);
         IEnumerable<SegmentName> names = _segments.Select(segment => segment.Name).Concat(referenced.Select(file => file.Name));
         Compaction.Recover(stored?.Cleaning ?? CleaningState.None, names);
-        foreach (ReferencedFile file in referenced) Keep(file);
+        foreach (ReferencedFile file in referenced) KeepReferenced(file);
     }
 
-    /// <summary>Keeps the bytes of a file that the WAL refers to, for <see cref="FindInPlace"/>.</summary>
-    private void Keep(ReferencedFile file)
+    /// <summary>Keeps the bytes of a file that the WAL refers to, for <see cref="AdoptPlaced"/>.</summary>
+    private void KeepReferenced(ReferencedFile file)
     {
+        // A file that the checkpoint does not list becomes an empty segment, without a timestamp (-1) or index entries.
         Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
             ?? Segment.Recover(
                 _disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, AppendedMs, 0, 0, file.Name.Rewritten));
         segment.Placed(file.End, file.Last);
         if (segment.HasBytesBehindEnd && segment.Log.Length > file.End) segment.Log.Truncate(file.End);
+        // An empty segment waits among the removed ones, until an append adopts its batches or a checkpoint deletes it.
         if (segment.Bytes == 0)
         {
             _segments = [.. _segments.Where(listed => listed != segment)];

@@ -24,12 +24,12 @@ internal sealed class PlacedBatches(StorageFault fault)
     public bool Any => _placed.Count > 0;
 
     /// <summary>Writes the batches of the entries to the segment. Writes nothing unless all of them continue it and fit into it.</summary>
-    /// <param name="earlier">How many of the entries belong to earlier writes.</param>
+    /// <param name="earlier">How many of the first entries the WAL already has. Their batches are placed, too.</param>
     /// <param name="next">The offset after the last published batch.</param>
     /// <returns>The place of the other entries' batches; null if there are none.</returns>
     public Placement? Add(Segment segment, ReadOnlySpan<LogEntry> entries, int earlier, long next, LogOptions options, long nowMs)
     {
-        // Positions in the file: start <= from <= end. The batches of earlier writes lie between start and from.
+        // Positions in the file: start <= from <= end. The batches that the WAL already has lie between start and from.
         long start = Any ? segment.PlacedTo : segment.Bytes;
         long from = start;
         long end = start;
@@ -59,7 +59,7 @@ internal sealed class PlacedBatches(StorageFault fault)
 
         _next = next;
         segment.Placed(end, entries[^1].Index);
-        Invariant.Require(segment.TryAcquire());
+        Invariant.Require(segment.TryAcquire()); // The placement owns this reference.
         return new Placement(segment, from, end);
     }
 

@@ -6,6 +6,10 @@ namespace Chronik.Storage;
 /// The bytes that a log no longer needs: removed segments, and the placed batches behind the end of sealed ones. They stay until a
 /// checkpoint covers the last entry that may refer to them. Only the log's writer uses this class.
 /// </summary>
+/// <remarks>
+/// A placed batch was written to a segment before its commit, and the WAL may refer to it instead of holding a copy. A sealed segment stays
+/// in the log, but takes no more batches. A purge deletes the WAL's old files, and with them such references.
+/// </remarks>
 internal sealed class RemovedSegments(StorageFault fault)
 {
     private readonly List<Segment> _removed = [];
@@ -33,7 +37,7 @@ internal sealed class RemovedSegments(StorageFault fault)
     {
         _sealed.Remove(segment);
         _removed.Add(segment);
-        Note(segment);
+        LowerFirstOffset(segment);
     }
 
     /// <summary>The files that the WAL refers to and no checkpoint lists, and that begin at an offset. The newest comes first.</summary>
@@ -49,7 +53,7 @@ internal sealed class RemovedSegments(StorageFault fault)
     {
         segment.IsSealed = true;
         _sealed.Add(segment);
-        Note(segment);
+        LowerFirstOffset(segment);
     }
 
     /// <summary>The segments to delete after a checkpoint, each with a reference.</summary>
@@ -65,7 +69,7 @@ internal sealed class RemovedSegments(StorageFault fault)
         _sealed.Clear();
     }
 
-    private void Note(Segment segment) => Volatile.Write(ref _firstOffset, Math.Min(_firstOffset, segment.BaseOffset));
+    private void LowerFirstOffset(Segment segment) => Volatile.Write(ref _firstOffset, Math.Min(_firstOffset, segment.BaseOffset));
 
     private List<Segment> Take(List<Segment> segments, LogIndex covered)
     {

@@ -19,10 +19,10 @@ namespace Chronik.Storage;
 public ref struct BatchWalk
 {
     private readonly ReadOnlySpan<byte> _batches;
-    private bool _mayBeginBefore;
+    private bool _mayBeginBefore; // True while the first batch need only contain the offset Next, and may begin before it.
 
     /// <param name="first">
-    /// The offset at which the first one must start. With <see cref="KafkaOffset.Unknown"/> any start is accepted.
+    /// The offset at which the first batch must start. With <see cref="KafkaOffset.Unknown"/> any start is accepted.
     /// </param>
     public BatchWalk(ReadOnlySpan<byte> batches, KafkaOffset first)
     {
@@ -56,6 +56,7 @@ public ref struct BatchWalk
             return false;
         }
 
+        // No checksum covers the header's base offset. So use the expected offset, if the exact one is known.
         KafkaOffset begins = Next == KafkaOffset.Unknown || _mayBeginBefore ? new KafkaOffset(header.BaseOffset) : Next;
         KafkaOffset last = begins + (header.LastOffset - header.BaseOffset);
         if (header.Bytes > left.Length)

@@ -56,7 +56,10 @@ public sealed class FileRecords : Records
     /// <exception cref="StorageException">The first batch is damaged.</exception>
     internal void KeepIntact(BufferPool pool) => _length = (int)(Segment.Intact.EndWithin(Position, Position + _length, pool) - Position);
 
-    /// <summary>Ends before the second empty batch in a row. Follows <see cref="KeepIntact"/>, which finds those in old bytes.</summary>
+    /// <summary>
+    /// Ends the records before the second empty batch in a row. Call <see cref="KeepIntact"/> first: its check finds such pairs in bytes
+    /// from before the process started.
+    /// </summary>
     internal void EndAtEmptyRun()
     {
         int length = (int)(Segment.EmptyRuns.EndWithin(Position, Position + _length) - Position);

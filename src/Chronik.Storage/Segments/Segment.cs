@@ -6,6 +6,10 @@ namespace Chronik.Storage;
 /// A file of batches with its index. It counts references: one for the log and one per reader. The last release closes the files, so a
 /// reader can finish with a deleted segment. Without readers the files may be closed.
 /// </summary>
+/// <remarks>
+/// Readers see the published batches. Placed batches lie behind those and are not committed yet; the WAL may refer to them. Cold bytes are
+/// those that no client is expected to read soon, so they leave the page cache early.
+/// </remarks>
 internal sealed class Segment
 {
     // How far to look back for cold pages. Some were still being written at the last call, and can be dropped now.
@@ -39,7 +43,7 @@ internal sealed class Segment
         MaxTimestampPosition = info.MaxTimestampPosition;
         _bytes = info.Bytes;
         Intact = new IntactBytes(this, info.Bytes);
-        _writtenBackTo = info.Bytes & -Environment.SystemPageSize;
+        _writtenBackTo = info.Bytes & -Environment.SystemPageSize; // Rounds down to a page.
         Index = new SegmentIndex(info.IndexEntries);
     }
 
@@ -47,6 +51,7 @@ internal sealed class Segment
 
     public long CreatedMs { get; }
 
+    /// <summary>A number that tells files with the same base offset apart; 0 for the first.</summary>
     public int Rewritten { get; }
 
     public SegmentName Name => new(BaseOffset, Rewritten);
@@ -101,11 +106,12 @@ internal sealed class Segment
     /// <summary>The segment's place in the list of <see cref="Writeback"/>.</summary>
     public LinkedListNode<Segment>? WritebackNode { get; set; }
 
-    /// <summary>Where the last indexed batch starts. Only the writer uses it.</summary>
+    /// <summary>Where the last indexed batch starts; -1 while the index is empty. Only the writer uses it.</summary>
     public long IndexedTo { get; set; }
 
     public static Segment Create(IDisk disk, string directory, long baseOffset, long nowMs, int rewritten = 0)
     {
+        // The segment has no bytes, no timestamp (-1) and no index entries yet.
         Segment segment = new(disk, directory, new SegmentInfo(baseOffset, 0, -1, nowMs, 0, 0, rewritten)) { Dirty = true, IndexedTo = -1 };
         segment._log = disk.Open(segment.LogPath, DiskOpen.Replace);
         try
@@ -123,9 +129,9 @@ internal sealed class Segment
 
     public static Segment Recover(IDisk disk, string directory, SegmentInfo info) => new(disk, directory, info) { IndexedTo = info.Bytes };
 
-    public IDiskFile Log => Opened(ref _log, LogPath);
+    public IDiskFile Log => GetOrOpen(ref _log, LogPath);
 
-    public IDiskFile IndexFile => Opened(ref _indexFile, IndexPath);
+    public IDiskFile IndexFile => GetOrOpen(ref _indexFile, IndexPath);
 
     public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, Rewritten);
 
@@ -182,6 +188,7 @@ internal sealed class Segment
 
     public void Publish(long bytes) => Volatile.Write(ref _bytes, bytes);
 
+    /// <summary>Records the position at which the placed batches end, and the last entry that may refer to them.</summary>
     public void Placed(long end, LogIndex last)
     {
         if (last > LastPlaced) LastPlaced = last;
@@ -263,7 +270,7 @@ internal sealed class Segment
         }
     }
 
-    private IDiskFile Opened(ref IDiskFile? file, string path)
+    private IDiskFile GetOrOpen(ref IDiskFile? file, string path)
     {
         if (Volatile.Read(ref file) is { } open) return open;
         lock (_openLock)

@@ -11,6 +11,7 @@ internal static class SegmentDeletion
     /// The size of the largest page in Linux's page cache: 2 MiB on x64. A cut inside a page would fill the rest of it with zeros, even
     /// while sendfile has left that page in the send queue of a consumer's socket.
     /// </summary>
+    /// <remarks>A huge page spans as many pages as one page table has entries, and an entry has 8 bytes.</remarks>
     public static readonly long StepBytes = (long)Environment.SystemPageSize * Environment.SystemPageSize / sizeof(long);
 
     /// <param name="removed">Segments with the log's reference. Each one that is deleted is released, and leaves the list.</param>

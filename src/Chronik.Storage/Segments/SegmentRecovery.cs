@@ -10,20 +10,20 @@ internal static class SegmentRecovery
     {
         Dictionary<string, long> lengths = disk.List(directory).ToDictionary(e => e.Name, e => e.Length);
         foreach (ReferencedFile file in referenced) RequireLength(file.Name.LogFile, file.End, "the WAL");
-        HashSet<string> needed = [.. referenced.Select(file => file.Name.LogFile)];
+        HashSet<string> filesToKeep = [.. referenced.Select(file => file.Name.LogFile)];
         Segment[] segments = [.. (stored?.Segments ?? []).Select(info => Segment.Recover(disk, directory, info))];
         for (int i = 0; i < segments.Length; i++)
         {
             Segment segment = segments[i];
             long length = RequireLength(segment.Name.LogFile, segment.Bytes, "its checkpoint");
-            bool isReferenced = !needed.Add(segment.Name.LogFile);
+            bool isReferenced = !filesToKeep.Add(segment.Name.LogFile); // The files that the WAL refers to are in the set already.
             if (!isReferenced && length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
             RecoverIndex(disk, indexInterval, segment, lengths.GetValueOrDefault(Path.GetFileName(segment.IndexPath), -1));
-            needed.Add(Path.GetFileName(segment.IndexPath));
+            filesToKeep.Add(Path.GetFileName(segment.IndexPath));
         }
 
         if (segments.Length > 0) CheckEnd(segments[^1], stored!.Checkpoint.LogEndOffset.Value);
-        foreach (string name in lengths.Keys.Where(name => !needed.Contains(name))) disk.Delete(Path.Combine(directory, name));
+        foreach (string name in lengths.Keys.Where(name => !filesToKeep.Contains(name))) disk.Delete(Path.Combine(directory, name));
         return segments;
 
         long RequireLength(string name, long bytes, string source)
@@ -45,6 +45,7 @@ internal static class SegmentRecovery
             return;
         }
 
+        // The index file is too short, or missing (length -1). Opening it this way leaves an empty file for the rebuilt index.
         using (disk.Open(segment.IndexPath, DiskOpen.Replace))
         {
             segment.RebuildIndex(indexInterval);

@@ -24,9 +24,10 @@ internal static class SegmentRolling
     public static bool Fits(Segment segment, long bytes, long firstTimestamp, BufferSlice batch, LogOptions options, long nowMs)
     {
         Invariant.Require(BatchHeader.TryRead(batch.Span, out BatchHeader header));
+        // A jump begins a new segment. Retention keeps a jump longer than the records before it, so it must not share their file.
         if (options.RollsAtJump && header.LastOffset + 1 - header.BaseOffset >= RecoveryGaps.Offsets) return false;
-        long later = firstTimestamp >= 0 ? header.MaxTimestamp - firstTimestamp : nowMs - segment.CreatedMs;
-        return later <= options.SegmentMs
+        long spanMs = firstTimestamp >= 0 ? header.MaxTimestamp - firstTimestamp : nowMs - segment.CreatedMs;
+        return spanMs <= options.SegmentMs
             && bytes + batch.Length <= options.SegmentBytes
             && header.LastOffset - segment.BaseOffset <= int.MaxValue;
     }

@@ -67,9 +67,9 @@ internal static class SegmentSearch
     public static long PositionOf(this Segment segment, long offset, long end) => segment.PositionOf(offset, end, out _, out _);
 
     /// <summary>Also returns the batch, and the start of the last batch before it that the search has read.</summary>
-    public static long PositionOf(this Segment segment, long offset, long end, out long lookedAt, out BatchHeader found)
+    public static long PositionOf(this Segment segment, long offset, long end, out long previousPosition, out BatchHeader found)
     {
-        long position = segment.Seek(offset, end, out lookedAt, out found, out StorageException? damage);
+        long position = segment.Seek(offset, end, out previousPosition, out found, out StorageException? damage);
         return damage is null ? position : throw damage;
     }
 
@@ -99,12 +99,12 @@ internal static class SegmentSearch
     {
         // Use the entry before the one that fits. If a bit has flipped in one of the two, the other still proves that no record is skipped.
         IndexEntry fits = segment.Index.FindLast(IndexKey.Timestamp, timestampMs, segment);
-        // Unpublished batches come after all published ones, so the search can ignore them.
+        // The index may already list batches behind the end that readers may see. The search ignores them.
         IndexEntry before = segment.Index.FindLast(IndexKey.Position, Math.Min(fits.Position, end) - 1L, segment);
         return before.MaxTimestampBefore < timestampMs ? segment.StartAt(before, end) : (0, new KafkaOffset(segment.BaseOffset));
     }
 
-    /// <summary>The last indexed batch at or before a position, among the published ones.</summary>
+    /// <summary>The last indexed batch at or before a position, and before <paramref name="end"/>.</summary>
     public static (long Position, KafkaOffset Offset) StartBefore(this Segment segment, long position, long end) =>
         segment.StartAt(segment.Index.FindLast(IndexKey.Position, Math.Min(position, end - 1), segment), end);
 
@@ -114,16 +114,17 @@ internal static class SegmentSearch
             : (0, new KafkaOffset(segment.BaseOffset));
 
     private static long Seek(
-        this Segment segment, long offset, long end, out long lookedAt, out BatchHeader header, out StorageException? damage)
+        this Segment segment, long offset, long end, out long previousPosition, out BatchHeader header, out StorageException? damage)
     {
         damage = null;
-        lookedAt = 0;
+        previousPosition = 0;
         header = default;
         if (end == 0) return end;
         IndexEntry from = segment.Index.FindLast(IndexKey.Offset, offset - segment.BaseOffset, segment);
         if (!segment.Holds(from, end, out header))
         {
-            // The entry or the batch is damaged, or the batch is not published yet. Try the entry before it.
+            // The entry or the batch is damaged, or readers may not see the batch yet. Try the previous entry. If that fails too, use the
+            // default entry, which is the start of the segment.
             from = segment.Index.FindLast(IndexKey.Position, from.Position - 1L, segment);
             if (segment.BaseOffset + from.RelativeOffset > offset || !segment.Holds(from, end, out header)) from = default;
             if (from == default && !segment.Holds(from, end, out header))
@@ -137,7 +138,7 @@ internal static class SegmentSearch
         while (header.LastOffset < offset)
         {
             long next = header.LastOffset + 1;
-            lookedAt = position;
+            previousPosition = position;
             position += header.Bytes;
             if (position >= end) return end;
             if (segment.TryHeaderAt(position, end, out header) && header.BaseOffset == next) continue;

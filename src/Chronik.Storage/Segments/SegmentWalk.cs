@@ -47,7 +47,7 @@ internal static class SegmentWalk
     public static void Walk(this Segment segment, long position, KafkaOffset next, long end, BufferPool pool, BatchSeeker wantsMore) =>
         segment.Walk(new WalkSource(segment.Log, pool, WalkBytes), position, next, end, wantsMore);
 
-    /// <summary>Uses a separate file handle, and reads the given number of bytes at a time.</summary>
+    /// <summary>Like the other overload, but the source gives the file handle and the size of a read.</summary>
     public static void Walk(this Segment segment, WalkSource source, long position, KafkaOffset next, long end, BatchSeeker wantsMore)
     {
         while (position < end)
@@ -86,7 +86,7 @@ internal static class SegmentWalk
         PooledBuffer buffer = pool.Rent(length);
         try
         {
-            // Perhaps only a later batch cannot be read. Try the first one alone.
+            // If the whole piece cannot be read, perhaps only a later batch is unreadable. Then try the first batch alone.
             if (SegmentSearch.Read(file, buffer.Span[..length], position) == length) return buffer.Slice(0, length);
             if (SegmentSearch.Read(file, buffer.Span[..first.Bytes], position) == first.Bytes) return buffer.Slice(0, first.Bytes);
         }
@@ -103,7 +103,7 @@ internal static class SegmentWalk
     /// <summary>The damage that ended a walk over a piece; null if the walk reached the end of the piece.</summary>
     private static StorageException? DamageMetBy(this Segment segment, in BatchWalk walk, long position)
     {
-        if (walk.Bytes > 0 && walk.Damage is null or { IsCutOff: true }) return null; // The next piece starts with that batch.
+        if (walk.Bytes > 0 && walk.Damage is null or { IsCutOff: true }) return null; // The next piece starts with the cut-off batch.
         return segment.Damaged(
             position, walk.Damage ?? new BatchDamage(0, walk.Next, KafkaOffset.Unknown, "there is no batch that can be read"));
     }
@@ -111,8 +111,8 @@ internal static class SegmentWalk
     /// <summary>Names the offsets of the damaged batch, if known, so that a consumer can seek past them.</summary>
     public static StorageException Damaged(this Segment segment, long position, BatchDamage damage)
     {
-        string colon = damage.First == KafkaOffset.Unknown ? ":" : ",";
-        string message = $"{segment.LogPath} is damaged at position {position + damage.Position}{colon} {damage}";
+        string separator = damage.First == KafkaOffset.Unknown ? ":" : ",";
+        string message = $"{segment.LogPath} is damaged at position {position + damage.Position}{separator} {damage}";
         return new StorageException(message) { IsDamage = true };
     }
 }

@@ -21,6 +21,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
     /// <summary>Size of the segment so far, without a hole at its end.</summary>
     public long Bytes => _written + _gathered;
 
+    /// <summary>True if the new segment's batches differ from the old ones.</summary>
     public bool HasChanged { get; set; }
 
     public void Write(ReadOnlySpan<byte> batch)
@@ -94,7 +95,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
         }
 
         int needed = _gathered + batch.Length;
-        if (needed > _piece.Length) Array.Resize(ref _piece, Math.Min(PieceBytes, 4 * needed));
+        if (needed > _piece.Length) Array.Resize(ref _piece, Math.Min(PieceBytes, 4 * needed)); // Room to spare saves resizes.
         batch.CopyTo(_piece.AsSpan(_gathered));
         _gathered += batch.Length;
     }

@@ -49,7 +49,7 @@ public sealed class MemoryDisk : IDisk
     /// <summary>Called when a file is synced, before the caller learns of it. The disk is not locked meanwhile.</summary>
     internal Action? Synced { get; set; }
 
-    /// <summary>True if a power failure may lose a new folder whose parent was not synced. Otherwise only their content is lost.</summary>
+    /// <summary>True if a power failure may lose a new folder whose parent was not synced. Otherwise only its content is lost.</summary>
     internal bool LosesNewFolders { get; set; }
 
     /// <summary>Returns the disk as it is after a power failure. This one then refuses all operations.</summary>
@@ -60,6 +60,7 @@ public sealed class MemoryDisk : IDisk
         {
             _dead = true;
             MemoryDisk after = new(_random.Next());
+            // Each folder whose name was not synced is lost by a coin toss, with everything below it.
             string[] lost = [.. _directories.Where(entry => !entry.Value.Durable && _random.Next(2) == 0).Select(entry => entry.Key + '/')];
             foreach ((string path, MemoryDirectory directory) in _directories)
             {
@@ -104,7 +105,7 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             ThrowIfPoweredOff();
-            for (string at = Normal(path); at.Length > 0; at = Parent(at))
+            for (string at = Normalize(path); at.Length > 0; at = Parent(at))
             {
                 if (_directories.ContainsKey(at)) break;
                 _directories.Add(at, new MemoryDirectory { Durable = !LosesNewFolders || Parent(at).Length == 0 });
@@ -114,7 +115,7 @@ public sealed class MemoryDisk : IDisk
 
     public bool DirectoryExists(string path)
     {
-        lock (_lock) return _directories.ContainsKey(Normal(path));
+        lock (_lock) return _directories.ContainsKey(Normalize(path));
     }
 
     public bool FileExists(string path)
@@ -126,7 +127,7 @@ public sealed class MemoryDisk : IDisk
     {
         lock (_lock)
         {
-            string normal = Normal(directory);
+            string normal = Normalize(directory);
             if (!_directories.TryGetValue(normal, out MemoryDirectory? found)) return [];
             List<DiskEntry> entries = [.. found.Names.Select(n => new DiskEntry(n.Key, n.Value.Length, IsDirectory: false))];
             entries.AddRange(_directories.Keys.Where(d => Parent(d) == normal).Select(d => new DiskEntry(Path.GetFileName(d), 0, true)));
@@ -149,13 +150,13 @@ public sealed class MemoryDisk : IDisk
                 case DiskOpen.Read or DiskOpen.ReadWrite when !exists:
                     throw new FileNotFoundException($"{path} does not exist");
                 case DiskOpen.CreateNew or DiskOpen.Replace:
-                    Operate(DiskOperation.Create, path);
+                    BeginOperation(DiskOperation.Create, path);
                     file = new MemoryFile([]);
                     directory.Set(name, file);
                     break;
             }
 
-            return new OpenFile(this, Normal(path), file!);
+            return new OpenFile(this, Normalize(path), file!);
         }
     }
 
@@ -170,7 +171,7 @@ public sealed class MemoryDisk : IDisk
                 throw new FileNotFoundException(
                     $"{from} does not exist");
             }
-            Operate(DiskOperation.Rename, to);
+            BeginOperation(DiskOperation.Rename, to);
             if (target == directory)
             {
                 directory.Rename(Path.GetFileName(from), Path.GetFileName(to), file);
@@ -188,7 +189,7 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             MemoryDirectory directory = DirectoryOf(path);
-            Operate(DiskOperation.Delete, path);
+            BeginOperation(DiskOperation.Delete, path);
             directory.Remove(Path.GetFileName(path));
         }
     }
@@ -198,8 +199,8 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             if (List(path).Count > 0) throw new IOException($"{path} is not empty");
-            Operate(DiskOperation.Delete, path);
-            _directories.Remove(Normal(path));
+            BeginOperation(DiskOperation.Delete, path);
+            _directories.Remove(Normalize(path));
         }
     }
 
@@ -207,15 +208,15 @@ public sealed class MemoryDisk : IDisk
     {
         lock (_lock)
         {
-            if (!_directories.TryGetValue(Normal(path), out MemoryDirectory? directory))
+            if (!_directories.TryGetValue(Normalize(path), out MemoryDirectory? directory))
             {
                 throw new DirectoryNotFoundException(
                     $"{path} does not exist");
             }
-            Operate(DiskOperation.SyncDirectory, path);
+            BeginOperation(DiskOperation.SyncDirectory, path);
             directory.Sync();
             foreach ((string inner, MemoryDirectory folder) in _directories)
-                if (!folder.Durable && Parent(inner) == Normal(path)) folder.Durable = true;
+                if (!folder.Durable && Parent(inner) == Normalize(path)) folder.Durable = true;
         }
     }
 
@@ -224,7 +225,7 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             ThrowIfPoweredOff();
-            string normal = Normal(directory);
+            string normal = Normalize(directory);
             return _locks.Add(normal) ? new HeldLock(this, normal) : null;
         }
     }
@@ -234,14 +235,14 @@ public sealed class MemoryDisk : IDisk
     public long TotalBytes(string directory) => long.MaxValue;
 
     /// <summary>The one spelling of a path. On Windows, /data/wal also comes as /data\wal and C:\data\wal.</summary>
-    private static string Normal(string path)
+    private static string Normalize(string path)
     {
         string trimmed = Path.TrimEndingDirectorySeparator(path);
         if (!OperatingSystem.IsWindows()) return trimmed;
         return (trimmed is [_, ':', .. string withoutDrive] ? withoutDrive : trimmed).Replace('\\', '/');
     }
 
-    private static string Parent(string path) => Normal(Path.GetDirectoryName(path) ?? "");
+    private static string Parent(string path) => Normalize(Path.GetDirectoryName(path) ?? "");
 
     private MemoryDirectory DirectoryOf(string path) =>
         _directories.TryGetValue(Parent(path), out MemoryDirectory? found) ? found : throw new DirectoryNotFoundException(
@@ -256,11 +257,12 @@ public sealed class MemoryDisk : IDisk
         if (_dead) throw new IOException("the disk has lost power");
     }
 
-    private void Operate(DiskOperation operation, string path)
+    /// <summary>Counts an operation, and throws if the power is off or <see cref="Fault"/> makes the operation fail.</summary>
+    private void BeginOperation(DiskOperation operation, string path)
     {
         ThrowIfPoweredOff();
         _operations++;
-        if (Fault?.Invoke(_operations, operation, Normal(path)) is { } failure) throw failure;
+        if (Fault?.Invoke(_operations, operation, Normalize(path)) is { } failure) throw failure;
     }
 
     private sealed class HeldLock(MemoryDisk disk, string path) : IDisposable
@@ -328,7 +330,7 @@ public sealed class MemoryDisk : IDisk
             lock (disk._lock)
             {
                 ObjectDisposedException.ThrowIf(_closed, this);
-                disk.Operate(DiskOperation.Truncate, path);
+                disk.BeginOperation(DiskOperation.Truncate, path);
                 file.SetLength(length);
             }
         }
@@ -341,7 +343,7 @@ public sealed class MemoryDisk : IDisk
                 ObjectDisposedException.ThrowIf(_closed, this);
                 try
                 {
-                    disk.Operate(DiskOperation.Sync, path);
+                    disk.BeginOperation(DiskOperation.Sync, path);
                 }
                 catch (IOException) when (!disk._dead)
                 {
@@ -367,7 +369,7 @@ public sealed class MemoryDisk : IDisk
                 ObjectDisposedException.ThrowIf(_closed, this);
                 try
                 {
-                    disk.Operate(operation, path);
+                    disk.BeginOperation(operation, path);
                 }
                 catch (IOException) when (!disk._dead)
                 {

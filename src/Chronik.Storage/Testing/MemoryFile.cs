@@ -23,7 +23,7 @@ internal sealed class MemoryFile(byte[] durable)
 {
     private const int SectorBytes = 512;
 
-    private readonly List<(long Position, byte[]? Bytes)> _unsynced = [];
+    private readonly List<(long Position, byte[]? Bytes)> _unsynced = []; // Null bytes mean a truncation at the position.
     private Content _durable = new(durable);
     private Content _cached = new(durable);
 
@@ -79,16 +79,16 @@ internal sealed class MemoryFile(byte[] durable)
     /// <summary>The content after a power failure. Of each unsynced change, all, none or some sectors survive.</summary>
     public byte[] AfterPowerLoss(Random random, bool losesAll = false)
     {
-        Content left = new(_durable.Bytes.AsSpan(0, _durable.Length));
+        Content surviving = new(_durable.Bytes.AsSpan(0, _durable.Length));
         const int KeepsAll = 0;
         const int KeepsNone = 1; // In the two other modes, chance decides about each change.
         int mode = losesAll ? KeepsNone : random.Next(4);
         foreach ((long position, byte[]? change) in _unsynced)
         {
-            bool all = mode == KeepsAll || (mode != KeepsNone && random.Next(2) == 0);
-            if (all || change is null)
+            bool survivesWhole = mode == KeepsAll || (mode != KeepsNone && random.Next(2) == 0);
+            if (survivesWhole || change is null)
             {
-                if (all) left.Apply(position, change);
+                if (survivesWhole) surviving.Apply(position, change);
                 continue;
             }
 
@@ -96,12 +96,12 @@ internal sealed class MemoryFile(byte[] durable)
             for (int at = 0; at < change.Length;)
             {
                 int sector = (int)Math.Min(change.Length - at, SectorBytes - ((position + at) % SectorBytes));
-                if (random.Next(2) == 0) left.Write(position + at, change.AsSpan(at, sector));
+                if (random.Next(2) == 0) surviving.Write(position + at, change.AsSpan(at, sector));
                 at += sector;
             }
         }
 
-        return left.Bytes.AsSpan(0, left.Length).ToArray();
+        return surviving.Bytes.AsSpan(0, surviving.Length).ToArray();
     }
 
     private sealed class Content(ReadOnlySpan<byte> bytes)

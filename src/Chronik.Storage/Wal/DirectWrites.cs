@@ -11,7 +11,7 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
     private readonly Dictionary<PartitionId, Waiting> _waiting = [];
     private bool _isClosed;
 
-    /// <summary>Takes out the writes that must wait, and adds those that have waited long enough.</summary>
+    /// <summary>Takes out the writes that must wait, and adds those whose wait has ended.</summary>
     public void Route(List<WalWrite> writes)
     {
         int passed = 0;
@@ -25,7 +25,7 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
         foreach ((PartitionId partitionId, Waiting waiting) in _waiting)
         {
             if (waiting.Sync is { IsDone: false }) continue;
-            while (waiting.Writes.TryPeek(out WalWrite? first) && IsReady(first, waiting)) writes.Add(waiting.Take());
+            while (waiting.Writes.TryPeek(out WalWrite? first) && PassOrStartSync(first, waiting)) writes.Add(waiting.Take());
             if (waiting.Writes.Count == 0) _waiting.Remove(partitionId);
         }
     }
@@ -37,6 +37,7 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
         threads.Stop();
     }
 
+    /// <summary>The partition's queue, which a write with a placement creates. Null if the write may pass at once.</summary>
     private Waiting? WaitingOf(WalWrite write)
     {
         if (write.Placement is null && (_waiting.Count == 0 || options.PlantedFault == StorageFault.OvertakeDirect)) return null;
@@ -49,15 +50,17 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
         return waiting;
     }
 
-    /// <summary>False if the write waits for a sync, which starts now.</summary>
-    private bool IsReady(WalWrite write, Waiting waiting)
+    /// <summary>
+    /// Sets <see cref="WalWrite.IsDirect"/>. Returns true if the write may go to the WAL now; otherwise starts a sync of its segment.
+    /// </summary>
+    private bool PassOrStartSync(WalWrite write, Waiting waiting)
     {
         if (write.Placement is not { } placed) return true;
         write.IsDirect = placed.Segment.Sync.IsDurableTo(placed.To);
 
         // A sync of its own pays only for many bytes, and only while the disk is busy. On an idle disk it would double the latency.
-        bool pays = waiting.Bytes >= options.DirectBytes && queue.Bytes >= options.DirectQueueBytes;
-        if (write.IsDirect || !pays || _isClosed || waiting.Sync is { HasFailed: true }) return true;
+        bool isWorthSync = waiting.Bytes >= options.DirectBytes && queue.Bytes >= options.DirectQueueBytes;
+        if (write.IsDirect || !isWorthSync || _isClosed || waiting.Sync is { HasFailed: true }) return true;
         waiting.Sync = threads.Start(placed.Segment);
         return false;
     }

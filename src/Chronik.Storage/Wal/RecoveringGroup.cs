@@ -22,6 +22,7 @@ internal sealed class RecoveringGroup
 
     public StoredCheckpoint? Stored { get; }
 
+    /// <summary>Where the partition's entries lie in the WAL.</summary>
     public WalGroup Index { get; }
 
     public HardState HardState { get; private set; } = new(Term.Zero, NodeId.None);
@@ -51,9 +52,11 @@ internal sealed class RecoveringGroup
         while (_references.Count > 0 && _references[^1].Last >= index) _references.RemoveAt(_references.Count - 1);
     }
 
+    /// <summary>The last reference to each segment file. A reference is an entry whose batch lies in a segment, not in the WAL.</summary>
     public IReadOnlyList<ReferencedFile> ReferencedFiles() =>
         _references.Count == 0 ? [] : [.. _references.GroupBy(reference => reference.Name).Select(file => file.Last())];
 
+    /// <summary>Returns false if a gap precedes the entry. Skips an entry that the checkpoint covers.</summary>
     public bool TryAdd(LogEntry entry, WalLocation location, WalReference? reference)
     {
         if (entry.Index <= CheckpointIndex) return true;

@@ -5,7 +5,7 @@ namespace Chronik.Storage;
 /// <param name="stalled">See <see cref="DiskStallDetector"/>.</param>
 internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLatch latch, Action done, Action<string?> stalled)
 {
-    private const int Most = 8; // The file system commits syncs that run at the same time together.
+    private const int MaxThreads = 8; // The file system commits syncs that run at the same time together.
 
     private readonly object _lock = new();
     private readonly Queue<SyncJob> _jobs = new();
@@ -20,7 +20,7 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
         {
             _jobs.Enqueue(job);
             Monitor.Pulse(_lock);
-            if (_jobs.Count <= _idle || _threads.Count == Most || !options.OwnThreads) return job;
+            if (_jobs.Count <= _idle || _threads.Count == MaxThreads || !options.OwnThreads) return job;
             _threads.Add(new Thread(Run) { Name = "chronik-sync", IsBackground = true });
             _threads[^1].Start();
         }

@@ -16,11 +16,15 @@ namespace Chronik.Storage;
 /// </code>
 /// A failed write or sync is final: all queued and later appends fail. If space or file handles are short, the thread repeats the write
 /// until it succeeds, and all appends wait.
+/// <para>
+/// A file's number is its generation. A spare file waits for reuse and still has its old bytes. A purge deletes all present files, also
+/// the spare ones, so that erased records leave the disk.
+/// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Wal
 {
-    private const int CheckpointsCarried = 2; // Times CheckpointBytes: the limit for a copy, which is read into memory.
+    private const int CarryOverLimitFactor = 2; // Times CheckpointBytes: the most that CarryOver reads into memory.
 
     private readonly StorageOptions _options;
     private readonly IDisk _disk;
@@ -70,7 +74,7 @@ public sealed class Wal
     /// </summary>
     public void Append(WalWrite write)
     {
-        long bytes = 2 * WalFormat.HeaderBytes;
+        long bytes = 2 * WalFormat.HeaderBytes; // Room for a hard state and a truncation, which are one header each.
         IReadOnlyList<LogEntry> entries = write.Entries;
         for (int i = 0; i < entries.Count; i++)
         {
@@ -165,7 +169,7 @@ public sealed class Wal
         List<LogEntry> entries = [];
         try
         {
-            CarriedGroup group = _index.FindCarried(id, CheckpointsCarried * _options.CheckpointBytes);
+            CarriedGroup group = _index.FindCarried(id, CarryOverLimitFactor * _options.CheckpointBytes);
             for (LogIndex index = group.First; index <= group.Last; index = index.Next)
             {
                 if (!TryReadEntry(id, index, out LogEntry entry))
@@ -196,7 +200,10 @@ public sealed class Wal
         return _folder.PurgeTo + 1;
     }
 
-    /// <summary>Serves all requests so far, on their thread. Each purge adds a file, so none begins while an earlier one waits.</summary>
+    /// <summary>
+    /// Begins one purge for all requests so far. Call this on the thread that calls <see cref="RequestPurge"/>. Each purge adds a file, so
+    /// no purge begins while an earlier one is unfinished.
+    /// </summary>
     internal bool TryBeginPurge()
     {
         if (!_wantsPurge || IsPurging) return false;
@@ -211,6 +218,7 @@ public sealed class Wal
         WalPosition end = End;
         uint purgeTo = _folder.PurgeTo;
         if (end.Generation <= purgeTo) Probe(); // Only a write begins the next file.
+        // Leave out the file that is being written: a checkpoint cannot free it yet.
         return _index.FindPinning(Math.Min(purgeTo, (uint)end.Generation - 1));
     }
 
@@ -240,6 +248,7 @@ public sealed class Wal
         try
         {
             int read = SegmentSearch.Read(file.File, buffer.Span, location.Position);
+            // In an entry's header, A is the index, B the term, and C the next offset.
             WalHeader header = default;
             bool isExpectedRecord = read >= buffer.Length
                 && WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out header)

@@ -4,7 +4,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// Encodes queued writes for one gathered write, padded to whole blocks. It copies headers and small payloads into pinned blocks. Large
+/// Encodes queued writes for one gathered write, padded to whole blocks. It copies headers and small payloads into staging buffers. Large
 /// payloads are written from where they are.
 /// </summary>
 internal sealed class WalEncoder(BufferPool pool) : IDisposable
@@ -16,7 +16,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
     private readonly List<BufferSlice> _slices = [];
     private long _generation;
     private long _start;
-    private int _block;
+    private int _stagingIndex;
     private int _used;
     private int _sliceStart;
     private long _bytes;
@@ -31,8 +31,9 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _slices.Clear();
         _generation = generation;
         _start = position;
-        _block = 0;
+        _stagingIndex = 0;
         _sliceStart = 0;
+        // Leave room for the start record, which End fills in when the length is known.
         _bytes = WalFormat.HeaderBytes;
         _used = WalFormat.HeaderBytes;
     }
@@ -88,7 +89,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         return _bytes;
     }
 
-    /// <summary>Releases all blocks but one, which the next write uses.</summary>
+    /// <summary>Releases all staging buffers but one, which the next write uses.</summary>
     public void Reset()
     {
         _slices.Clear();
@@ -101,7 +102,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
 
     public void Dispose()
     {
-        foreach (PooledBuffer block in _staging) block.Release();
+        foreach (PooledBuffer buffer in _staging) buffer.Release();
         _staging.Clear();
     }
 
@@ -146,21 +147,22 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         if (_used + length > StagingBytes)
         {
             CloseSlice();
-            _block++;
+            _stagingIndex++;
             _used = 0;
             _sliceStart = 0;
-            if (_block == _staging.Count) _staging.Add(pool.Rent(StagingBytes));
+            if (_stagingIndex == _staging.Count) _staging.Add(pool.Rent(StagingBytes));
         }
 
-        Span<byte> span = _staging[_block].Span.Slice(_used, length);
+        Span<byte> span = _staging[_stagingIndex].Span.Slice(_used, length);
         _used += length;
         _bytes += length;
         return span;
     }
 
+    /// <summary>Adds the bytes that were staged since the last slice to <see cref="Slices"/>.</summary>
     private void CloseSlice()
     {
-        if (_used > _sliceStart) _slices.Add(_staging[_block].Slice(_sliceStart, _used - _sliceStart));
+        if (_used > _sliceStart) _slices.Add(_staging[_stagingIndex].Slice(_sliceStart, _used - _sliceStart));
         _sliceStart = _used;
     }
 }

@@ -26,6 +26,10 @@ internal sealed class WalFile(uint generation, IDiskFile file, long end)
 /// The WAL's folder: its files, the spare ones, and the zeros ahead of the writer. Files are retired oldest first, each durably before the
 /// next. Otherwise entries could come back after a crash that a later, lost record had removed.
 /// </summary>
+/// <remarks>
+/// A retired file is deleted, or kept as a spare for reuse. Zeros allocate a file's blocks in advance, which makes the writer's syncs
+/// faster. A purge deletes old files instead of reusing them, so that erased records leave the disk.
+/// </remarks>
 internal sealed class WalFiles(IDisk disk, string directory, StorageOptions options)
 {
     private const int FillStepBytes = 1 << 20;
@@ -90,7 +94,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         lock (_lock)
         {
             _newest = generation;
-            if (!isThere && _spares.Count > 0 && !MustGo(_spares.Peek().Generation)) spare = _spares.Dequeue().Name;
+            if (!isThere && _spares.Count > 0 && !MustBePurged(_spares.Peek().Generation)) spare = _spares.Dequeue().Name;
         }
 
         if (spare is not null) disk.Rename(Path.Combine(directory, spare), path);
@@ -120,9 +124,9 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     public void Retire(uint generation, int left)
     {
         string path = PathOf(generation);
-        long most = Math.Min(options.WalMaxBytes / options.WalFileBytes, options.WalMaxFiles) + options.WalSpareFiles;
+        long maxFiles = Math.Min(options.WalMaxBytes / options.WalFileBytes, options.WalMaxFiles) + options.WalSpareFiles;
         bool keep;
-        lock (_lock) keep = left == 0 || left + _spares.Count < most;
+        lock (_lock) keep = left == 0 || left + _spares.Count < maxFiles;
         string spare = SparePrefix + generation.ToString("D10", CultureInfo.InvariantCulture) + Suffix;
         if (keep) disk.Rename(path, Path.Combine(directory, spare));
         else disk.Delete(path);
@@ -148,11 +152,12 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
 
         string? TakePurged()
         {
-            lock (_lock) return _spares.Count > 0 && MustGo(_spares.Peek().Generation) ? _spares.Dequeue().Name : null;
+            lock (_lock) return _spares.Count > 0 && MustBePurged(_spares.Peek().Generation) ? _spares.Dequeue().Name : null;
         }
     }
 
-    private bool MustGo(uint generation) => _purgeTo > 0 && generation <= _purgeTo && options.PlantedFault != StorageFault.KeepSpareFiles;
+    private bool MustBePurged(uint generation) => _purgeTo > 0 && generation <= _purgeTo
+        && options.PlantedFault != StorageFault.KeepSpareFiles;
 
     private bool TrySyncNames()
     {
@@ -172,6 +177,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     {
         lock (_lock)
         {
+            // This write has end - _written bytes. The average moves a fraction of the way towards that size.
             _averageWriteBytes += (end - _written - _averageWriteBytes) / AveragedWrites;
             _written = end;
         }

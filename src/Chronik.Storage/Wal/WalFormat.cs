@@ -67,7 +67,7 @@ internal static class WalFormat
 
     private const int CrcBytes = sizeof(uint);
 
-    public static int RecordBytes(int payload) => HeaderBytes + ((payload + 7) & ~7);
+    public static int RecordBytes(int payload) => HeaderBytes + ((payload + 7) & ~7); // Padded to a multiple of 8 bytes.
 
     public static long AlignToBlock(long position) => (position + BlockBytes - 1) & ~(long)(BlockBytes - 1);
 

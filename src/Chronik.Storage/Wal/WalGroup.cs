@@ -11,11 +11,11 @@ internal readonly record struct WalLocation(uint Generation, uint Position, int 
 internal sealed class WalGroup(PartitionId id)
 {
     private WalLocation[] _locations = [];
-    private int _head;
+    private int _head; // Where in _locations the first entry is.
     private int _count;
     private long _first = 1;
     private HardState _hardState;
-    private uint _hardStateGeneration;
+    private uint _hardStateGeneration; // The number of the WAL file with the hard state; 0 if no file is needed for it.
 
     public PartitionId Id { get; } = id;
 
@@ -67,7 +67,7 @@ internal sealed class WalGroup(PartitionId id)
         _count = 0;
         _first = 1;
         LiveBytes = 0;
-        SetHardState(default, generation);
+        SetHardState(default, generation); // An empty hard state, only so that the file stays needed.
     }
 
     /// <summary>

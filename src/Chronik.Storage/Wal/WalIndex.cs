@@ -4,6 +4,10 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Maps entries to files of the WAL, and knows which files are still needed. Thread-safe.</summary>
+/// <remarks>
+/// A file's number is its generation. A partition pins the oldest file that it needs. Entries are carried when they are copied to the end
+/// of the WAL, which frees their old files.
+/// </remarks>
 internal sealed class WalIndex
 {
     private readonly StorageOptions _options;
@@ -12,8 +16,8 @@ internal sealed class WalIndex
     private readonly SortedDictionary<uint, WalFile> _files = [];
     private readonly WalPosition _recoveredEnd;
     private WalFile? _current;
-    private uint _askedAt;
-    private bool _mayRetire = true;
+    private uint _checkedGeneration;
+    private bool _mayRetire = true; // True if the oldest file may have become unneeded since TakeUnneeded last looked.
 
     public WalIndex(StorageOptions options, WalRecovery recovered)
     {
@@ -51,7 +55,7 @@ internal sealed class WalIndex
         get { lock (_lock) return _files.Keys.First(); }
     }
 
-    /// <summary>The partitions that need a file up to a generation.</summary>
+    /// <summary>The partitions that need a file up to a generation. Also makes <see cref="TakeUnneeded"/> look again.</summary>
     public List<PartitionId> FindPinning(uint generation)
     {
         lock (_lock)
@@ -200,7 +204,7 @@ internal sealed class WalIndex
             WalFile oldest = _files.First().Value;
             if (oldest == _current || oldest.Readers > 0 || oldest.Generation >= OldestPinned())
             {
-                _mayRetire = oldest.Readers > 0;
+                _mayRetire = oldest.Readers > 0; // The end of a read does not set the flag, so the next call must look again.
                 return null;
             }
 
@@ -219,7 +223,7 @@ internal sealed class WalIndex
         }
     }
 
-    /// <summary>Checks that a write continues its partition's log. Returns the reason of a refusal, or null.</summary>
+    /// <summary>Checks that a write continues its partition's log, and notes it as started. Returns why it is refused, or null.</summary>
     private Exception? Submit(WalWrite write)
     {
         WalGroup group = GroupOf(write.Group);
@@ -263,11 +267,12 @@ internal sealed class WalIndex
     /// </summary>
     private void RequestCheckpointsOfOldest(List<PartitionId> wanted)
     {
-        if (_current!.Generation == _askedAt) return;
-        _askedAt = _current.Generation;
+        if (_current!.Generation == _checkedGeneration) return;
+        _checkedGeneration = _current.Generation;
         long bytes = 0;
         int files = _files.Count;
         foreach (WalFile file in _files.Values) bytes += file.Weight;
+        // Find the generation up to which files must go, so that the rest is within both limits.
         uint upTo = 0;
         foreach (WalFile file in _files.Values)
         {

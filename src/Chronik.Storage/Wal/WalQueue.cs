@@ -71,6 +71,7 @@ internal sealed class WalQueue
         }
     }
 
+    /// <summary>Waits for the given time. Returns false at once when the writer should end.</summary>
     public bool Pause(TimeSpan pause)
     {
         lock (_lock)

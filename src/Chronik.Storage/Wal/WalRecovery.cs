@@ -9,13 +9,17 @@ namespace Chronik.Storage;
 /// correct. In the last file, the first invalid write is normally torn by a power failure. But if a later write says that the WAL was
 /// durable beyond it, the file is damaged and recovery stops.
 /// </summary>
-/// <remarks>Changes nothing on disk before <see cref="Finish"/>.</remarks>
+/// <remarks>
+/// Changes nothing on disk before <see cref="Finish"/>. A file's number is its generation. A leftover is a file without a valid first
+/// write. Each write begins with a start record: its fields A and B are the generation and position up to which the WAL was durable before,
+/// and C is the write's length.
+/// </remarks>
 internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryProgress>? progress)
 {
     private readonly Dictionary<PartitionId, RecoveringGroup> _groups = [];
     private readonly List<WalFile> _files = [];
     private readonly List<uint> _leftovers = [];
-    private RecoveringGroup? _last;
+    private RecoveringGroup? _cachedGroup;
     private long _read;
     private long _total;
     private WalPosition _replaying;
@@ -41,10 +45,10 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
     {
         long began = Stopwatch.GetTimestamp();
         foreach ((PartitionId id, StoredCheckpoint stored) in checkpoints) _groups.Add(id, new RecoveringGroup(id, stored));
-        List<(WalFile File, WalPosition Before)> chain = Open(checkpoints);
+        List<(WalFile File, WalPosition PreviousEnd)> chain = Open(checkpoints);
         for (int i = 0; i < chain.Count; i++)
         {
-            long? end = i + 1 < chain.Count ? chain[i + 1].Before.Position : null;
+            long? end = i + 1 < chain.Count ? chain[i + 1].PreviousEnd.Position : null;
             ReadFile(chain[i].File, end);
         }
 
@@ -63,7 +67,8 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
     /// <summary>Truncates a torn write and syncs the rest, because the node now relies on it.</summary>
     public void Finish()
     {
-        // Retire makes them spare and does not delete them: until the next file exists, only their names may show the latest generation.
+        // With left: 0, the leftovers are renamed for reuse and never deleted. Until the next file exists, their names may be the only
+        // trace of the latest generation.
         foreach (uint leftover in _leftovers) folder.Retire(leftover, left: 0);
         if (_files.Count == 0) return;
         WalFile last = _files[^1];
@@ -86,10 +91,10 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
         _files.RemoveAt(_files.Count - 1);
     }
 
-    private List<(WalFile File, WalPosition Before)> Open(IReadOnlyDictionary<PartitionId, StoredCheckpoint> checkpoints)
+    private List<(WalFile File, WalPosition PreviousEnd)> Open(IReadOnlyDictionary<PartitionId, StoredCheckpoint> checkpoints)
     {
         List<uint> generations = folder.Scan();
-        List<(WalFile File, WalPosition Before)> chain = [];
+        List<(WalFile File, WalPosition PreviousEnd)> chain = [];
         Span<byte> first = stackalloc byte[WalFormat.HeaderBytes];
         foreach (uint generation in generations)
         {
@@ -115,6 +120,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
                 throw new StorageException($"{file.Path} follows WAL file {before.Generation}, which is missing") { IsDamage = true };
 
             chain.Add((opened, before));
+            // A file's first write gives the used length of the previous file. The last file counts with its whole length.
             _total += chain.Count > 1 ? before.Position : 0;
         }
 
@@ -134,6 +140,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
         return chain;
     }
 
+    /// <param name="end">Where the next file says that this one ends; null for the last file.</param>
     private void ReadFile(WalFile file, long? end)
     {
         using WalWindow window = new(file.File);
@@ -263,7 +270,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
     private void Delete(RecoveringGroup group)
     {
         _groups.Remove(group.Id);
-        _last = null;
+        _cachedGroup = null;
         if (group.Stored is { } stored && stored.WalEnd.CompareTo(_replaying) > 0)
         {
             // The checkpoint was taken after the deletion: it belongs to a new partition with the same id.
@@ -276,10 +283,10 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
 
     private RecoveringGroup GroupOf(PartitionId id)
     {
-        if (_last is not null && _last.Id == id) return _last;
+        if (_cachedGroup is not null && _cachedGroup.Id == id) return _cachedGroup;
         ref RecoveringGroup? group = ref CollectionsMarshal.GetValueRefOrAddDefault(_groups, id, out _);
         group ??= new RecoveringGroup(id, null);
-        _last = group;
+        _cachedGroup = group;
         return group;
     }
 

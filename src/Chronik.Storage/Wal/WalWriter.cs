@@ -25,11 +25,11 @@ internal sealed class WalWriter
     private readonly StorageMeters _meters;
     private readonly Ballast _ballast;
     private readonly DiskStallDetector? _stalls;
-    // Writes of any partitions that share one sync.
-    private readonly List<WalWrite> _group = [];
+    // A round is the writes, of any partitions, that share one sync. _refusals has one item for each, null if the write is accepted.
+    private readonly List<WalWrite> _round = [];
     private readonly List<Exception?> _refusals = [];
     private readonly List<WrittenEntry> _entries = [];
-    private readonly List<PartitionId> _wanted = [];
+    private readonly List<PartitionId> _checkpointsWanted = [];
     private List<WalWrite> _taken = [];
     private int _takenNext;
     private WalFile? _current;
@@ -66,7 +66,9 @@ internal sealed class WalWriter
     /// <summary>Raised when the maintenance thread has work.</summary>
     public event Action? MaintenanceWanted;
 
-    /// <summary>See <see cref="Wal.RunningWrite"/>. The sync of a segment counts only once it is reported: it may be large.</summary>
+    /// <summary>
+    /// How long the present write has taken so far. A segment's sync may be large, so it counts only once it is reported as stalled.
+    /// </summary>
     public TimeSpan RunningWrite
     {
         get
@@ -77,7 +79,7 @@ internal sealed class WalWriter
     }
 
     /// <summary>Creates the first file, so that a folder without write permission shows at start.</summary>
-    public void Start() => FileFor(0);
+    public void Start() => FileFor(length: 0);
 
     /// <summary>The thread's loop. Returns after <see cref="WalQueue.Stop"/>, when all queued writes are done.</summary>
     public void Run()
@@ -141,10 +143,10 @@ internal sealed class WalWriter
     /// <summary>The WAL's thread waits here for space. Storage without threads returns false, and its next run goes on.</summary>
     private bool TryWriteTaken()
     {
-        while (_group.Count > 0 || _takenNext < _taken.Count)
+        while (_round.Count > 0 || _takenNext < _taken.Count)
         {
-            if (_group.Count == 0) TakeGroup();
-            if (!TryEndGroup() && !_options.OwnThreads) return false;
+            if (_round.Count == 0) TakeRound();
+            if (!TryEndRound() && !_options.OwnThreads) return false;
         }
 
         _taken.Clear();
@@ -152,8 +154,8 @@ internal sealed class WalWriter
         return true;
     }
 
-    /// <summary>Writes the group, or fails its writes. Returns false if the group waits for space.</summary>
-    private bool TryEndGroup()
+    /// <summary>Writes the round, or fails its writes. Returns false if the round waits for space.</summary>
+    private bool TryEndRound()
     {
         bool written = false;
         Exception? failure = _latch.Failure;
@@ -173,16 +175,16 @@ internal sealed class WalWriter
             }
         }
 
-        if (written) _index.Add(_group, _refusals, _entries, _wanted);
-        for (int i = 0; i < _group.Count; i++) Complete(_group[i], failure ?? _refusals[i]);
-        foreach (PartitionId wanted in _wanted) CheckpointWanted?.Invoke(wanted);
-        _wanted.Clear();
-        _group.Clear();
+        if (written) _index.Add(_round, _refusals, _entries, _checkpointsWanted);
+        for (int i = 0; i < _round.Count; i++) Complete(_round[i], failure ?? _refusals[i]);
+        foreach (PartitionId wanted in _checkpointsWanted) CheckpointWanted?.Invoke(wanted);
+        _checkpointsWanted.Clear();
+        _round.Clear();
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
         return true;
     }
 
-    private void TakeGroup()
+    private void TakeRound()
     {
         _refusals.Clear();
         long bytes = 0;
@@ -190,11 +192,11 @@ internal sealed class WalWriter
         {
             WalWrite write = _taken[_takenNext];
             bytes += write.QueuedBytes - write.ReferencedBytes;
-            if (bytes > _options.WalWriteBytes && _group.Count > 0) break;
-            _group.Add(write);
+            if (bytes > _options.WalWriteBytes && _round.Count > 0) break;
+            _round.Add(write);
         }
 
-        _index.Submit(_group, _refusals);
+        _index.Submit(_round, _refusals);
     }
 
     /// <summary>Returns false if space or file handles were short and another attempt makes sense.</summary>
@@ -220,7 +222,7 @@ internal sealed class WalWriter
         catch (StorageException shortage) when (shortage.IsShortage)
         {
             _encoder.Reset();
-            if (_ballast.Release()) return TryWriteAndSync();
+            if (_ballast.Release()) return TryWriteAndSync(); // Deleting the ballast file has freed space.
             if (!_isShort) ShortageChanged?.Invoke(shortage.Message);
             _isShort = true;
             if (!_queue.Pause(_options.OwnThreads ? ShortagePause : TimeSpan.Zero)) throw; // The waiting appends fail.
@@ -233,12 +235,12 @@ internal sealed class WalWriter
         long length = 0;
         long referenced = 0;
         bool sync = false;
-        for (int i = 0; i < _group.Count; i++)
+        for (int i = 0; i < _round.Count; i++)
         {
             if (_refusals[i] is not null) continue;
-            length += _group[i].QueuedBytes;
-            referenced += _group[i].ReferencedBytes;
-            sync |= _group[i].Sync;
+            length += _round[i].QueuedBytes;
+            referenced += _round[i].ReferencedBytes;
+            sync |= _round[i].Sync;
         }
 
         if (length == 0) return;
@@ -248,7 +250,7 @@ internal sealed class WalWriter
         long end = file.End + _encoder.End(_durable);
         _folder.BeforeWrite(end);
         file.File.Write(_encoder.Slices, file.End);
-        _meters.Written(end - file.End, referenced, _group.Count, Stopwatch.GetElapsedTime(started));
+        _meters.Written(end - file.End, referenced, _round.Count, Stopwatch.GetElapsedTime(started));
         _encoder.Reset();
         _index.SetEnd(file, end, referenced);
         _unsynced = true;
@@ -265,6 +267,7 @@ internal sealed class WalWriter
         _unsynced = false;
     }
 
+    /// <summary>Returns the file for a write. Begins a new file if the current one is full, or is to be deleted by a purge.</summary>
     private WalFile FileFor(long length)
     {
         long bytes = WalFormat.HeaderBytes + length;
@@ -285,9 +288,9 @@ internal sealed class WalWriter
     {
         _entries.Clear();
         _encoder.Begin(file.Generation, file.End);
-        for (int i = 0; i < _group.Count; i++)
+        for (int i = 0; i < _round.Count; i++)
         {
-            WalWrite write = _group[i];
+            WalWrite write = _round[i];
             if (_refusals[i] is not null) continue;
             if (write.DeletesGroup) _encoder.Add(WalRecordType.DeleteGroup, write.Group, 0);
             if (write.HardState is { } state) _encoder.Add(WalRecordType.HardState, write.Group, state.Vote.Value, state.Term.Value);
@@ -298,16 +301,17 @@ internal sealed class WalWriter
 
     private void EncodeEntries(WalWrite write, uint generation)
     {
-        int place = (int)(write.Placement?.From ?? 0);
+        int segmentPosition = (int)(write.Placement?.From ?? 0);
         for (int n = 0; n < write.Entries.Count; n++)
         {
             LogEntry entry = write.Entries[n];
             BufferSlice payload = entry.Payload;
             bool refers = write.IsDirect && entry.Kind == EntryKind.Batch;
             long position = refers
-                ? _encoder.AddReference(write.Group, entry, new(write.Placement!.Segment.Name, place, BatchStamp.Of(payload.Span)))
+                ? _encoder.AddReference(
+                    write.Group, entry, new(write.Placement!.Segment.Name, segmentPosition, BatchStamp.Of(payload.Span)))
                 : _encoder.AddEntry(write.Group, entry);
-            if (refers) place += payload.Length;
+            if (refers) segmentPosition += payload.Length;
             _entries.Add(new WrittenEntry(entry.Index, new WalLocation(generation, (uint)position, payload.Length, refers)));
         }
     }
