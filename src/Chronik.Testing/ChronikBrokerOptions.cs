@@ -57,6 +57,7 @@ public sealed class ChronikBrokerOptions
             throw new ChronikStartException($"{nameof(Port)} = {port} is not a port: use 0 for a free one, or a number up to 65535.");
         if (Users.Any(user => user.Key.Length == 0 || string.IsNullOrEmpty(user.Value)))
             throw new ChronikStartException($"{nameof(Users)} has an empty name or password: give each user both.");
+        // With TLS and no users, a certificate identifies the client, so a super user needs no password.
         if ((Users.Count > 0 || !Tls) && SuperUsers.FirstOrDefault(name => !Users.ContainsKey(name)) is { } unknown)
             throw new ChronikStartException($"{nameof(SuperUsers)} has {unknown}, who needs a password: add one to {nameof(Users)}.");
         string protocol = (Users.Count > 0, Tls) switch

@@ -46,9 +46,9 @@ internal static class Sender
         await using Stream requests = connection.Requests;
         await using Stream answers = connection.Answers;
         await requests.WriteAsync(Frame(request)).ConfigureAwait(false);
-        byte[] size = new byte[4];
-        await answers.ReadExactlyAsync(size).ConfigureAwait(false);
-        byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(size)];
+        byte[] lengthPrefix = new byte[4];
+        await answers.ReadExactlyAsync(lengthPrefix).ConfigureAwait(false);
+        byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(lengthPrefix)];
         await answers.ReadExactlyAsync(frame).ConfigureAwait(false);
         return (ProduceResponse)RequestDecoder.ReadResponse(ApiKey.Produce, Version, frame, out _);
     }

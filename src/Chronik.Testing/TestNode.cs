@@ -44,7 +44,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
         string registry = options.SchemaRegistry ? $"127.0.0.1:{_registry?.Port ?? 0}" : "";
         ChronikOptions loaded = options.Load(id, port, [.. certificates?.Settings ?? [], ("chronik.registry", registry), .. settings]);
         TextWriter log = options.Log is { } line ? new LogWriter(line) : TextWriter.Null;
-        HostParts parts = new() { Disk = _disk, Time = clock, HasMetrics = false, Users = options.Users, Answered = MayAnswer };
+        HostParts parts = new() { Disk = _disk, Time = clock, HasMetrics = false, Users = options.Users, Answered = LogAndDecideAnswer };
         try
         {
             ChronikHost host = await ChronikHost.StartAsync(loaded, log, parts).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
         }
     }
 
-    /// <summary>Kills the node. Its disk keeps only synced data.</summary>
+    /// <summary>Kills the node. As after the kill of a process, its disk keeps all written data.</summary>
     public async Task LoseAsync()
     {
         if (_host is null) return;
@@ -126,7 +126,8 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
             throw new InvalidOperationException($"The topic {name} was not created: {result.Error}. {result.Message}".TrimEnd());
     }
 
-    private bool MayAnswer(AnsweredRequest request)
+    /// <summary>Adds the request to <see cref="Requests"/>. Returns false if the test wants its answer dropped.</summary>
+    private bool LogAndDecideAnswer(AnsweredRequest request)
     {
         bool isDropped = faults.ShouldDrop(request);
         Requests.Add(request, isDropped);
