@@ -1,6 +1,10 @@
 namespace Chronik.Transactions;
 
 /// <summary>Enforces a <see cref="CommitHold"/>: new commits wait, and those under way finish. Aborts never wait.</summary>
+/// <remarks>
+/// A hold pauses commits for a moment, so that a restore point can note where all partitions end. The hold is quiet once no commit is under
+/// way, that is, between the write of its decision and its last marker.
+/// </remarks>
 internal sealed class CommitGate(TransactionTable table)
 {
     private readonly HashSet<Transaction> _underWay = [];
@@ -16,6 +20,7 @@ internal sealed class CommitGate(TransactionTable table)
         hold.IsQuiet = _underWay.Count == 0;
     }
 
+    /// <summary>Ends the hold if it is the current one, and serves the waiting commits at once.</summary>
     public void Release(CommitHold hold)
     {
         if (hold != _hold) return;
@@ -36,7 +41,9 @@ internal sealed class CommitGate(TransactionTable table)
         _waiting.Clear();
     }
 
-    /// <summary>True if the commit waits now. A hold outlasts its limit only while no commit comes.</summary>
+    /// <summary>
+    /// Makes the commit wait and returns true if a hold is in force. A hold has no timer, so this call ends an expired one.
+    /// </summary>
     public bool TryDelay(Transaction transaction, TransactionCall call)
     {
         if (table.Now >= _heldToMs) Open();

@@ -68,6 +68,9 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
     private static bool IsCurrent(TransactionImage image, long producerId, short epoch) =>
         image.ProducerId == producerId && image.Epoch == epoch;
 
+    /// <summary>
+    /// True if the request was granted before: it has the epoch from before the last bump, or the exhausted previous producer id.
+    /// </summary>
     private static bool IsRepeat(TransactionImage image, InitProducerIdRequest request)
     {
         if (image.IsEnding || image.Status == TransactionStatus.Ongoing || image.Epoch > TransactionImage.LastEpochOfProducer) return false;
