@@ -17,7 +17,7 @@ internal sealed class Transaction(string id)
     /// <summary>Requests that wait for this write, or for the end of the previous transaction, oldest first.</summary>
     public Queue<TransactionCall> Waiting { get; } = new();
 
-    /// <summary>The offset of the logged decision. It numbers the markers.</summary>
+    /// <summary>The log offset of the decision to commit or abort. The markers carry this offset as their sequence number.</summary>
     public long Decision { get; set; } = -1;
 
     /// <summary>The partitions that have not confirmed their markers.</summary>
@@ -29,9 +29,16 @@ internal sealed class Transaction(string id)
     /// <summary>The id does not expire before this time.</summary>
     public long KeptToMs { get; set; }
 
-    /// <summary>True if requests wait after a failed write or for a hold. They are served again at <see cref="RetryAtMs"/>.</summary>
+    /// <summary>
+    /// True if requests wait because a write has failed, or because a <see cref="CommitHold"/> pauses commits. They are served again at
+    /// <see cref="RetryAtMs"/>.
+    /// </summary>
     public bool WaitsForRetry => !IsWriting && Waiting.Count > 0 && RetryAtMs > 0 && Image is not { IsEnding: true };
 
+    /// <summary>
+    /// The time of the next timer: a request's deadline, a retry, the transaction's timeout or the id's expiry. <c>long.MaxValue</c> if no
+    /// timer is needed.
+    /// </summary>
     public long DueMs(TransactionLimits limits)
     {
         long due = Waiting.TryPeek(out TransactionCall? oldest) ? oldest.DeadlineMs : long.MaxValue;
@@ -45,4 +52,7 @@ internal sealed class Transaction(string id)
     }
 }
 
+/// <summary>
+/// A request to the coordinator. The token comes back with the answer. A withdrawn request that still waits has no effect.
+/// </summary>
 internal sealed record TransactionCall(object Token, IRequestMessage Message, short Version, long DeadlineMs, CancellationToken Withdrawn);

@@ -76,23 +76,24 @@ public sealed class TransactionCoordinator : Coordinator
         Serve(new TransactionCall(token, message, version, _table.Now + timeoutMs, withdrawn));
     });
 
-    /// <summary>These producer ids are the coordinator's.</summary>
+    /// <summary>Gives the coordinator a block of producer ids to hand out.</summary>
     public void AddProducerIds(long first, int count) => Step(() => _producerIds.Add(first, count));
 
     /// <summary>
-    /// A partition has answered a marker: it is committed there, or why not. UNKNOWN_TOPIC_OR_PARTITION says that the partition is gone for
-    /// good.
+    /// Takes a partition's answer to a marker. Without an error, the marker is committed there. UNKNOWN_TOPIC_OR_PARTITION says that the
+    /// partition is gone for good.
     /// </summary>
     public void Marked(string transactionalId, long decision, TopicPartition partition, KafkaError error) =>
         Step(() => _ends.Marked(transactionalId, decision, partition, error));
 
     public override long EstimateLiveBytes() => _log.EstimateLiveBytes();
 
+    /// <summary>Makes new commits wait until the hold is released or reaches its time limit. Aborts go on.</summary>
     internal void HoldCommits(CommitHold hold) => Step(() => _gate.Hold(hold));
 
     internal void ReleaseCommits(CommitHold hold) => Step(() => _gate.Release(hold));
 
-    /// <summary>The last input. The next coordinator knows nothing of a hold.</summary>
+    /// <summary>The last input. Ends any hold on commits, because the next coordinator will not enforce that hold.</summary>
     internal void Stop() => _gate.Open();
 
     protected override void FinishLoading() => _log.FinishLoading();
@@ -182,12 +183,16 @@ public sealed class TransactionCoordinator : Coordinator
         }
     }
 
+    /// <summary>
+    /// Retries the end of a decided transaction, aborts a transaction that has timed out, or deletes an expired id. While the clock may be
+    /// ahead, <c>ExpiryLimit</c> is earlier than now, and an id that has not expired by that limit is kept.
+    /// </summary>
     private void HandleTimer(Transaction transaction)
     {
         TransactionImage image = transaction.Image!;
         if (image.IsEnding) _ends.ContinueEnding(transaction);
         else if (image.Status == TransactionStatus.Ongoing) _initialization.Fence(transaction, TransactionImage.NoEpoch);
         else if (image.UpdatedAtMs + _table.Limits.IdExpirationMs > _table.ExpiryLimit()) transaction.KeptToMs = _table.Now + KeepMs;
-        else _table.Write(transaction, null, (_, _) => { });
+        else _table.Write(transaction, next: null, (_, _) => { });
     }
 }

@@ -53,10 +53,12 @@ internal sealed record TransactionImage
 
     public long StartedAtMs { get; init; } = -1;
 
+    /// <summary>The version of the transaction protocol (KIP-890): 0 or <see cref="RaisingVersion"/>.</summary>
     public short ClientVersion { get; init; }
 
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
 
+    /// <summary>True if the producer id has no further epoch for a producer.</summary>
     public bool IsExhausted => Epoch >= LastEpochOfProducer;
 
     /// <summary>The producer that owns the transactional id, or will own it after this transaction.</summary>
@@ -68,6 +70,7 @@ internal sealed record TransactionImage
         return epoch == image.Current.Epoch ? KafkaError.None : KafkaError.ProducerFenced;
     }
 
+    /// <summary>Adds partitions to the ongoing transaction, or begins a transaction with them.</summary>
     public TransactionImage With(IEnumerable<TopicPartition> partitions, short clientVersion, long nowMs) => this with
     {
         Status = TransactionStatus.Ongoing,

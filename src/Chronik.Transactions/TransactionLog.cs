@@ -5,6 +5,10 @@ namespace Chronik.Transactions;
 /// <summary>Loads the state of a coordinator from its log, and writes all of it again so that the old log can be deleted.</summary>
 internal sealed class TransactionLog(TransactionTable table, TransactionEnds ends)
 {
+    // Estimates of a record's size, without the names in it.
+    private const int BytesPerId = 64;
+    private const int BytesPerPartition = 8;
+
     public void CopyState()
     {
         foreach (Transaction transaction in table.Transactions.Values)
@@ -18,9 +22,9 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
         long bytes = 0;
         foreach (Transaction transaction in table.Transactions.Values)
         {
-            bytes += 64 + transaction.Id.Length;
+            bytes += BytesPerId + transaction.Id.Length;
             foreach (TopicPartition partition in transaction.Image?.Partitions ?? TransactionImage.None)
-                bytes += 8 + partition.Topic.Length;
+                bytes += BytesPerPartition + partition.Topic.Length;
         }
 
         return bytes;
@@ -49,7 +53,8 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
     {
         foreach (Transaction transaction in table.Transactions.Values.ToArray())
         {
-            // If the former coordinator's clock was ahead, the transaction would hold up read_committed for that long.
+            // A start in the future means that the previous coordinator's clock was ahead. The transaction would then time out late, and
+            // hold up read_committed consumers. So its timeout counts from now.
             if (transaction.Image is { Status: TransactionStatus.Ongoing } open && open.StartedAtMs > table.Now)
                 transaction.Image = open with { StartedAtMs = table.Now };
             if (transaction.Image!.IsEnding) ends.BeginEnding(transaction, new KafkaOffset(transaction.Decision));
