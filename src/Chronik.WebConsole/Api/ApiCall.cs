@@ -44,7 +44,11 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 
-    /// <summary>A placeholder of the path. The web server decodes all but %2F, so only the raw path tells a/b from a%2Fb.</summary>
+    /// <summary>The decoded value of a placeholder in the path, such as {topic}.</summary>
+    /// <remarks>
+    /// The web server decodes every escape except %2F, so the names "a/b" and "a%2Fb" give the same route value. This indexer therefore
+    /// finds the matching segment in the raw path, and decodes that segment itself.
+    /// </remarks>
     public string this[string name]
     {
         get
@@ -66,8 +70,10 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public T NumberInPath<T>(string name)
         where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, this[name]);
 
-    /// <summary>A parameter without a value is refused: it must not turn a dry run into a change.</summary>
-    public bool Flag(string name) => context.Request.Query.ContainsKey(name) && Choice(name, null, "true", "false") == "true";
+    /// <summary>
+    /// A boolean parameter; false if it is missing. An empty value is refused, so that "?dry-run" cannot make a real change.
+    /// </summary>
+    public bool Flag(string name) => context.Request.Query.ContainsKey(name) && Choice(name, otherwise: null, "true", "false") == "true";
 
     /// <summary>A parameter with one of a few values.</summary>
     /// <param name="otherwise">The value of a missing parameter.</param>

@@ -15,10 +15,10 @@ internal static class BrokerSettingsApi
         call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
         int? node = NodeOf(call);
 
-        // The default of all brokers lists only changed settings. So this node's list stands in for it.
+        // Kafka's resource for all brokers lists only the settings that were changed. So the full list comes from this node.
         SettingsOwner asked = SettingsOwner.OfBroker(node ?? call.Api.Node.Id.Value);
         IReadOnlyList<SettingRow> rows = await asked.ReadAsync(call.Cluster, explains: true);
-        return node is null ? [.. rows.Where(row => !row.IsReadOnly).Select(row => Shared(call, row))] : rows;
+        return node is null ? [.. rows.Where(row => !row.IsReadOnly).Select(row => AsSharedSetting(call, row))] : rows;
     }
 
     public static async Task<Change> AlterAsync(ApiCall call, Dictionary<string, string?> request)
@@ -51,8 +51,11 @@ internal static class BrokerSettingsApi
             : throw new ApiException(StatusCodes.Status404NotFound, $"No node has the id {id}.", KafkaError.BrokerIdNotRegistered);
     }
 
-    /// <summary>A setting of this node, as it is on nodes without a value of their own. A duration may be set in hours.</summary>
-    private static SettingRow Shared(ApiCall call, SettingRow row)
+    /// <summary>
+    /// Turns a row of this node into the row of a node that does not override the setting. The value is always looked up again, because a
+    /// duration may be set under another key, in hours.
+    /// </summary>
+    private static SettingRow AsSharedSetting(ApiCall call, SettingRow row)
     {
         string value = BrokerConfigs.Value(call.Metadata, NodeId.None, call.Api.Node.Settings, row.Name);
         if (row.Source != "broker") return row with { Value = value };
@@ -68,9 +71,9 @@ internal static class BrokerSettingsApi
         if (names.Intersect(DeletingSettings).Any())
             yield return "In all topics without their own value, brokers soon delete the records that the new value no longer keeps.";
         if (node is not null) yield break;
-        NodeId[] exceptions =
+        NodeId[] overriding =
             [.. call.Metadata.Brokers.Keys.Where(id => names.Any(name => IsSet(call, ConfigResource.OfBroker(id), name)))];
-        if (exceptions.Length > 0)
-            yield return $"Nodes with their own value keep it: {Words.Some(exceptions.Select(id => $"node {id}"))}.";
+        if (overriding.Length > 0)
+            yield return $"Nodes with their own value keep it: {Words.Some(overriding.Select(id => $"node {id}"))}.";
     }
 }

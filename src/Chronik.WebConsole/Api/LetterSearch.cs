@@ -12,13 +12,17 @@ internal sealed record LetterRow(DeadLetter Letter, ShownRecord Record);
 internal sealed record LetterList(IReadOnlyList<LetterRow> Rows, bool HasMore, OpenLetters Open, IReadOnlyList<long> Ends);
 
 /// <summary>Finds the newest letters that match. The page repeats its request, so the work has limits.</summary>
+/// <remarks>
+/// The search reads the dead letters backwards from the end of the topic, in rounds that double in size. It keeps one row more than the
+/// limit, to learn whether more letters match. The marks say which letters were sent back or dismissed.
+/// </remarks>
 internal sealed class LetterSearch(LetterChoice choice, LetterMarks marks, RecordFilter filter, SchemaDecoder? schemas)
 {
     private const int LettersMax = 100_000;
     private const int BytesMax = 32 << 20;
 
     private readonly RecordViewer _viewer = new(ValueFormats.Auto, ValueFormats.Auto, isOpened: false);
-    private long _bytes;
+    private long _bytesRead;
 
     public async Task<(LetterRow[] Rows, bool HasMore)> RunAsync(KafkaCluster cluster, int limit)
     {
@@ -26,11 +30,11 @@ internal sealed class LetterSearch(LetterChoice choice, LetterMarks marks, Recor
         LetterRow[] newest = [];
         foreach ((int index, LetterRange round) in all.Newest(LettersMax).Backwards(limit + 1).Index())
         {
-            await foreach (List<LetterRow?> page in round.ReadAsync(cluster, Read))
+            await foreach (List<LetterRow?> page in round.ReadAsync(cluster, CountBytesAndMatch))
             {
                 newest = [.. newest.Concat(page.OfType<LetterRow>())
                     .OrderByDescending(row => (row.Letter.Timestamp, row.Letter.Offset)).Take(limit + 1)];
-                if (index > 0 && _bytes > BytesMax) return ([.. newest.Take(limit)], true); // The first round is always read whole.
+                if (index > 0 && _bytesRead > BytesMax) return ([.. newest.Take(limit)], true); // The first round is always read whole.
             }
 
             if (newest.Length > limit) return (newest[..limit], true);
@@ -39,14 +43,14 @@ internal sealed class LetterSearch(LetterChoice choice, LetterMarks marks, Recor
         return (newest, all.Length > LettersMax);
     }
 
-    private LetterRow? Read(int partition, in RecordBatchView batch, in RecordView record)
+    private LetterRow? CountBytesAndMatch(int partition, in RecordBatchView batch, in RecordView record)
     {
-        _bytes += record.Bytes;
+        _bytesRead += record.Bytes;
         DeadLetter letter = DeadLetter.Read(partition, record);
         if (!choice.Includes(letter, marks)) return null;
         RecordView decoded = schemas is null ? record : schemas.Decode(record);
         if (!filter.IsEmpty && (decoded.IsValueSkipped || !filter.Matches(decoded))) return null;
-        ShownRecord shown = _viewer.Show(partition, batch, decoded, isHidden: false, long.MaxValue).DescribedBy(schemas);
+        ShownRecord shown = _viewer.Show(partition, batch, decoded, isHidden: false, stable: long.MaxValue).DescribedBy(schemas);
         return new LetterRow(letter with { IsHandled = marks.Has(letter) }, shown);
     }
 }

@@ -7,10 +7,14 @@ using static Chronik.Http.HttpAudience;
 namespace Chronik.WebConsole;
 
 /// <summary>Lists dead letters, sends them back, and dismisses them.</summary>
+/// <remarks>
+/// A letter is open until it is handled, that is, sent back or dismissed. A list names the end offset of each partition. A change can pass
+/// these ends back, so that it leaves out the letters that have arrived since.
+/// </remarks>
 internal static class LettersApi
 {
-    private const string All = "topics/{topic}/dead-letters";
-    private const string One = All + "/{partition}/{offset}";
+    private const string AllPath = "topics/{topic}/dead-letters";
+    private const string OnePath = AllPath + "/{partition}/{offset}";
 
     private static readonly ApiParameter Group = new("group", "string", "Only the letters of this group");
     private static readonly ApiParameter Again = new("again", "boolean", "true: also send letters that are handled");
@@ -18,16 +22,16 @@ internal static class LettersApi
 
     public static ApiRoute[] Routes() =>
     [
-        ApiRoute.Get(KafkaClients, All, "The newest open dead letters in a topic, and their numbers by group",
+        ApiRoute.Get(KafkaClients, AllPath, "The newest open dead letters in a topic, and their numbers by group",
             ApiJson.Default.LetterList, ListAsync, QueuesApi.Limit, Group,
             new("handled", "boolean", "true: also letters that were sent back or dismissed"), new("filter", "string", RecordFilter.Forms)),
-        ApiRoute.Change(KafkaClients, "POST", $"{All}/resend", "Send the records of all open dead letters back to their partitions",
+        ApiRoute.Change(KafkaClients, "POST", $"{AllPath}/resend", "Send the records of all open dead letters back to their partitions",
             async call => await ResendAsync(call, await ChooseAllAsync(call)), Group, Ends, Again),
-        ApiRoute.Change(KafkaClients, "POST", $"{One}/resend", "Send the record of one dead letter back to its partition",
+        ApiRoute.Change(KafkaClients, "POST", $"{OnePath}/resend", "Send the record of one dead letter back to its partition",
             call => ResendAsync(call, ChooseOne(call)), Again),
-        ApiRoute.Change(KafkaClients, "POST", $"{All}/dismiss", "Mark all open dead letters as handled, without sending them",
+        ApiRoute.Change(KafkaClients, "POST", $"{AllPath}/dismiss", "Mark all open dead letters as handled, without sending them",
             async call => await DismissAsync(call, await ChooseAllAsync(call)), Group, Ends),
-        ApiRoute.Change(KafkaClients, "POST", $"{One}/dismiss", "Mark one dead letter as handled, without sending it",
+        ApiRoute.Change(KafkaClients, "POST", $"{OnePath}/dismiss", "Mark one dead letter as handled, without sending it",
             call => DismissAsync(call, ChooseOne(call))),
     ];
 
@@ -35,7 +39,7 @@ internal static class LettersApi
     {
         LetterChoice choice = await ChooseAllAsync(call) with { IncludesHandled = call.Flag("handled") };
         RecordFilter filter = new(FilterParser.Parse(call.Text("filter") ?? ""));
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         LetterMarks marks = await LetterMarks.ReadAsync(call.Cluster, choice.Topic);
         LetterSearch search = new(choice, marks, filter, await CallerSchemas.DecoderAsync(call, choice.Topic));
         (LetterRow[] rows, bool hasMore) = await search.RunAsync(call.Cluster, QueuesApi.LimitOf(call));
@@ -61,12 +65,14 @@ internal static class LettersApi
     {
         choice = choice with { IncludesHandled = call.Flag("again") };
         ResendOptions options = new(Trusted: []);
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         LetterOutcome plan = await LetterResend.RunAsync(call.Cluster, choice, options, isDry: true);
 
-        // A dry run writes nothing, so no broker has checked these permissions.
+        // The plan has written nothing, so no broker has checked Write on the targets. If all targets are barred, Require throws.
         string[] barred = [.. plan.Targets.Where(target => !call.May(AclOperation.Write, AclResource.Topic(target)))];
         if (barred.Length > 0 && barred.Length == plan.Targets.Count) call.Require(AclOperation.Write, AclResource.Topic(barred[0]));
+
+        // A plan without a summary has nothing to send.
         LetterOutcome outcome = call.IsDry || plan.Summary is null
             ? plan with { Refusals = [.. plan.Refusals, .. barred.Select(name => $"Letters for {name} stay open: you lack Write on it.")] }
             : await LetterResend.RunAsync(call.Cluster, choice, options, isDry: false);
@@ -75,7 +81,7 @@ internal static class LettersApi
 
     private static async Task<Change> DismissAsync(ApiCall call, LetterChoice choice)
     {
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         return Describe(call, "Dismiss", "dismiss", choice, await LetterDismissal.RunAsync(call.Cluster, choice, call.IsDry));
     }
 

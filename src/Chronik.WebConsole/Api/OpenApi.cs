@@ -85,7 +85,10 @@ internal static class OpenApi
         return new JsonObject { ["$ref"] = place };
     }
 
-    /// <summary>The exporter's references begin at the schema, not at the document. And answers may leave out null fields.</summary>
+    /// <summary>
+    /// Corrects an exported schema in two ways. Its references are relative to the schema, so their leading "#" is replaced by the schema's
+    /// place in the document. And nullable fields are not required, because answers may leave them out.
+    /// </summary>
     private static JsonNode Adjust(JsonNode node, string place)
     {
         if (node is not JsonObject schema) return node;

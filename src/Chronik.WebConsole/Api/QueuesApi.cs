@@ -4,7 +4,7 @@ using static Chronik.Http.HttpAudience;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Lists and cancels waiting records.</summary>
+/// <summary>Lists and cancels the scheduled records that wait for their delivery.</summary>
 internal static class QueuesApi
 {
     public static readonly ApiParameter Limit =
@@ -20,7 +20,7 @@ internal static class QueuesApi
     private static async Task<WaitingList<ShownRecord>> WaitingAsync(ApiCall call)
     {
         string topic = call.Topic(AclOperation.Read).Name;
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         return await WaitingSearch.RunAsync(call, topic, LimitOf(call), await ViewerAsync(call, topic));
     }
 
@@ -38,7 +38,8 @@ internal static class QueuesApi
         RecordViewer viewer = new(ValueFormats.Auto, ValueFormats.Auto, isOpened: false);
         SchemaDecoder? schemas = await CallerSchemas.DecoderAsync(call, topic);
         return (partition, in batch, in record) => viewer
-            .Show(partition, batch, schemas is null ? record : schemas.Decode(record), isHidden: false, long.MaxValue).DescribedBy(schemas);
+            .Show(partition, batch, schemas is null ? record : schemas.Decode(record), isHidden: false, stable: long.MaxValue)
+            .DescribedBy(schemas);
     }
 
     public static int LimitOf(ApiCall call) => Math.Clamp(call.Number("limit") ?? SearchApi.Records, 1, SearchApi.RecordsMax);

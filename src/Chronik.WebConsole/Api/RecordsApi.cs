@@ -49,20 +49,20 @@ internal static class RecordsApi
         TopicImage image = call.Topic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
             throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
-        NewRecord typed = Read(body);
+        NewRecord unencoded = Read(body);
         SchemaEncoder? keys = await CallerSchemas.EncoderAsync(call, image.Name, isKey: true);
-        NewRecord record = SchemaEncoder.Encode(typed, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
-        DeliverAt? later = DeliverAt.Of(call, image);
-        record = later?.Stamp(record) ?? record;
+        NewRecord record = SchemaEncoder.Encode(unencoded, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
+        DeliverAt? deliverAt = DeliverAt.Of(call, image);
+        record = deliverAt?.Stamp(record) ?? record;
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
-        int? named = call.Number("partition");
+        int? askedPartition = call.Number("partition");
         int? partition = null;
-        if (named is { } one) partition = topic.Choose([one])[0];
+        if (askedPartition is { } one) partition = topic.Choose([one])[0];
         else if (record.Key is { } key) partition = Partitioner.PartitionOf(key.Span, topic.Partitions.Count);
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
-        string summary = $"Write {size} to {place} of {image.Name}. {later?.Summary}".TrimEnd();
-        Change change = new(summary, call.ProduceCommand(image.Name, named, typed, body))
+        string summary = $"Write {size} to {place} of {image.Name}. {deliverAt?.Summary}".TrimEnd();
+        Change change = new(summary, call.ProduceCommand(image.Name, askedPartition, unencoded, body))
         {
             Warnings = WarningFor(record) is { } warning ? [warning] : [],
         };
@@ -104,10 +104,13 @@ internal static class RecordsApi
         string topic = call.Topic(AclOperation.Read).Name;
         int partition = call.NumberInPath<int>("partition");
         long offset = call.NumberInPath<long>("offset");
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         KafkaCluster cluster = call.Cluster;
         int[] one = (await cluster.TopicAsync(topic)).Choose([partition]);
         long stable = (await PartitionOffsets.ListAsync(cluster, topic, one, PartitionOffsets.End, isCommitted: true))[partition];
+
+        // A limit of 1 byte fetches one batch. Only read_committed tells whether the batch was aborted, but such a fetch returns nothing
+        // from the last stable offset on.
         Fetcher fetcher = new(cluster, topic) { PartitionBytes = 1, MaxWaitMs = 0, ReadsCommitted = offset < stable };
         FetchedPartition answer = await fetcher.FetchAsync(partition, offset);
         for (BatchEnumerator batches = answer.Batches; batches.MoveNext();)

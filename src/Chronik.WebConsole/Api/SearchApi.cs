@@ -26,7 +26,7 @@ internal static class SearchApi
         RecordViewer viewer = new(FormatOf(call, "key"), FormatOf(call, "value"), isOpened: false) { Columns = columns };
         SearchRequest request = RequestOf(call, topic, range, filter, viewer) with
         {
-            IsNewestFirst = call.Choice("order", "oldest", "oldest", "newest") == "newest",
+            IsNewestFirst = call.Choice("order", otherwise: "oldest", "oldest", "newest") == "newest",
             Records = Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax),
         };
         HitMarker marker = new(filter.Condition);
@@ -35,13 +35,13 @@ internal static class SearchApi
             await foreach (SearchLine line in lines)
             {
                 using (Utf8JsonWriter json = new(output, Readable))
-                    JsonSerializer.Serialize(json, Complete(line), ApiJson.Default.SearchLine);
+                    JsonSerializer.Serialize(json, WithDetails(line), ApiJson.Default.SearchLine);
                 output.Write("\n"u8);
                 if (line.Progress is not null) await output.FlushAsync(call.Context.RequestAborted);
             }
         });
 
-        SearchLine Complete(SearchLine line)
+        SearchLine WithDetails(SearchLine line)
         {
             if (line.Progress is not { } progress) return new SearchLine(marker.Mark(line.Record!));
             IReadOnlyList<string>? fields = progress.Ended is null ? null : viewer.Names.All;
@@ -54,7 +54,7 @@ internal static class SearchApi
         string topic = call.Topic(AclOperation.Read).Name;
         ExplainedFilter filter = FilterOf(call);
         RecordField[] columns = Columns.Of(filter.Condition, call.Text("columns") ?? "");
-        string format = call.Choice("format", "jsonl", "csv", "jsonl");
+        string format = call.Choice("format", otherwise: "jsonl", "csv", "jsonl");
         RecordExport export =
             format == "csv" ? new CsvExport(FormatOf(call, "key"), FormatOf(call, "value"), columns) : new JsonLinesExport();
         return RunAsync(call, RequestOf(call, topic, range: null, filter, export), export.ContentType, async (lines, output) =>
@@ -100,9 +100,10 @@ internal static class SearchApi
     {
         SearchLimits limits = call.Api.Host.SearchLimits;
         HttpResponse response = call.Context.Response;
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
 
-        // A caller that reads slowly must not keep the slot.
+        // Only a few searches run at once, so a caller that reads slowly is cut off. The deadline is the search's time limit, plus a margin
+        // of a few timeouts for requests to brokers.
         using CancellationTokenSource overdue = new(limits.Time + (4 * call.Timeout));
         using CancellationTokenRegistration abort = overdue.Token.Register(call.Context.Abort);
         RecordSearch search = new(call.Cluster, request with { Schemas = await CallerSchemas.DecoderAsync(call, request.Topic) }, limits);

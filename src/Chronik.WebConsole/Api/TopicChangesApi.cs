@@ -16,9 +16,12 @@ internal static class TopicChangesApi
         (string Name, string Value)[] settings =
             [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.Plain(one.Key, one.Value!)))];
         if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
-        (int? ofTarget, string? note) = await ScheduleTargets.ForNewTopicAsync(call.Cluster, settings);
+
+        // By default, a topic of scheduled records gets as many partitions as its target topic.
+        (int? targetPartitions, string? note) = await ScheduleTargets.ForNewTopicAsync(call.Cluster, settings);
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
-            call.Cluster, [topic.Name], topic.Partitions ?? ofTarget ?? TopicChanges.Default, topic.Replicas ?? TopicChanges.Default,
+            call.Cluster, [topic.Name], topic.Partitions ?? targetPartitions ?? TopicChanges.Default,
+            topic.Replicas ?? TopicChanges.Default,
             settings, call.IsDry))[0];
         Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
         List<string> command = ["topic", "create", topic.Name];
@@ -59,12 +62,12 @@ internal static class TopicChangesApi
             changes.Select(one => $"{one.Key} from {before.GetValueOrDefault(one.Key) ?? "nothing"} to {one.Value ?? "its default"}");
         IEnumerable<string> arguments =
             changes.SelectMany(one => one.Value is null ? ["--reset", one.Key] : new[] { $"{one.Key}={one.Value}" });
-        string[] stopped = await StoppedDeliveries.WarningsAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)));
+        string[] deliveryWarnings = await StoppedDeliveries.WarningsAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)));
         return new Change($"In {topic}, change {string.Join(", and ", steps)}.", call.Command(["topic", "config", topic, .. arguments]))
         {
             Warnings = changes.Keys.Intersect(DeletingSettings).Any()
-                ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back.", .. stopped]
-                : stopped,
+                ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back.", .. deliveryWarnings]
+                : deliveryWarnings,
         };
     }
 
@@ -122,7 +125,8 @@ internal static class TopicChangesApi
 
     private static async Task<IReadOnlyList<string>> LossesAsync(ApiCall call, TopicImage topic)
     {
-        GroupPage readers = await call.Api.View.Groups.PageAsync(new ListQuery("", "lag", 0, 3), topic.Name, call.Caller.Sees);
+        GroupPage readers = await call.Api.View.Groups.PageAsync(
+            new ListQuery(Filter: "", Order: "lag", Offset: 0, Limit: 3), topic.Name, call.Caller.Sees);
         List<string> warnings = ["You cannot undo this."];
         IEnumerable<string> names =
             readers.Rows.Select(group => group.Lag is > 0 and { } lag ? $"{group.Id} ({Words.Count(lag, "unread record")})" : group.Id);

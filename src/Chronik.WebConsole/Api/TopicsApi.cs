@@ -13,7 +13,7 @@ internal static class TopicsApi
     public static async Task<TopicPage> ListAsync(ApiCall call)
     {
         ListQuery query = call.List;
-        string order = call.Choice("order", "name", "name", "partitions", "records", "size", "traffic");
+        string order = call.Choice("order", otherwise: "name", "name", "partitions", "records", "size", "traffic");
         if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
         bool withInternal = call.Flag("internal");
         TopicImage[] seen =
@@ -28,7 +28,7 @@ internal static class TopicsApi
             "records" => RecordsOf(logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
             "size" => logs!.GetValueOrDefault(topic.Name).Sum(log => log.Size) ?? double.MaxValue,
             "traffic" => call.Api.View.Traffic.RecordsPerSecond(topic.Id, logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
-            _ => TopicNames.IsInternal(topic.Name) ? 0 : 1,
+            _ => TopicNames.IsInternal(topic.Name) ? 0 : 1, // By name, with the internal topics last.
         }).ThenBy(topic => topic.Name, StringComparer.Ordinal));
         logs ??= await ClusterLogs.CollectAsync(call.Api.Node, [.. page.Select(topic => topic.Name)]);
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
@@ -59,7 +59,7 @@ internal static class TopicsApi
         TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
 
     public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.View.PartitionsAsync(
-        call.List with { Order = call.Choice("order", "name", "name", "state", "lag", "size") }, call.Flag("problems"),
+        call.List with { Order = call.Choice("order", otherwise: "name", "name", "state", "lag", "size") }, call.Flag("problems"),
         call.Flag("internal"), call.Caller.SeesTopic);
 
     /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
@@ -92,6 +92,8 @@ internal static class TopicsApi
     private static TopicDefaults DefaultsOf(ApiCall call)
     {
         ChronikNode node = call.Api.Node;
+
+        // The defaults are the settings of a made-up topic that sets nothing itself.
         TopicImage plain = new() { Name = "", Id = default, Partitions = [new PartitionImage([node.Id])] };
         TopicConfig? config = call.May(AclOperation.DescribeConfigs, AclResource.Cluster)
             ? TopicConfigs.Parse(node.Metadata, plain, node.Id, node.Settings)

@@ -1,7 +1,10 @@
 namespace Chronik.WebConsole;
 
 /// <summary>A value that takes work to collect. All callers share it for a short time. Thread-safe.</summary>
-/// <param name="age">How long the value is used. A value that took long lives up to 5 s, so that collecting leaves time for work.</param>
+/// <remarks>
+/// A value that is slow to collect is kept longer: for 4 times as long as collecting took, up to 5 s. This limits the node's load.
+/// </remarks>
+/// <param name="age">The shortest time for which a value is used.</param>
 internal sealed class CachedValue<T>(Func<Task<T>> collect, TimeSpan age)
 {
     private const int PauseFactor = 4;

@@ -29,7 +29,10 @@ internal sealed class TunnelStream(ChronikNode node, NodeId peer, Client caller,
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Keeps the last piece of a request back. It leaves with the request for the answer.</summary>
+    /// <summary>
+    /// Sends the bytes in pieces, but keeps the last piece back. The next read sends that piece, and gets the start of the answer in the
+    /// same round trip.
+    /// </summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         while (!buffer.IsEmpty)
@@ -73,6 +76,8 @@ internal sealed class TunnelStream(ChronikNode node, NodeId peer, Client caller,
     private async Task<byte[]> SendAsync(TunnelAction action, CancellationToken stop)
     {
         TunnelPiece piece = new(_id, action, _unsent.ToArray());
+
+        // The first piece names the user, which makes the other node open the connection.
         if (!_isOpen) piece = piece with { User = caller.Principal.Name, Host = caller.Host };
         _isOpen = true;
         _unsent.SetLength(0);

@@ -7,6 +7,7 @@ namespace Chronik.WebConsole;
 /// <summary>Serves the Kafka connections of consoles on other nodes (<see cref="TunnelStream"/>). Thread-safe.</summary>
 /// <remarks>
 /// Nodes trust each other, so this node believes the name of the user. The connections count for chronik.gateway.max-connections.
+/// A tunnel is one such connection. Its bytes travel in pieces, each in one request between the nodes or in its answer.
 /// </remarks>
 internal sealed class Tunnels(ConsoleHost host)
 {
@@ -15,15 +16,19 @@ internal sealed class Tunnels(ConsoleHost host)
 
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<Guid, Tunnel> _open = new();
+    private readonly ConcurrentDictionary<Guid, Tunnel> _openTunnels = new();
 
-    /// <summary>Passes a piece of a request on. Returns the next piece of the answer, if the other node reads.</summary>
+    /// <summary>
+    /// Writes the piece's bytes to this node's Kafka connection. For the action Read, returns the next piece of the Kafka answer; otherwise
+    /// returns no bytes.
+    /// </summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     public async Task<byte[]> ServeAsync(TunnelPiece piece)
     {
+        // Only the first piece of a tunnel names the user.
         Tunnel? tunnel = piece is { User: { } user, Host: { } from }
             ? Open(piece.Id, new Client(Principal.OfUser(user), from))
-            : _open.GetValueOrDefault(piece.Id);
+            : _openTunnels.GetValueOrDefault(piece.Id);
         if (piece.Action == TunnelAction.Close)
         {
             tunnel?.Ended.Cancel();
@@ -31,7 +36,7 @@ internal sealed class Tunnels(ConsoleHost host)
         }
 
         if (tunnel is null) throw new IOException("the connection has ended");
-        tunnel.Ended.CancelAfter(IdleMax);
+        tunnel.Ended.CancelAfter(IdleMax); // Each piece restarts the idle timer.
         if (piece.Bytes.Length > 0) await tunnel.Connection.Requests.WriteAsync(piece.Bytes, tunnel.Ended.Token);
         return piece.Action == TunnelAction.Read ? await tunnel.ReadAsync() : [];
     }
@@ -39,10 +44,10 @@ internal sealed class Tunnels(ConsoleHost host)
     private Tunnel Open(Guid id, Client caller)
     {
         Tunnel tunnel = new(host.Connect(caller));
-        _open[id] = tunnel;
+        _openTunnels[id] = tunnel;
         tunnel.Ended.Token.Register(() =>
         {
-            _open.TryRemove(id, out _);
+            _openTunnels.TryRemove(id, out _);
             tunnel.Connection.Requests.Dispose();
             tunnel.Connection.Answers.Dispose();
         });
@@ -51,25 +56,26 @@ internal sealed class Tunnels(ConsoleHost host)
 
     private sealed record Tunnel((Stream Requests, Stream Answers) Connection)
     {
-        private int _left; // Of the answer that is being read.
+        private int _answerBytesLeft; // 0 between two answers.
 
+        /// <summary>Cancelling this source closes the connection and removes the tunnel.</summary>
         public CancellationTokenSource Ended { get; } = new();
 
-        /// <summary>Reads a full piece, or to the end of the answer.</summary>
+        /// <summary>Reads the next piece of a Kafka answer. The first piece of each answer also has the answer's length prefix.</summary>
         public async Task<byte[]> ReadAsync()
         {
-            byte[] size = _left == 0 ? new byte[sizeof(int)] : [];
-            if (_left == 0)
+            byte[] lengthPrefix = _answerBytesLeft == 0 ? new byte[sizeof(int)] : [];
+            if (_answerBytesLeft == 0)
             {
-                await Connection.Answers.ReadExactlyAsync(size, Ended.Token);
-                _left = BinaryPrimitives.ReadInt32BigEndian(size);
+                await Connection.Answers.ReadExactlyAsync(lengthPrefix, Ended.Token);
+                _answerBytesLeft = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
             }
 
-            int count = Math.Min(_left, PieceBytes);
-            byte[] piece = new byte[size.Length + count];
-            size.CopyTo(piece, 0);
-            await Connection.Answers.ReadExactlyAsync(piece.AsMemory(size.Length), Ended.Token);
-            _left -= count;
+            int count = Math.Min(_answerBytesLeft, PieceBytes);
+            byte[] piece = new byte[lengthPrefix.Length + count];
+            lengthPrefix.CopyTo(piece, 0);
+            await Connection.Answers.ReadExactlyAsync(piece.AsMemory(lengthPrefix.Length), Ended.Token);
+            _answerBytesLeft -= count;
             return piece;
         }
     }

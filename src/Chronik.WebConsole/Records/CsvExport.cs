@@ -53,12 +53,20 @@ internal sealed partial class CsvExport(string keyFormat, string valueFormat, Re
          | (?=.{1,40}$) (?=.*\d) ( [\d\s.,:/%()+\-\p{Sc}etz] | [ap]m | (jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6} )+$
          | [\d\s.,]+$ )
         """, Spaced)]
+    /// <summary>
+    /// Matches the texts that a spreadsheet would not show as they are. The pattern's first line finds a leading apostrophe, tab or line
+    /// break, formulas, errors and truth values. The second finds short texts that pass for numbers, amounts, dates or times. The third
+    /// finds numbers of any length.
+    /// </summary>
     private static partial Regex Misread { get; }
 
     [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?$")]
     private static partial Regex Number { get; }
 
-    /// <summary>A spreadsheet that splits at semicolons or tabs ignores our quotes. It then begins a cell in the middle of ours.</summary>
+    /// <summary>
+    /// Matches a separator that a formula follows, as in "a;=1+1". A spreadsheet that splits at semicolons or tabs ignores our quotes, and
+    /// would begin a cell there. So that formula needs an apostrophe, too.
+    /// </summary>
     [GeneratedRegex("""[;\t\r\n](?=["\s-[\t\r\n]]*[=+\-@＝＋－＠])""")]
     private static partial Regex BeforeInnerFormula { get; }
 

@@ -4,6 +4,10 @@ using Chronik.Clients;
 namespace Chronik.WebConsole;
 
 /// <summary>Marks the parts of a shown record for which the terms of a filter hold. A term behind a "not" marks nothing.</summary>
+/// <remarks>
+/// A hit is a span of characters that the console highlights; overlapping hits are merged. The operator ~ means "contains". A term's path
+/// names a field within JSON.
+/// </remarks>
 internal sealed class HitMarker(FilterCondition condition)
 {
     private const int HitsMax = 100; // For each term in each text.
@@ -57,7 +61,8 @@ internal sealed class HitMarker(FilterCondition condition)
         if (term.Path.Length > 0) return isJson ? HitsInJson(term, shown.Text) : [];
         if (term.Operator == "~" && Occurrences(term.Text, shown.Text).Take(HitsMax).ToArray() is [_, ..] found) return found;
 
-        // A word may hide behind an escape, and a comparison of a field looks into its objects and arrays.
+        // JSON may write a word with escapes, which the search above misses. And a term about a field also applies to the values in that
+        // field's objects and arrays. Both cases need the parsed JSON.
         if (isJson && (term.Operator == "~" || term.Field is not null)) return HitsInJson(term, shown.Text);
         return !shown.IsCut && !term.IsNull && RecordFilter.Compare(term, shown.Text) ? [new Hit(0, shown.Text.Length)] : [];
     }

@@ -27,7 +27,10 @@ internal static class JsonDamage
         }
     }
 
-    /// <summary>Lines of logs begin with a bracket, too: [ERROR], [2026-12-24].</summary>
+    /// <summary>
+    /// True for the start of an object, or of an array of objects, arrays, strings or numbers. A bracket alone is not enough, because lines
+    /// of logs begin with one, too: [ERROR], [2026-12-24].
+    /// </summary>
     private static bool IsMeantAsJson(ReadOnlySpan<byte> value)
     {
         if (!ValueFormats.IsLikelyJson(value) || !ValueFormats.IsText(value)) return false;

@@ -24,20 +24,20 @@ internal sealed record ScanOptions(
 internal sealed class PartitionScan(ScanOptions options, int partition, long low, long high, long stable)
 {
     private const int WindowGrowth = 8;
-    private const int WindowFetchesMax = 4;
+    private const int WindowFetchesMax = 4; // A window that would need more fetches is narrowed.
     private const int LineOverheadBytes = 150; // The objects that hold a line.
 
-    private readonly Queue<ShownRecord> _window = new(); // The newest matches of the current window.
-    private readonly long _length = high - low;
+    private readonly Queue<ShownRecord> _windowMatches = new(); // The newest matches of the current window.
+    private readonly long _initialLength = high - low;
     private long _low = low;
     private long _high = high;
-    private long _width = options.Ahead;
+    private long _windowWidth = options.Ahead;
     private long _windowStart = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
     private long _next = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
     private long _windowBytes;
     private long _windowOffsets;
-    private long? _windowTime;
-    private bool _hasDropped;
+    private long? _windowTime; // The timestamp of the window's first record; null until a record is read.
+    private bool _hasDroppedMatches;
     private long _lineBytes; // Of the records that the last fetch has found.
 
     public int Partition => partition;
@@ -52,7 +52,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool NeedsFetch => Found.Count == 0 && _low < _high;
 
     /// <summary>True once a part of the range is done.</summary>
-    public bool HasAdvanced => _high - _low < _length;
+    public bool HasAdvanced => _high - _low < _initialLength;
 
     /// <summary>The offset to fetch next.</summary>
     public long At => _next;
@@ -72,7 +72,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
     public long Left => Math.Max(0, options.IsNewestFirst ? Mark - _low : _high - Mark);
 
-    /// <summary>The records before an offset were deleted while the search ran.</summary>
+    /// <summary>Moves the range's start to the new log start, after records were deleted while the search ran.</summary>
     public void SkipTo(long start)
     {
         _low = Math.Min(_high, Math.Max(_low, start));
@@ -90,7 +90,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             hasBatch = true;
             RecordBatchView batch = batches.Batch;
 
-            // The batch is here anyway. Reading all of it saves fetching it again for the next window.
+            // A fetch returns whole batches. Extend the window back to the start of its first batch, so that the next window need not fetch
+            // that batch again.
             if (options.IsNewestFirst && _next == _windowStart && !options.Filter.IsEmpty)
             {
                 _next = Math.Clamp(batch.BaseOffset.Value, _low, _next);
@@ -99,7 +100,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
 
             _windowBytes += batch.Size;
             _windowOffsets += batch.LastOffsetDelta + 1L;
-            if (!Read(batch, batches.IsHidden)) break;
+            if (!CollectMatches(batch, batches.IsHidden)) break;
             _next = Math.Clamp(batch.NextOffset.Value, _next, _high);
         }
 
@@ -109,8 +110,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
         return hasBatch;
     }
 
-    // Returns false if enough records were found.
-    private bool Read(in RecordBatchView batch, bool isHidden)
+    // Queues the batch's matching records and advances _next. Returns false if enough records were found.
+    private bool CollectMatches(in RecordBatchView batch, bool isHidden)
     {
         if (batch.IsControl && !options.Filter.IsEmpty) return true;
         foreach (RecordView record in batch.BoundedRecords())
@@ -127,9 +128,9 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             RecordView viewed = options.Viewer.KeepsBytes ? record : decoded;
             ShownRecord shown = options.Viewer.Show(partition, batch, viewed, isHidden, stable).DescribedBy(options.Schemas);
             if (shown.Line is { } line) _lineBytes += line.Length + LineOverheadBytes;
-            if (options.IsNewestFirst) _window.Enqueue(shown);
+            if (options.IsNewestFirst) _windowMatches.Enqueue(shown);
             else Found.Enqueue(shown);
-            if (_window.Count > options.Ahead) _hasDropped = _window.TryDequeue(out _);
+            if (_windowMatches.Count > options.Ahead) _hasDroppedMatches = _windowMatches.TryDequeue(out _);
         }
 
         return true;
@@ -138,34 +139,37 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     private void EndWindow(int fetchBytes)
     {
         // If older matches were dropped for lack of room, the next window must read them again.
-        _high = _hasDropped ? _window.Peek().Offset : _windowStart;
-        Time = _hasDropped ? _window.Peek().Timestamp : _windowTime ?? Time;
-        foreach (ShownRecord record in _window.Reverse()) Found.Enqueue(record);
+        _high = _hasDroppedMatches ? _windowMatches.Peek().Offset : _windowStart;
+        Time = _hasDroppedMatches ? _windowMatches.Peek().Timestamp : _windowTime ?? Time;
+        foreach (ShownRecord record in _windowMatches.Reverse()) Found.Enqueue(record);
 
-        // The next window should fit into one fetch.
-        long fitting = (long)(0.8 * fetchBytes * Math.Max(1, _windowOffsets) / Math.Max(1, _windowBytes));
-        long wanted = _window.Count < options.Ahead ? _width * WindowGrowth : _width;
-        _width = Math.Max(1, Math.Min(fitting, wanted));
+        // The next window should fill at most 80 % of one fetch, judged by this window's bytes per offset.
+        long offsetsPerFetch = (long)(0.8 * fetchBytes * Math.Max(1, _windowOffsets) / Math.Max(1, _windowBytes));
+        long wanted = _windowMatches.Count < options.Ahead ? _windowWidth * WindowGrowth : _windowWidth;
+        _windowWidth = Math.Max(1, Math.Min(offsetsPerFetch, wanted));
+
+        // After a window without records, at least double the width to cross the gap quickly. The upper bound prevents an overflow.
         bool wasCompactedAway = _windowTime is null;
-        if (wasCompactedAway) _width = Math.Max(_width, Math.Min(2 * (_next - _windowStart), long.MaxValue / WindowGrowth));
+        if (wasCompactedAway) _windowWidth = Math.Max(_windowWidth, Math.Min(2 * (_next - _windowStart), long.MaxValue / WindowGrowth));
         BeginWindow();
     }
 
-    // The records are larger than expected. The newest ones should not wait for a long window.
+    // The records are larger than expected, and the newest ones would wait for many fetches. So start again at the end of the range, with a
+    // window only as wide as the part that was read.
     private void Narrow()
     {
-        _width = Math.Max(1, _next - _windowStart);
+        _windowWidth = Math.Max(1, _next - _windowStart);
         BeginWindow();
     }
 
     private void BeginWindow()
     {
-        _windowStart = options.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
+        _windowStart = options.IsNewestFirst ? Math.Max(_low, _high - _windowWidth) : _low;
         _next = _windowStart;
-        _window.Clear();
+        _windowMatches.Clear();
         _windowBytes = 0;
         _windowOffsets = 0;
         _windowTime = null;
-        _hasDropped = false;
+        _hasDroppedMatches = false;
     }
 }

@@ -26,10 +26,11 @@ internal sealed record SearchRequest(string Topic, string From, string To, int? 
 /// Searches the partitions of a topic, and merges their records by time. It fetches only from the partitions that could have the next
 /// record, one fetch at a time. When a limit ends the search, the records found so far are returned, and a bookmark says where to continue.
 /// </summary>
+/// <remarks>A bookmark is a text with an offset for each partition. A position is a text such as "start", "end" or a time.</remarks>
 internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, SearchLimits limits)
 {
-    private const int AheadOfAll = 4000; // Limits the memory for found records, however many partitions there are.
-    private const int AheadBytesOfAll = 32 << 20;
+    private const int BufferedRecordsMax = 4000; // Limits the memory for found records, however many partitions there are.
+    private const int BufferedBytesMax = 32 << 20;
     private const int FirstFetchBytes = 16 << 10;
     private const int FetchBytesMax = 512 << 10;
     private const int PartitionsAtOnce = 200;
@@ -43,11 +44,11 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     private readonly SortedSet<int> _unavailable = [];
     private readonly Fetcher _committed = NewFetcher(cluster, request.Topic, readsCommitted: true);
     private readonly Fetcher _uncommitted = NewFetcher(cluster, request.Topic, readsCommitted: false);
-    private Dictionary<int, long> _lows = [];
-    private Dictionary<int, long> _highs = [];
+    private Dictionary<int, long> _lows = []; // By partition: the first offset to search.
+    private Dictionary<int, long> _highs = []; // By partition: the offset after the last one to search.
     private int _fetchBytes = FirstFetchBytes;
-    private long _offsets;
-    private long _bytes;
+    private long _totalOffsets;
+    private long _fetchedBytes;
 
     /// <summary>Finds the range in each partition.</summary>
     /// <exception cref="ClientException">The topic, the partition or a position does not exist.</exception>
@@ -61,14 +62,16 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, request.Topic, led, PartitionOffsets.End);
         _lows = await ResolveAsync(request.From);
         _highs = await ResolveAsync(request.To);
-        int[] open = [.. led.Where(partition => _lows[partition] < _highs[partition])];
+        int[] toScan = [.. led.Where(partition => _lows[partition] < _highs[partition])];
         Dictionary<int, long> stable =
-            await PartitionOffsets.ListAsync(cluster, request.Topic, open, PartitionOffsets.End, isCommitted: true);
-        int ahead = request.Records is { } most ? Math.Clamp(AheadOfAll / (open.Length + 1), 1, most) : int.MaxValue;
+            await PartitionOffsets.ListAsync(cluster, request.Topic, toScan, PartitionOffsets.End, isCommitted: true);
+
+        // The partitions share the buffer for found records equally. The + 1 avoids a division by zero.
+        int ahead = request.Records is { } most ? Math.Clamp(BufferedRecordsMax / (toScan.Length + 1), 1, most) : int.MaxValue;
         ScanOptions options =
-            new(request.Filter, request.Viewer, request.Schemas, request.IsNewestFirst, ahead, AheadBytesOfAll / (open.Length + 1));
-        foreach (int i in open) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
-        _offsets = _scans.Values.Sum(scan => scan.Left);
+            new(request.Filter, request.Viewer, request.Schemas, request.IsNewestFirst, ahead, BufferedBytesMax / (toScan.Length + 1));
+        foreach (int i in toScan) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
+        _totalOffsets = _scans.Values.Sum(scan => scan.Left);
 
         // A partition without a leader keeps its place in the bookmarks.
         foreach (int partition in _unavailable.Where(_lows.ContainsKey)) _highs.TryAdd(partition, _lows[partition]);
@@ -125,7 +128,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     private static Fetcher NewFetcher(KafkaCluster cluster, string topic, bool readsCommitted) =>
         new(cluster, topic, LeaderTimeout) { AnswerBytes = 2 << 20, MaxWaitMs = 0, ReadsCommitted = readsCommitted };
 
-    // Smaller ranks come first.
+    // Smaller ranks come first. The complement (~) reverses the order and, unlike a negation, cannot overflow.
     private long Rank(long timestamp) => request.IsNewestFirst ? ~timestamp : timestamp;
 
     /// <summary>The partitions that may still find a record that comes before the best one so far.</summary>
@@ -147,6 +150,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         try
         {
             bool hasAdvanced = false;
+
+            // Below the last stable offset, read_committed tells which batches were aborted. Later batches need read_uncommitted.
             foreach (IGrouping<bool, PartitionScan> scans in toFetch.GroupBy(scan => scan.IsStable))
             {
                 Fetcher fetcher = scans.Key ? _committed : _uncommitted;
@@ -161,8 +166,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
             return ("error", e.Message);
         }
 
-        // A search that ended before it has read anything would never get further.
-        if (_bytes >= limits.Bytes && _scans.Values.Any(scan => scan.HasAdvanced))
+        // The byte limit applies only once a scan has advanced. Otherwise a search that continues at the bookmark would never get further.
+        if (_fetchedBytes >= limits.Bytes && _scans.Values.Any(scan => scan.HasAdvanced))
             return ("bytes", $"{SearchLimits.BytesKey} = {Words.Size(limits.Bytes)}");
         return Stopwatch.GetElapsedTime(_began) < limits.Time
             ? null
@@ -181,7 +186,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
                 foreach (FetchedPartition answer in answers)
                 {
                     unanswered.Remove(answer.Partition);
-                    _bytes += answer.Bytes.Length;
+                    _fetchedBytes += answer.Bytes.Length;
                     if (answer.RestartAt is { } start) _scans[answer.Partition].SkipTo(start);
                     else hasAdvanced |= _scans[answer.Partition].Take(answer, _fetchBytes);
                 }
@@ -200,6 +205,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         Dictionary<int, long> next = new(request.IsNewestFirst ? _highs : _lows);
         foreach (PartitionScan scan in _scans.Values) next[scan.Partition] = scan.Mark;
         long left = _scans.Values.Sum(scan => scan.Left);
-        return new SearchProgress(_offsets - left, left, _bytes, Bookmark.Write(next), Bookmark.Write(_highs), [.. _unavailable]);
+        return new SearchProgress(
+            _totalOffsets - left, left, _fetchedBytes, Bookmark.Write(next), Bookmark.Write(_highs), [.. _unavailable]);
     }
 }

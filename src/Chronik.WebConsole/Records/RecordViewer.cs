@@ -26,9 +26,9 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
 
     private readonly FieldReader _fields = new();
     private readonly ValueFormats _formats = new();
-    private readonly int _textBytes = isOpened ? 64 << 10 : 300;
-    private readonly int _headerBytes = isOpened ? 1024 : 60;
-    private readonly int _headers = isOpened ? 100 : 4;
+    private readonly int _textBytesMax = isOpened ? 64 << 10 : 300;
+    private readonly int _headerBytesMax = isOpened ? 1024 : 60;
+    private readonly int _headersMax = isOpened ? 100 : 4;
 
     public RecordField[] Columns { get; init; } = [];
 
@@ -50,15 +50,15 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
         List<ShownHeader> headers = [];
         foreach (RecordHeaderView header in record.Headers)
         {
-            if (headers.Count == _headers) break;
+            if (headers.Count == _headersMax) break;
             headers.Add(new ShownHeader(
-                Encoding.UTF8.GetString(ValueFormats.Beginning(header.Key, _headerBytes)),
-                header.IsValueNull ? null : _formats.Show(header.Value, ValueFormats.Auto, _headerBytes, hasLines: false)));
+                Encoding.UTF8.GetString(ValueFormats.Beginning(header.Key, _headerBytesMax)),
+                header.IsValueNull ? null : _formats.Show(header.Value, ValueFormats.Auto, _headerBytesMax, hasLines: false)));
         }
 
         return shown with
         {
-            Key = record.IsKeyNull ? null : _formats.Show(record.Key, keyFormat, _textBytes, isOpened),
+            Key = record.IsKeyNull ? null : _formats.Show(record.Key, keyFormat, _textBytesMax, isOpened),
             Value = record.IsValueNull ? null : ValueOf(record),
             Headers = headers,
             HeaderCount = record.HeaderCount,
@@ -68,8 +68,8 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
     }
 
     private ShownValue ValueOf(in RecordView record) => record.IsValueSkipped
-        ? _formats.Show([], ValueFormats.Auto, _textBytes, isOpened) with { Bytes = record.ValueBytes, IsCut = true }
-        : _formats.Show(record.Value, valueFormat, _textBytes, isOpened);
+        ? _formats.Show([], ValueFormats.Auto, _textBytesMax, isOpened) with { Bytes = record.ValueBytes, IsCut = true }
+        : _formats.Show(record.Value, valueFormat, _textBytesMax, isOpened);
 
     private Dictionary<string, ShownValue> FieldsOf(in RecordView record)
     {

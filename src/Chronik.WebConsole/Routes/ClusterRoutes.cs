@@ -45,12 +45,12 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
         new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
         new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
-        // A route of its own, because an older node would ignore a parameter, and take the store.
-        new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, TryRestoreAsync)),
+        // A trial has its own route. An older node would ignore a parameter, run a real restore, and become the store's owner.
+        new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, RestoreTrialAsync)),
         new("POST", "/cluster/backup", Operators, BackUpAsync),
         new("POST", "/cluster/backup/verify", Operators, context => WithFlagAsync(context, "quick", quick => VerifyAsync(context, quick))),
-        new("GET", "/cluster/backup/topics", Operators, ListKeptAsync),
-        new("GET", "/cluster/backup/topics/{topic}", Operators, ListKeptAsync),
+        new("GET", "/cluster/backup/topics", Operators, ListBackedUpTopicsAsync),
+        new("GET", "/cluster/backup/topics/{topic}", Operators, ListBackedUpTopicsAsync),
         new("POST", "/cluster/backup/topics/{topic}/restore", Operators, context => WithDryRunAsync(context, RestoreTopicAsync)),
     ];
 
@@ -167,7 +167,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         await WriteAsync(context, status, answer, ClusterJson.Default.StopAnswer).ConfigureAwait(false);
     }
 
-    /// <summary>The route without a topic changes all topics.</summary>
+    /// <summary>Changes the replication factor of one topic, or of all topics if the route names none.</summary>
     private Task ChangeFactorAsync(HttpContext context, bool isDry)
     {
         if (context.Request.Query.Keys.FirstOrDefault(name => name is not ("count" or "dry-run")) is { } unknown)
@@ -222,14 +222,14 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
     private Task RestoreAsync(HttpContext context, bool isDry) => context.Request.Query.ContainsKey("from")
         ? FailAsync(context, StatusCodes.Status400BadRequest, "from belongs to /cluster/restore/trial")
-        : WithFlagAsync(context, "force", isForced => RunAsync(context, new RestoreRequest(isDry, isForced)));
+        : WithFlagAsync(context, "force", isForced => RestoreWithLatestFlagAsync(context, new RestoreRequest(isDry, isForced)));
 
-    /// <summary>Restores them from a store that is only read.</summary>
-    private Task TryRestoreAsync(HttpContext context, bool isDry) => context.Request.Query["from"] is [{ Length: > 0 } store]
-        ? RunAsync(context, new RestoreRequest(isDry, From: store))
+    /// <summary>Restores the topics of another cluster as a trial, which only reads the object store.</summary>
+    private Task RestoreTrialAsync(HttpContext context, bool isDry) => context.Request.Query["from"] is [{ Length: > 0 } store]
+        ? RestoreWithLatestFlagAsync(context, new RestoreRequest(isDry, From: store))
         : FailAsync(context, StatusCodes.Status400BadRequest, "from names one store, as chronik.remote.store does");
 
-    private Task RunAsync(HttpContext context, RestoreRequest request) =>
+    private Task RestoreWithLatestFlagAsync(HttpContext context, RestoreRequest request) =>
         WithFlagAsync(context, "latest", isLatest => AnswerRestoreAsync(context, request with { IsLatest = isLatest }));
 
     private async Task AnswerRestoreAsync(HttpContext context, RestoreRequest request)
@@ -255,7 +255,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         Task WriteLineAsync(T line) => context.Response.WriteAsync(JsonSerializer.Serialize(line, type) + "\n", context.RequestAborted);
     }
 
-    private async Task ListKeptAsync(HttpContext context)
+    private async Task ListBackedUpTopicsAsync(HttpContext context)
     {
         string? name = context.Request.RouteValues["topic"] as string;
         List<KeptTopicAnswer> topics = await Node.Backup.ListAsync(name, context.RequestAborted).ConfigureAwait(false);

@@ -8,17 +8,19 @@ using Microsoft.Extensions.Primitives;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// Serves the console's page together with the API's answers for its first view. A browser needs longer for a request than the broker
-/// does, and would send these in two rounds. The answers pass the API's own checks, as requests of the same caller.
+/// Serves the console's page with the API's answers for its first view embedded, which saves the browser two rounds of requests. The
+/// answers come from internal requests in the caller's name, so they pass the API's own checks.
 /// </summary>
 internal static class FirstView
 {
-    // The browser needs about so long for the files that the page's head names. The console itself asks for an answer that comes later.
+    // The browser needs about this long to load the files that the page's head names. An answer that takes longer is left out, and the
+    // page's script requests it.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(80);
 
     public static async Task SendAsync(HttpContext context)
     {
-        // As the overview asks. Without the permission, a request for the cluster would leave a refusal in the audit log.
+        // The same requests that the overview page makes. The cluster is requested only if the caller may see it, because a refusal would
+        // appear in the audit log.
         List<string> addresses = ["session", "topics?order=records&limit=5", "groups?order=lag&limit=5", "failures"];
         if (HttpCaller.Of(context).Sees(AclResourceType.Cluster, AclRule.ClusterName)) addresses.Add("cluster");
         RouteTable routes = RouteTable.Of(context);
@@ -32,6 +34,8 @@ internal static class FirstView
         if (gzip is not null) response.Headers.ContentEncoding = "gzip";
         Stream body = gzip ?? response.Body;
         ReadOnlyMemory<byte> page = WebFiles.Page;
+
+        // The answers replace an empty JSON object in the page. The part before that object is sent at once.
         int place = page.Span.IndexOf("{}</script>"u8);
         await body.WriteAsync(page[..place], context.RequestAborted);
         await body.FlushAsync(context.RequestAborted);
@@ -40,7 +44,7 @@ internal static class FirstView
         await body.WriteAsync(page[(place + "{}".Length)..], context.RequestAborted);
     }
 
-    /// <summary>The writer escapes the characters of HTML, so a name cannot end the element.</summary>
+    /// <summary>The finished answers by address. The writer escapes HTML, so a name in an answer cannot close the script element.</summary>
     private static byte[] CombineAsJson(List<string> addresses, Task<JsonElement?>[] answers)
     {
         using MemoryStream json = new();

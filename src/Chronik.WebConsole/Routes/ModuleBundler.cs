@@ -28,6 +28,9 @@ internal static partial class ModuleBundler
             string text = read($"{name}.js");
             foreach (Match import in Import().Matches(text)) Add(import.Groups["module"].Value);
             string exported = string.Join(", ", Export().Matches(text).Select(export => export.Groups["name"].Value));
+
+            // Module x becomes "const $x = (() => { ...; return { its exports }; })();", and an import from x becomes "const { a, b } =
+            // $x;". In a replacement pattern, $$ stands for one dollar sign.
             text = Export().Replace(Import().Replace(text, "const ${names} = $$${module};"), "${declaration}");
             script.Append($"\nconst ${name} = (() => {{\n{text}return {{ {exported} }};\n}})();\n");
         }

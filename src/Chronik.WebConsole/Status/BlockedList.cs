@@ -13,7 +13,10 @@ internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsI
         return new([.. all.Take(NodeAnswer.RowsMax)], IsIncomplete: all.Length > NodeAnswer.RowsMax);
     }
 
-    /// <summary>Sends one request to each node that can be reached. The other nodes lose their leaderships.</summary>
+    /// <summary>
+    /// Asks each node that can be reached. An unreachable node does not make the list incomplete, because other nodes take over its
+    /// partitions and their deliveries.
+    /// </summary>
     public static async Task<BlockedList> CollectAsync(ChronikNode node)
     {
         bool hasSchedules = node.Metadata.Topics.Values.Any(topic => QueueSettings.ScheduleTargetOf(topic) is not null);

@@ -27,7 +27,7 @@ internal sealed class ClusterGroups
 
     public GroupJudge Judge { get; }
 
-    /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
+    /// <summary>Drops the cached lags after a change. The caches of other nodes expire by themselves within a moment.</summary>
     public void Forget()
     {
         _own.Forget();
@@ -44,7 +44,7 @@ internal sealed class ClusterGroups
         List<GroupReport> groups =
         [
             .. snapshot.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
-                .Select(group => Narrowed(group, name => (topic is null || name == topic) && sees(AclResourceType.Topic, name)))
+                .Select(group => WithOnlyTopics(group, name => (topic is null || name == topic) && sees(AclResourceType.Topic, name)))
                 .Where(group => topic is null || group.Topics is { Count: > 0 }),
         ];
 
@@ -62,7 +62,8 @@ internal sealed class ClusterGroups
             _ => groups,
         });
 
-        // The next snapshot may drop records from the cache while this request waits.
+        // Judge the worst groups before the await below. During that wait, the next snapshot may evict the cached records on which their
+        // verdicts rest.
         GroupReport[] worst = [.. troubled.Take(WorstMax).Select(Judge.Shown).Where(group => group.Advice is not null)];
         await Judge.LoadAsync(rows).ConfigureAwait(false);
         return new GroupPage(groups.Count, query.Offset, [.. rows.Select(Judge.Shown)], snapshot.Silent)
@@ -78,15 +79,17 @@ internal sealed class ClusterGroups
     {
         GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
         if (snapshot.Groups.FirstOrDefault(one => one.Id == id) is not { } found) return null;
-        GroupReport group = Narrowed(found, seesTopic);
+        GroupReport group = WithOnlyTopics(found, seesTopic);
         await Judge.LoadAsync([group]).ConfigureAwait(false);
         return Judge.VerdictOf(group);
     }
 
-    /// <summary>True for a group whose offsets mark handled letters. It reads nothing, so its lag raises no alarm.</summary>
+    /// <summary>
+    /// True for a group whose offsets only mark which dead letters are handled. It reads nothing, so its lag raises no alarm.
+    /// </summary>
     public static bool HoldsMarks(string id) => id.StartsWith(LetterMarks.GroupPrefix, StringComparison.Ordinal);
 
-    private static GroupReport Narrowed(GroupReport group, Func<string, bool> isShown)
+    private static GroupReport WithOnlyTopics(GroupReport group, Func<string, bool> isShown)
     {
         if (group.Topics is null || group.Topics.All(lag => isShown(lag.Topic))) return group;
         return group.With([.. group.Topics.Where(lag => isShown(lag.Topic))]);
@@ -95,7 +98,8 @@ internal sealed class ClusterGroups
     private async Task<GroupSnapshot> CollectAsync()
     {
         MetadataImage image = _node.Metadata;
-        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new GroupSnapshot([], [], false);
+        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets))
+            return new GroupSnapshot([], [], IsIncomplete: false);
         NodeId[] nodes = [.. image.Brokers.Keys];
         GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
             id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
@@ -125,11 +129,13 @@ internal sealed class ClusterGroups
             if ((await _node.RequestAsync(id, request, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
             groups.AddRange(list.Groups);
 
-            // Groups come and go between two answers. Only a node of an older version leaves groups out.
+            // Groups come and go between two pages, so the total is the number received. A node of an older version (Coordinators is null)
+            // may leave groups out, so its own total is kept.
             if (list.Next is null) return list with { Groups = groups, Total = list.Coordinators is null ? list.Total : groups.Count };
             after = list.Next;
         }
     }
 
+    /// <summary>All groups at one moment. <c>Silent</c> lists the nodes that are reachable but did not answer.</summary>
     private sealed record GroupSnapshot(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
 }

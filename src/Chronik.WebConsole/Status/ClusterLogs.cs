@@ -15,9 +15,9 @@ internal readonly record struct LogFigures(long Start, long End, long Size)
 /// <summary>Collects the figures of many partitions with one request to each node.</summary>
 internal static class ClusterLogs
 {
-    private const int Figures = 4; // The partition, its start, its end and its size.
-    private const int FigureBytes = 12;
-    private const int TopicBytes = 30;
+    private const int FiguresPerPartition = 4; // The partition, its start, its end and its size.
+    private const int FigureBytes = 12; // The estimated size of one number in JSON.
+    private const int TopicBytes = 30; // The estimated size of a topic in JSON, without its name and numbers.
     private const int NamesMax = 200; // For more topics, the request is about all.
 
     /// <summary>The figures of each partition, by topic. A partition is null if no leader has answered.</summary>
@@ -28,15 +28,15 @@ internal static class ClusterLogs
         Dictionary<string, LogFigures?[]> logs = (topics ?? image.Topics.Keys).Where(image.Topics.ContainsKey)
             .ToDictionary(name => name, name => new LogFigures?[image.Topics[name].Partitions.Length]);
         if (logs.Count == 0) return logs;
-        NodeRequest first = new() { About = NodeRequest.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
+        NodeRequest request = new() { About = NodeRequest.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
         await Task.WhenAll(image.Brokers.Keys.Select(async id =>
         {
             string? after = "";
             while (after is not null)
             {
                 LogList? list = id == node.Id
-                    ? OfNode(node, first.Topics, after)
-                    : (await node.RequestAsync(id, first with { After = after }).ConfigureAwait(false)).Answer?.Logs;
+                    ? OfNode(node, request.Topics, after)
+                    : (await node.RequestAsync(id, request with { After = after }).ConfigureAwait(false)).Answer?.Logs;
                 lock (logs)
                 {
                     foreach (TopicLogs topic in list?.Topics ?? []) Fill(logs.GetValueOrDefault(topic.Name) ?? [], topic.Figures);
@@ -93,11 +93,11 @@ internal static class ClusterLogs
     public static LogFigures? Find(this Dictionary<string, LogFigures?[]> logs, TopicPartition partition) =>
         logs.TryGetValue(partition.Topic, out LogFigures?[]? all) && partition.Partition < all.Length ? all[partition.Partition] : null;
 
-    // Another node may know more partitions than this one.
+    // Unpacks four numbers per partition: index, start, end and size. Skips partitions that this node does not know yet.
     private static void Fill(LogFigures?[] logs, IReadOnlyList<long> figures)
     {
         long now = Environment.TickCount64;
-        for (int i = 0; i + Figures <= figures.Count; i += Figures)
+        for (int i = 0; i + FiguresPerPartition <= figures.Count; i += FiguresPerPartition)
         {
             if (figures[i] < logs.Length) logs[figures[i]] = new LogFigures(figures[i + 1], figures[i + 2], figures[i + 3]) { AtMs = now };
         }

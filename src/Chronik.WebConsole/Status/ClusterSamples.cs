@@ -1,19 +1,23 @@
 namespace Chronik.WebConsole;
 
 /// <summary>The samples of all nodes from the last 15 minutes. Keeps those of nodes that were lost or restarted. Thread-safe.</summary>
-/// <remarks>Times are counted in steps of this node's clock, because the clocks of nodes may differ.</remarks>
+/// <remarks>
+/// A step is the 5 s between two samples. Times are the numbers of steps since 1970 by this node's clock; the times of other nodes are
+/// converted, because clocks may differ. A sample has one value for each metric. The metrics before <see cref="SampleSeries.FirstTime"/>
+/// are rates and counts, and the others are durations.
+/// </remarks>
 internal sealed class ClusterSamples(TimeProvider time)
 {
-    private const int Step = Samples.StepSeconds;
-    private const int FreshSteps = 3; // Nodes take samples at different moments, and this node asks once per step.
+    private const int StepSeconds = Samples.StepSeconds;
+    private const int FreshSteps = 3; // How far a live node's samples may trail: sampling and asking each happen once per step.
     private const int IdleAtOnce = 2;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, NodeHistory> _nodes = [];
     private readonly Dictionary<int, long> _clockOffsets = []; // How many steps each node's clock is behind.
-    private int _turn;
+    private int _lastIdleIndex;
 
-    private long Now => time.GetUtcNow().ToUnixTimeSeconds() / Step;
+    private long CurrentStep => time.GetUtcNow().ToUnixTimeSeconds() / StepSeconds;
 
     /// <summary>
     /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So an idle node asks
@@ -34,8 +38,8 @@ internal sealed class ClusterSamples(TimeProvider time)
             idle.Sort();
             for (int i = 0; i < Math.Min(IdleAtOnce, idle.Count); i++)
             {
-                _turn = (_turn + 1) % idle.Count;
-                due.Add(idle[_turn]);
+                _lastIdleIndex = (_lastIdleIndex + 1) % idle.Count;
+                due.Add(idle[_lastIdleIndex]);
             }
         }
 
@@ -48,7 +52,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         lock (_lock)
         {
             return _nodes.TryGetValue(node, out NodeHistory? history)
-                ? (int)Math.Min(Samples.Count, Now - history.AnsweredAt + FreshSteps)
+                ? (int)Math.Min(Samples.Count, CurrentStep - history.AnsweredAt + FreshSteps)
                 : Samples.Count;
         }
     }
@@ -56,7 +60,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     /// <summary>When a node last answered, in seconds since 1970; null if it never did.</summary>
     public long? HeardAt(int node)
     {
-        lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? history) ? history.AnsweredAt * Step : null;
+        lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? history) ? history.AnsweredAt * StepSeconds : null;
     }
 
     /// <summary>Adds a node's samples of itself.</summary>
@@ -67,7 +71,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         {
             long clockOffset = ClockOffset(node, clock);
             NodeHistory history = HistoryOf(node);
-            history.AnsweredAt = Now;
+            history.AnsweredAt = CurrentStep;
             Take(history, samples, clockOffset);
         }
     }
@@ -81,7 +85,7 @@ internal sealed class ClusterSamples(TimeProvider time)
             {
                 long clockOffset = ClockOffset(peer, one.Samples.End);
                 NodeHistory history = HistoryOf(one.Node);
-                history.AnsweredAt = Math.Max(history.AnsweredAt, Math.Min(Now, (one.HeardAt / Step) + clockOffset));
+                history.AnsweredAt = Math.Max(history.AnsweredAt, Math.Min(CurrentStep, (one.HeardAt / StepSeconds) + clockOffset));
                 Take(history, one.Samples, clockOffset);
             }
         }
@@ -92,8 +96,8 @@ internal sealed class ClusterSamples(TimeProvider time)
     {
         lock (_lock)
         {
-            long now = Now;
-            return [.. _nodes.Select(one => new HeardNode(one.Key, one.Value.AnsweredAt * Step, SeriesOf(now, one.Value.At)))];
+            long now = CurrentStep;
+            return [.. _nodes.Select(one => new HeardNode(one.Key, one.Value.AnsweredAt * StepSeconds, SeriesOf(now, one.Value.At)))];
         }
     }
 
@@ -103,18 +107,18 @@ internal sealed class ClusterSamples(TimeProvider time)
         lock (_lock)
         {
             // The newest moment for which all nodes that still answer have sent samples.
-            long now = Now;
-            long newest = _nodes.Values.Select(history => history.Newest).Where(slot => slot > now - FreshSteps).DefaultIfEmpty(now).Min();
-            return SeriesOf(newest, slot =>
+            long now = CurrentStep;
+            long newest = _nodes.Values.Select(history => history.Newest).Where(step => step > now - FreshSteps).DefaultIfEmpty(now).Min();
+            return SeriesOf(newest, step =>
             {
                 double?[]? sum = null;
                 foreach (NodeHistory history in _nodes.Values)
                 {
-                    if (history.At(slot) is not { } values) continue;
+                    if (history.At(step) is not { } values) continue;
                     sum ??= new double?[SampleSeries.Rings];
-                    for (int ring = 0; ring < sum.Length; ring++)
-                        if (values[ring] is { } value)
-                            sum[ring] = ring < SampleSeries.FirstTime ? (sum[ring] ?? 0) + value : Math.Max(sum[ring] ?? 0, value);
+                    for (int metric = 0; metric < sum.Length; metric++)
+                        if (values[metric] is { } value)
+                            sum[metric] = metric < SampleSeries.FirstTime ? (sum[metric] ?? 0) + value : Math.Max(sum[metric] ?? 0, value);
                 }
 
                 return sum;
@@ -124,32 +128,38 @@ internal sealed class ClusterSamples(TimeProvider time)
 
     private static SampleSeries SeriesOf(long newest, Func<long, double?[]?> at)
     {
-        double?[][] rings = new double?[SampleSeries.Rings][];
-        for (int ring = 0; ring < rings.Length; ring++) rings[ring] = new double?[Samples.Count];
+        double?[][] metrics = new double?[SampleSeries.Rings][];
+        for (int metric = 0; metric < metrics.Length; metric++) metrics[metric] = new double?[Samples.Count];
         for (int i = 0; i < Samples.Count; i++)
         {
             if (at(newest - Samples.Count + 1 + i) is not { } values) continue;
-            for (int ring = 0; ring < rings.Length; ring++) rings[ring][i] = values[ring];
+            for (int metric = 0; metric < metrics.Length; metric++) metrics[metric][i] = values[metric];
         }
 
-        return SampleSeries.Of(newest * Step, Step, rings);
+        return SampleSeries.Of(newest * StepSeconds, StepSeconds, metrics);
     }
 
     private static void Take(NodeHistory history, SampleSeries samples, long clockOffset)
     {
-        if (samples.End == 0 || samples.Step != Step) return;
-        double?[][] rings = samples.All;
+        // Ignore a series that is empty or has another interval.
+        if (samples.End == 0 || samples.Step != StepSeconds) return;
+        double?[][] metrics = samples.All;
         int count = samples.BytesIn.Length;
-        if (rings.Any(ring => ring.Length != count)) return;
+        if (metrics.Any(metric => metric.Length != count)) return;
+
+        // The last sample belongs to End, and each sample before it is one step older. BytesIn is null where a sample is missing.
         for (int i = 0; i < count; i++)
             if (samples.BytesIn[i] is not null)
-                history.Put((samples.End / Step) + clockOffset - (count - 1 - i), [.. rings.Select(ring => ring[i])]);
+                history.Put((samples.End / StepSeconds) + clockOffset - (count - 1 - i), [.. metrics.Select(metric => metric[i])]);
     }
 
-    /// <summary>A node's clock may differ by one step from one answer to the next. A larger difference means that it was set.</summary>
+    /// <summary>
+    /// Returns and remembers how many steps a node's clock is behind. A change by one step comes from rounding and is ignored. A larger
+    /// change means that a clock was set.
+    /// </summary>
     private long ClockOffset(int node, long clock)
     {
-        long clockOffset = Now - (clock / Step);
+        long clockOffset = CurrentStep - (clock / StepSeconds);
         if (_clockOffsets.TryGetValue(node, out long known) && Math.Abs(known - clockOffset) <= 1) return known;
         _clockOffsets[node] = clockOffset;
         return clockOffset;
@@ -163,7 +173,7 @@ internal sealed class ClusterSamples(TimeProvider time)
 
     private sealed class NodeHistory
     {
-        private readonly (long Slot, double?[] Values)[] _ring = new (long, double?[])[Samples.Count];
+        private readonly (long Step, double?[] Values)[] _ring = new (long, double?[])[Samples.Count];
 
         public long AnsweredAt { get; set; }
 
@@ -172,17 +182,17 @@ internal sealed class ClusterSamples(TimeProvider time)
         /// <summary>True if the newest sample counts no request, no record and no election.</summary>
         public bool IsIdle => At(Newest) is { } values && Array.TrueForAll(values[..SampleSeries.FirstTime], value => value is not > 0);
 
-        public double?[]? At(long slot)
+        public double?[]? At(long step)
         {
-            (long storedSlot, double?[] values) = _ring[slot % _ring.Length];
-            return storedSlot == slot ? values : null;
+            (long storedStep, double?[] values) = _ring[step % _ring.Length];
+            return storedStep == step ? values : null;
         }
 
-        public void Put(long slot, double?[] values)
+        public void Put(long step, double?[] values)
         {
-            if (slot < 0 || slot <= Newest - _ring.Length) return;
-            Newest = Math.Max(Newest, slot);
-            _ring[slot % _ring.Length] = (slot, values);
+            if (step < 0 || step <= Newest - _ring.Length) return;
+            Newest = Math.Max(Newest, step);
+            _ring[step % _ring.Length] = (step, values);
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ClusterView : IDisposable
 
     private readonly ChronikNode _node;
     private readonly ClusterSamples _samples;
-    private readonly PeriodicTimer _watch = new(WatchInterval);
+    private readonly PeriodicTimer _watchTimer = new(WatchInterval);
     private CachedValue<ClusterReport>? _report;
     private NodeGroups? _ownGroups;
     private ClusterGroups? _groups;
@@ -43,7 +43,7 @@ internal sealed class ClusterView : IDisposable
     /// <summary>The groups of all nodes. Created on first use.</summary>
     public ClusterGroups Groups => LazyInitializer.EnsureInitialized(ref _groups, () => new ClusterGroups(_node, OwnGroups));
 
-    public void Dispose() => _watch.Dispose();
+    public void Dispose() => _watchTimer.Dispose();
 
     /// <summary>The cluster and its nodes. Collected at most every 2 s, however many browsers ask.</summary>
     public Task<ClusterReport> ClusterAsync() =>
@@ -61,20 +61,20 @@ internal sealed class ClusterView : IDisposable
     {
         MetadataImage image = _node.Metadata;
         bool isRanked = query.Order is "lag" or "size";
-        bool isTroubled = !isRanked && onlyProblems;
-        List<(TopicImage Topic, int Partition)> all = [.. All(image, query.Filter, ofTopic)];
+        bool filtersProblems = !isRanked && onlyProblems;
+        List<(TopicImage Topic, int Partition)> all = [.. MatchingPartitions(image, query.Filter, ofTopic)];
         List<(TopicImage Topic, int Partition)> shown =
-            withInternal || isTroubled ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
+            withInternal || filtersProblems ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
         if (query.Order == "state") shown = [.. shown.OrderByDescending(one => States.AlarmOf(image, one.Topic, one.Partition))];
         PartitionPage page = isRanked
-            ? await RankedAsync(image, shown, query).ConfigureAwait(false)
-            : await NamedAsync(image, shown, isTroubled, query.Offset, query.Limit).ConfigureAwait(false);
+            ? await PageByLagOrSizeAsync(image, shown, query).ConfigureAwait(false)
+            : await PageInOrderAsync(image, shown, filtersProblems, query.Offset, query.Limit).ConfigureAwait(false);
         return page with { Hidden = all.Count - shown.Count };
     }
 
     private async Task WatchAsync()
     {
-        while (await _watch.WaitForNextTickAsync().ConfigureAwait(false))
+        while (await _watchTimer.WaitForNextTickAsync().ConfigureAwait(false))
         {
             try
             {
@@ -98,6 +98,8 @@ internal sealed class ClusterView : IDisposable
     {
         NodeReply[] answers = await _node.RequestAllAsync(
             nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.Missing(id.Value) }).ConfigureAwait(false);
+
+        // Old versions send no clock (0). The time of their last sample stands in for it.
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } self) _samples.Take(id.Value, self.Clock > 0 ? self.Clock : self.Samples.End, self.Samples);
         NodeReply peer = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
@@ -167,11 +169,11 @@ internal sealed class ClusterView : IDisposable
         if (answer?.Self is { } report)
             return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, States.WithoutFalseAlarm(report));
         return _node.IsThere(broker.Id)
-            ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, null)
-            : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, null);
+            ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, Report: null)
+            : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, Report: null);
     }
 
-    private async Task<PartitionPage> NamedAsync(
+    private async Task<PartitionPage> PageInOrderAsync(
         MetadataImage image, IEnumerable<(TopicImage Topic, int Partition)> all, bool onlyProblems, int offset, int limit)
     {
         int total = 0;
@@ -181,7 +183,7 @@ internal sealed class ClusterView : IDisposable
             if (onlyProblems && States.ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
             bool isOnPage = total >= offset && rows.Count < limit;
             total++;
-            if (isOnPage && Row(image, topic, partition, null) is { } row) rows.Add(row);
+            if (isOnPage && Row(image, topic, partition, led: null) is { } row) rows.Add(row);
         }
 
         // Asks the leaders only about the partitions that are shown.
@@ -195,13 +197,17 @@ internal sealed class ClusterView : IDisposable
         ILookup<(string Name, int Partition), LedReport> led =
             answers.SelectMany(one => one.Answer?.Partitions ?? []).ToLookup(one => (one.Name, one.Partition));
         return new PartitionPage(
-            total, offset, [.. rows.Select(row => row with { Led = led[(row.Topic, row.Partition)].FirstOrDefault() })], 0);
+            total, offset, [.. rows.Select(row => row with { Led = led[(row.Topic, row.Partition)].FirstOrDefault() })], Hidden: 0);
     }
 
-    /// <summary>Asks leaders for more partitions than are shown, because some of the first may be left out.</summary>
-    private async Task<PartitionPage> RankedAsync(MetadataImage image, List<(TopicImage Topic, int Partition)> shown, ListQuery query)
+    /// <summary>
+    /// Merges the top partitions of each leader. The leaders also rank partitions that this list hides. So each leader is asked for the
+    /// rows up to the end of the page, plus the number of hidden partitions.
+    /// </summary>
+    private async Task<PartitionPage> PageByLagOrSizeAsync(
+        MetadataImage image, List<(TopicImage Topic, int Partition)> shown, ListQuery query)
     {
-        int all = All(image, query.Filter, null).Count();
+        int all = MatchingPartitions(image, query.Filter, ofTopic: null).Count();
         HashSet<string> names = shown.Select(one => one.Topic.Name).ToHashSet();
         NodeRequest request = new()
         {
@@ -216,10 +222,11 @@ internal sealed class ClusterView : IDisposable
             .ThenBy(led => led.Name, StringComparer.Ordinal).ThenBy(led => led.Partition).ToList();
         IEnumerable<PartitionRow> rows = query.PageOf(ranked)
             .Select(led => Row(image, image.Topics[led.Name], led.Partition, led)).OfType<PartitionRow>();
-        return new PartitionPage(Math.Min(shown.Count, NodeAnswer.RowsMax), query.Offset, [.. rows], 0);
+        return new PartitionPage(Math.Min(shown.Count, NodeAnswer.RowsMax), query.Offset, [.. rows], Hidden: 0);
     }
 
-    private static IEnumerable<(TopicImage Topic, int Partition)> All(MetadataImage image, string filter, Func<string, bool>? ofTopic)
+    private static IEnumerable<(TopicImage Topic, int Partition)> MatchingPartitions(
+        MetadataImage image, string filter, Func<string, bool>? ofTopic)
     {
         // Internal topics come last.
         IOrderedEnumerable<TopicImage> topics = image.Topics.Values.Where(topic => ofTopic is null || ofTopic(topic.Name))

@@ -16,11 +16,13 @@ internal sealed class NodeGroups
     private const short DescribeVersion = 5;
     private const short OffsetFetchVersion = 7;
     private const short ShareVersion = 1;
+
+    // Estimated sizes in JSON, which keep an answer below its size limit.
     private const int GroupBytes = 200;
     private const int TopicBytes = 100;
     private const int PlaceBytes = 150;
     private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
-    private const int AtOnce = 32; // Heartbeats wait behind these requests.
+    private const int DescribesAtOnce = 32; // Heartbeats wait behind these requests.
 
     private static readonly TimeSpan ShareTimeout = TimeSpan.FromSeconds(1); // The coordinator asks the leaders of partitions.
     private static readonly RequestOrigin Origin = new("page", "/localhost");
@@ -63,6 +65,7 @@ internal sealed class NodeGroups
         return all with { Total = matching.Count, Groups = page };
     }
 
+    // The name counts twice, because it may also appear in the group's worst partition.
     private static int BytesOf(TopicLag topic) => TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0));
 
     private async Task<GroupList> CollectAsync()
@@ -72,10 +75,10 @@ internal sealed class NodeGroups
             .. (await _node.AskAllGroupCoordinatorsAsync(new ListGroupsRequest(), ListVersion, Origin).ConfigureAwait(false))
                 .OfType<ListGroupsResponse>(),
         ];
-        List<Described> groups = [];
+        List<DescribedGroup> groups = [];
         IEnumerable<ListGroupsResponse.ListedGroup> listed =
             answers.SelectMany(answer => answer.Groups).OrderBy(group => group.GroupId, StringComparer.Ordinal);
-        foreach (ListGroupsResponse.ListedGroup[] chunk in listed.Chunk(AtOnce))
+        foreach (ListGroupsResponse.ListedGroup[] chunk in listed.Chunk(DescribesAtOnce))
             groups.AddRange(await Task.WhenAll(chunk.Select(DescribeAsync)).ConfigureAwait(false));
         Dictionary<string, LogFigures?[]> logs =
             await ClusterLogs.CollectAsync(_node, groups.SelectMany(group => group.Topics).ToHashSet()).ConfigureAwait(false);
@@ -85,14 +88,14 @@ internal sealed class NodeGroups
         return new GroupList(groups.Count, reports) { Coordinators = answers.Count(answer => answer.ErrorCode == 0) };
     }
 
-    private async Task<Described> DescribeAsync(ListGroupsResponse.ListedGroup group)
+    private async Task<DescribedGroup> DescribeAsync(ListGroupsResponse.ListedGroup group)
     {
         GroupRoster? roster = group.GroupState == "Empty"
             ? new GroupRoster(group.GroupType, group.GroupState, [])
             : await RosterAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         GroupProgress? progress = await ProgressAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         IEnumerable<string> assigned = (roster?.Members ?? []).SelectMany(member => member.Partitions).Select(one => one.Topic);
-        return new Described(group, roster, progress, [.. assigned.Union(progress?.Topics ?? [])]);
+        return new DescribedGroup(group, roster, progress, [.. assigned.Union(progress?.Topics ?? [])]);
     }
 
     private async Task<GroupRoster?> RosterAsync(string id, string kind)
@@ -135,10 +138,11 @@ internal sealed class NodeGroups
         }
     }
 
-    private GroupReport Report(Described group, Dictionary<string, LogFigures?[]> logs, PaceRound round)
+    private GroupReport Report(DescribedGroup group, Dictionary<string, LogFigures?[]> logs, PaceRound round)
     {
         string id = group.Listed.GroupId;
-        GroupReport report = new(id, group.Listed.GroupState, group.Roster?.Members.Count, _node.Id.Value, null, null, 0, 0)
+        GroupReport report = new(
+            id, group.Listed.GroupState, group.Roster?.Members.Count, _node.Id.Value, Lag: null, Worst: null, WorstLag: 0, Partitions: 0)
         {
             Kind = group.Listed.GroupType,
         };
@@ -148,7 +152,9 @@ internal sealed class NodeGroups
         LogFigures?[] FiguresOf(string topic) => [.. logs[topic].Select((log, i) => log ?? OfOwnReplica(new TopicPartition(topic, i)))];
     }
 
-    /// <summary>A leader of an older version does not answer the request. A replica that follows it is recent enough.</summary>
+    /// <summary>
+    /// The figures of this node's replica, if it is in sync. They stand in when the leader has sent none, as with an older version.
+    /// </summary>
     private LogFigures? OfOwnReplica(TopicPartition name)
     {
         if (!_node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)) return null;
@@ -159,5 +165,6 @@ internal sealed class NodeGroups
 
     /// <param name="Roster">Null if the coordinator did not answer.</param>
     /// <param name="Progress">Null if the coordinator did not answer.</param>
-    private sealed record Described(ListGroupsResponse.ListedGroup Listed, GroupRoster? Roster, GroupProgress? Progress, string[] Topics);
+    private sealed record DescribedGroup(
+        ListGroupsResponse.ListedGroup Listed, GroupRoster? Roster, GroupProgress? Progress, string[] Topics);
 }

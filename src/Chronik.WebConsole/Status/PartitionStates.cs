@@ -10,13 +10,14 @@ internal readonly record struct TopicProblem(PartitionProblem Problem, int Parti
 /// <summary>Judges partitions by what this node knows, and tells a partition that is starting from one with a problem.</summary>
 internal sealed class PartitionStates(ChronikNode node)
 {
-    // The metadata has no times, so a partition is new while the oldest of these images lacks it: for two to three steps.
-    private volatile MetadataImage[] _past = [node.Metadata, node.Metadata, node.Metadata];
+    // The metadata at the last three calls of Step, oldest first. The metadata has no creation times, so a partition counts as new while
+    // the oldest image lacks it: for 10 to 15 s.
+    private volatile MetadataImage[] _recentImages = [node.Metadata, node.Metadata, node.Metadata];
 
     /// <summary>One thread calls this every <see cref="Samples.StepSeconds"/>.</summary>
-    public void Step() => _past = [.. _past[1..], node.Metadata];
+    public void Step() => _recentImages = [.. _recentImages[1..], node.Metadata];
 
-    /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
+    /// <summary>The partition's problem. A partition that is fully in sync skips the slower <see cref="HealthOf"/>.</summary>
     public PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition)
     {
         bool isFullyInSync =
@@ -51,7 +52,8 @@ internal sealed class PartitionStates(ChronikNode node)
     }
 
     /// <summary>
-    /// Removes a node's remark about partitions without a leader while there are new partitions: each node makes it until they have one.
+    /// While there are new partitions, removes a node's complaint about partitions without a leader. Every node reports that problem until
+    /// the new partitions have elected their leaders.
     /// </summary>
     public NodeReport WithoutFalseAlarm(NodeReport report)
     {
@@ -61,5 +63,5 @@ internal sealed class PartitionStates(ChronikNode node)
     }
 
     private bool IsNew(TopicImage topic, int partition) =>
-        !_past[0].Topics.TryGetValue(topic.Name, out TopicImage? old) || old.Id != topic.Id || partition >= old.Partitions.Length;
+        !_recentImages[0].Topics.TryGetValue(topic.Name, out TopicImage? old) || old.Id != topic.Id || partition >= old.Partitions.Length;
 }

@@ -21,7 +21,7 @@ internal sealed class Samples : IDisposable
     private readonly ITimer _timer;
     private NodeCounters _last;
     private long _lastAt;
-    private long _end;
+    private long _lastUnixSeconds;
 
     public Samples(Func<NodeCounters> read, TimeProvider time)
     {
@@ -39,7 +39,7 @@ internal sealed class Samples : IDisposable
         {
             lock (_lock)
             {
-                return SampleSeries.Of(_end, StepSeconds, [.. _rings.Select(ring => ring.ToArray())]);
+                return SampleSeries.Of(_lastUnixSeconds, StepSeconds, [.. _rings.Select(ring => ring.ToArray())]);
             }
         }
     }
@@ -54,19 +54,21 @@ internal sealed class Samples : IDisposable
             double seconds = _time.GetElapsedTime(_lastAt, now).TotalSeconds;
             if (seconds <= 0) return;
             NodeCounters counters = _read();
+
+            // Each metric has a ring of values. The indexes follow the order of SampleSeries.All.
             Put(0, (counters.BytesIn - _last.BytesIn) / seconds);
             Put(1, (counters.BytesOut - _last.BytesOut) / seconds);
             Put(2, (counters.Records - _last.Records) / seconds);
             Put(3, (counters.Requests - _last.Requests) / seconds);
             Put(4, (counters.Errors - _last.Errors) / seconds);
             Put(5, counters.Elections - _last.Elections);
-            Put(6, Milliseconds(_last.Commits, counters.Commits, 0.5));
-            Put(7, Milliseconds(_last.Commits, counters.Commits, 0.99));
-            Put(8, Milliseconds(_last.Produces, counters.Produces, 0.99));
-            Put(9, Milliseconds(_last.Syncs, counters.Syncs, 0.99));
+            Put(6, PercentileMs(_last.Commits, counters.Commits, 0.5));
+            Put(7, PercentileMs(_last.Commits, counters.Commits, 0.99));
+            Put(8, PercentileMs(_last.Produces, counters.Produces, 0.99));
+            Put(9, PercentileMs(_last.Syncs, counters.Syncs, 0.99));
             _last = counters;
             _lastAt = now;
-            _end = _time.GetUtcNow().ToUnixTimeSeconds();
+            _lastUnixSeconds = _time.GetUtcNow().ToUnixTimeSeconds();
         }
     }
 
@@ -76,7 +78,7 @@ internal sealed class Samples : IDisposable
         _rings[ring].Enqueue(value is { } number ? Math.Round(number, number < 100 ? 2 : 0) : null);
     }
 
-    private static double? Milliseconds(long[] before, long[] after, double share) =>
+    private static double? PercentileMs(long[] before, long[] after, double share) =>
         DurationCounts.Percentile(before, after, share)?.TotalMilliseconds;
 }
 

@@ -6,6 +6,7 @@ using Chronik.Security;
 namespace Chronik.WebConsole;
 
 /// <summary>Finds the consequences of a change of ACLs that the user may not expect.</summary>
+/// <remarks>Each private method checks for one consequence. It returns the warning, or null if the warning does not apply.</remarks>
 internal sealed class AclWarnings(ApiCall call)
 {
     private readonly AccessSettings _access = call.Api.Host.Access;
@@ -26,13 +27,13 @@ internal sealed class AclWarnings(ApiCall call)
     public IEnumerable<string> OfDeleting(AclRule rule)
     {
         AclTable after = _before.Remove(rule);
-        string? opened = _access.AllowsUnprotected && !after.Covers(rule.ResourceType, rule.ResourceName)
+        string? nowUnprotected = _access.AllowsUnprotected && !after.Covers(rule.ResourceType, rule.ResourceName)
             ? $"This is the last ACL on {AclWords.ResourceOf(rule)}. With allow.everyone.if.no.acl.found, everybody may then use it."
             : null;
-        string? stopped = rule.Permission == AclPermission.Allow && _access.Mode == AccessMode.On && opened is null
+        string? clientsRefused = rule.Permission == AclPermission.Allow && _access.Mode == AccessMode.On && nowUnprotected is null
             ? "Clients that need this ACL are refused at once, also on open connections."
             : null;
-        return new[] { LockOut(after), opened, stopped, AccessFacts.UncheckedWarning(call) }.OfType<string>();
+        return new[] { LockOut(after), nowUnprotected, clientsRefused, AccessFacts.UncheckedWarning(call) }.OfType<string>();
     }
 
     private static string? OfClusterAlter(AclRule rule) =>
@@ -64,6 +65,7 @@ internal sealed class AclWarnings(ApiCall call)
             : "This allows it to every client that can connect, also to future users.";
     }
 
+    /// <summary>Warns if an existing ACL denies what the new rule allows. Super users play no part in this check.</summary>
     private string? OfDenial(AclRule rule)
     {
         if (rule.Permission == AclPermission.Deny) return null;

@@ -14,7 +14,7 @@ namespace Chronik.WebConsole;
 internal static class ConsolePasswords
 {
     private const string HttpEndpoint = "HTTP";
-    private const string Local = "use the console on the node's own machine, at localhost";
+    private const string UseLocalhost = "use the console on the node's own machine, at localhost";
     private const string Unencrypted = "A password must not cross a network without encryption";
     private const string ProtoParameter = "proto="; // In the header Forwarded (RFC 7239).
     private const int SaltBytes = 16;
@@ -25,12 +25,12 @@ internal static class ConsolePasswords
     {
         bool hasTls = endpoints.Any(one => one is { Name: HttpEndpoint, HasTls: true });
         bool isLocal = context.Connection.RemoteIpAddress is { } address && IPAddress.IsLoopback(address);
-        if (IsPlainBeforeProxy(context.Request)) return $"{Unencrypted}: use https, or {Local}.";
+        if (IsPlainBeforeProxy(context.Request)) return $"{Unencrypted}: use https, or {UseLocalhost}.";
         if (isLocal) return null;
-        if (!hasTls) return $"{Unencrypted}: set chronik.http = https://HOST:PORT, or {Local}.";
+        if (!hasTls) return $"{Unencrypted}: set chronik.http = https://HOST:PORT, or {UseLocalhost}.";
         return endpoints.TakeWhile(one => one.Name != HttpEndpoint).Any(kafka => kafka.HasTls)
             ? null
-            : $"No Kafka listener has TLS, so this node takes no password from other machines: add such a listener, or {Local}.";
+            : $"No Kafka listener has TLS, so this node takes no password from other machines: add such a listener, or {UseLocalhost}.";
     }
 
     /// <summary>Sets the password for both mechanisms, so that no older one works. Check the caller's permission first.</summary>
@@ -47,15 +47,18 @@ internal static class ConsolePasswords
         }
     }
 
-    /// <summary>A proxy on this machine makes every caller look local. Browsers and proxies say how the request has begun.</summary>
+    /// <summary>
+    /// True if the request began as plain HTTP. A proxy on this machine makes every caller look local, so the headers decide: the browser's
+    /// Origin, where localhost is exempt, or else the scheme that a proxy reports.
+    /// </summary>
     private static bool IsPlainBeforeProxy(HttpRequest request)
     {
         if (Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? page))
             return page.Scheme == Uri.UriSchemeHttp && !page.IsLoopback;
-        IEnumerable<string> standard = request.Headers["Forwarded"].ToString().Split([',', ';'], StringSplitOptions.TrimEntries)
+        IEnumerable<string> forwardedSchemes = request.Headers["Forwarded"].ToString().Split([',', ';'], StringSplitOptions.TrimEntries)
             .Where(pair => pair.StartsWith(ProtoParameter, StringComparison.OrdinalIgnoreCase))
             .Select(pair => pair[ProtoParameter.Length..].Trim('"'));
-        return standard.Concat(request.Headers.GetCommaSeparatedValues("X-Forwarded-Proto"))
+        return forwardedSchemes.Concat(request.Headers.GetCommaSeparatedValues("X-Forwarded-Proto"))
             .Contains(Uri.UriSchemeHttp, StringComparer.OrdinalIgnoreCase);
     }
 }

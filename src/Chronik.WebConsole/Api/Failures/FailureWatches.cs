@@ -4,20 +4,24 @@ using Chronik.Security;
 namespace Chronik.WebConsole;
 
 /// <summary>Collects blocked deliveries and open letters, but only while somebody asks. Thread-safe.</summary>
+/// <remarks>
+/// An open letter is a dead letter that was neither sent back nor dismissed. ACLs decide which letters a caller may count, so each caller
+/// has a watch: its own counter, and the last list of blocked deliveries that it got.
+/// </remarks>
 internal sealed class FailureWatches(ConsoleApi api)
 {
     private const int CallersMax = 100;
     private const int IdleMaxMs = 300_000;
 
-    private static readonly TimeSpan Age = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CacheAge = TimeSpan.FromSeconds(2);
 
-    private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), Age);
+    private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), CacheAge);
     private readonly Dictionary<Client, Watch> _watches = [];
 
-    /// <summary>For a report about failures.</summary>
+    /// <summary>Waits up to 3 s for fresh figures. For the report about failures.</summary>
     public Task<SeenFailures> CurrentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromSeconds(3));
 
-    /// <summary>For a list, which must not wait for a slow count. It then shows the previous one.</summary>
+    /// <summary>Waits only briefly, and then returns the previous figures. For pages that must not wait for a slow count.</summary>
     public Task<SeenFailures> RecentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromMilliseconds(250));
 
     private async Task<SeenFailures> WithinAsync(HttpCaller caller, TimeSpan timeout)
@@ -61,7 +65,10 @@ internal sealed class FailureWatches(ConsoleApi api)
     {
         public LetterCounter Letters { get; } = letters;
 
-        public CachedValue<int> Round { get; } = new(letters.RunRoundAsync, Age);
+        /// <summary>
+        /// Getting this value runs a round of counting, which updates <see cref="Letters"/>. The number itself is not used.
+        /// </summary>
+        public CachedValue<int> Round { get; } = new(letters.RunRoundAsync, CacheAge);
 
         public BlockedList Blocked { get; set; } = new([], IsIncomplete: true);
 

@@ -10,6 +10,10 @@ namespace Chronik.WebConsole;
 /// Counts the open letters that one caller may read. Counting reads the letters, so it works in short rounds, and skips topics that
 /// are empty or were just counted. Only one round may run at a time.
 /// </summary>
+/// <remarks>
+/// An open letter is a dead letter that was neither sent back nor dismissed. An extent is a fingerprint of a topic's offsets. Each count is
+/// stored with the extent at that time, so a different extent shows that the count is outdated.
+/// </remarks>
 internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
 {
     private const int RoundMs = 1_000;
@@ -49,7 +53,10 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
         return due.Length;
     }
 
-    /// <summary>A count of 0, or one that includes handled letters, rarely changes without the log. It is repeated less often.</summary>
+    /// <summary>
+    /// True if the topic's pause has ended. Handling a letter changes neither a count of 0 nor a count that includes handled letters (which
+    /// has a <c>Doubt</c>). So these counts pause longer while the extent stays the same.
+    /// </summary>
     private bool IsDue(string topic)
     {
         if (_counted.GetValueOrDefault(topic) is not { } last) return true;

@@ -5,6 +5,10 @@ using Chronik.Metadata;
 namespace Chronik.WebConsole;
 
 /// <summary>The blocked deliveries and open letters that the caller of one request may see.</summary>
+/// <remarks>
+/// An open letter is a dead letter that was neither sent back nor dismissed. A blocked delivery with a group is about that group's dead
+/// letters; one without a group is about a schedule. The cause is hidden from callers who may not read the topic.
+/// </remarks>
 /// <param name="isLate">True if the figures are those of an earlier request.</param>
 internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, BlockedList blocked, LetterCounter counter, bool isLate)
 {
@@ -14,7 +18,9 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             .Select(row => MayRead(row.Topic) ? row : row with { Cause = null }),
     ];
 
-    /// <summary>The letters name their groups, so Read on their topic is enough.</summary>
+    /// <summary>
+    /// The counts by topic and group. No permission on the group is needed, because a reader of the letters sees its name anyway.
+    /// </summary>
     private FailedRecords[] Letters => field ??=
     [
         .. counter.Counts.Where(open => MayRead(open.Topic))
@@ -29,13 +35,15 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
         IsIncomplete: isLate || blocked.IsIncomplete || !counter.IsComplete);
 
     public FailureMarks? OfTopic(string topic) =>
-        MarksOf(Blocked.Any(row => row.Group is null && row.Topic == topic), [.. Letters.Where(row => row.Topic == topic)], false);
+        MarksOf(Blocked.Any(row => row.Group is null && row.Topic == topic), [.. Letters.Where(row => row.Topic == topic)],
+            isUncounted: false);
 
     public FailureMarks? OfGroup(string group) =>
         MarksOf(Blocked.Any(row => row.Group == group), [.. Letters.Where(row => row.Group == group)], UncountedTopicOf(group) is not null);
 
     public IEnumerable<Finding> FindingsOf(string group)
     {
+        // Only deliveries with a hidden cause are reported here. GroupsApi adds the findings that name a cause.
         foreach (BlockedDelivery row in Blocked.Where(row => row.Group == group && row.Cause is null))
             yield return new("bad", $"Dead letters for {row.Topic} cannot be written.", "To see the cause, you need Read on that topic.");
         FailedRecords[] own = [.. Letters.Where(row => row.Group == group)];

@@ -22,15 +22,17 @@ internal static class GroupFindings
     {
         if (ClusterGroups.HoldsMarks(described.Group))
             return [new(Note, "The offsets of this group mark which dead letters are handled.", "Deleting it makes them all open again.")];
+
+        // From here on, a lag that consists only of markers counts as 0.
         LagRow[] waiting = [.. described.Partitions.Select(row => HasOnlyMarkers(row) ? row with { Lag = 0 } : row)];
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
-        Finding? judged = Judged(group, verdict);
+        Finding? judged = OfVerdict(group, verdict);
         Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past));
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
-            ? [Unknown(group), Unread(group), pace, Skew(group, lag), Idle(group)]
-            : [group.Members.Count == 0 ? Empty(group, lag, verdict) : Rebalance(group), judged, Unknown(group)];
+            ? [UnknownLag(group), UnassignedLag(group), pace, Skew(group, lag), IdleMembers(group)]
+            : [group.Members.Count == 0 ? NoMembers(group, lag, verdict) : Rebalance(group), judged, UnknownLag(group)];
         List<Finding> found = [.. all.OfType<Finding>()];
         if (isWorking && judged is null && found.TrueForAll(finding => finding.Level == Note))
         {
@@ -46,15 +48,20 @@ internal static class GroupFindings
         bool HasOnlyMarkers(LagRow row) => onlyMarkers.Contains(new TopicPartition(row.Topic, row.Partition));
     }
 
-    /// <summary>A group also gets rid of its lag by failing. So beside a finding about letters, none is good.</summary>
+    /// <summary>
+    /// Puts the findings about dead letters before those about lag. Records that fail lower the lag, too. So if there is a finding about
+    /// dead letters, a good finding about lag becomes a mere note.
+    /// </summary>
     public static Finding[] Join(Finding[] ofLetters, IEnumerable<Finding> ofLag) =>
         [.. ofLetters, .. ofLag.Select(one => one.Level == Good && ofLetters.Length > 0 ? one with { Level = Note } : one)];
 
-    /// <summary>Records that are deleted unread lower the lag, which must not pass for reading.</summary>
+    /// <summary>
+    /// True if records after a committed offset were deleted unread. That lowers the lag, so a trend would mistake it for reading.
+    /// </summary>
     private static bool HasDeletedLag(GroupDetails group) =>
         group.Kind != GroupRoster.Share && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);
 
-    private static Finding Empty(GroupDetails group, long lag, LagVerdict? verdict)
+    private static Finding NoMembers(GroupDetails group, long lag, LagVerdict? verdict)
     {
         if (lag == 0) return new Finding(Note, "No consumer of this group is running.");
         string left = $"{(group.Partitions.Any(row => row.Lag is null) ? "at least " : "")}{Words.Count(lag, "record")} left to read";
@@ -84,17 +91,18 @@ internal static class GroupFindings
         };
     }
 
-    private static Finding? Unknown(GroupDetails group) => NamesOf(group.Partitions.Where(row => row.Lag is null)) is { Length: > 0 } names
-        ? new Finding(Warn, $"The lag of {names} is unknown.", "Check that these partitions have leaders.")
-        : null;
+    private static Finding? UnknownLag(GroupDetails group) =>
+        NamesOf(group.Partitions.Where(row => row.Lag is null)) is { Length: > 0 } names
+            ? new Finding(Warn, $"The lag of {names} is unknown.", "Check that these partitions have leaders.")
+            : null;
 
-    private static Finding? Unread(GroupDetails group) =>
+    private static Finding? UnassignedLag(GroupDetails group) =>
         NamesOf(group.Partitions.Where(row => row is { Lag: > 0, Client: null })) is { Length: > 0 } names
             ? new Finding(Warn, $"No member reads {names}.", "Check the topics that the members subscribe to.")
             : null;
 
-    /// <summary>A stopped group has the finding of <see cref="Empty"/>.</summary>
-    private static Finding? Judged(GroupDetails group, LagVerdict? verdict) => verdict?.Condition switch
+    /// <summary>The verdict as a finding. Null for a stopped group, which <see cref="NoMembers"/> reports.</summary>
+    private static Finding? OfVerdict(GroupDetails group, LagVerdict? verdict) => verdict?.Condition switch
     {
         LagCondition.Stuck => new Finding(Bad, $"The group is stuck. {verdict.Reason}", $"{ReaderOf(group, verdict)}{verdict.Advice}"),
         LagCondition.Behind => new Finding(Warn, $"The group is behind. {verdict.Reason}", verdict.Advice),
@@ -116,17 +124,18 @@ internal static class GroupFindings
         LagSample then = samples.First(sample => now.Time - sample.Time <= TrendMaxMs);
         if (then is not { Lag: { } lagThen, End: { } endThen } || now.Time - then.Time < TrendMinMs) return null;
         double seconds = (now.Time - then.Time) / 1000.0;
-        double written = (end - endThen) / seconds;
-        double read = written - ((lag - lagThen) / seconds);
-        if (written < 0 || read <= 0) return null; // The group was reset, or it stands still.
-        string rates = string.Create(CultureInfo.InvariantCulture, $"it reads {read:#,0.#} records a second, and {written:#,0.#} arrive");
+        double writeRate = (end - endThen) / seconds;
+        double readRate = writeRate - ((lag - lagThen) / seconds);
+        if (writeRate < 0 || readRate <= 0) return null; // The group was reset, or it stands still.
+        string rates =
+            string.Create(CultureInfo.InvariantCulture, $"it reads {readRate:#,0.#} records a second, and {writeRate:#,0.#} arrive");
 
-        // Members commit every few seconds, so the lag of a group that keeps up goes up and down by that much.
-        if (lag <= written * TrendMinMs / 1000) return new Finding(Good, $"The group keeps up: {rates}.");
-        return read > written
+        // Members commit only every few seconds. So even a group that keeps up lags by the records that arrive between two commits.
+        if (lag <= writeRate * TrendMinMs / 1000) return new Finding(Good, $"The group keeps up: {rates}.");
+        return readRate > writeRate
             ? new Finding(
                 Note, $"The group catches up: {rates}. At this rate it needs "
-                + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (read - written), int.MaxValue)))}.")
+                + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (readRate - writeRate), int.MaxValue)))}.")
             : new Finding(
                 Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
     }
@@ -142,7 +151,7 @@ internal static class GroupFindings
             "Either one key has most records, or the member that reads this partition is slow.");
     }
 
-    private static Finding? Idle(GroupDetails group)
+    private static Finding? IdleMembers(GroupDetails group)
     {
         if (group.Partitions.Count == 0) return null;
         string[] idle = [.. group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf)];

@@ -13,7 +13,8 @@ internal static class GroupsApi
     public static async Task<GroupPage> ListAsync(ApiCall call)
     {
         GroupPage page = await call.Api.View.Groups.PageAsync(
-            call.List with { Order = call.Choice("order", "name", "name", "lag", "condition") }, call.Text("topic"), call.Caller.Sees);
+            call.List with { Order = call.Choice("order", otherwise: "name", "name", "lag", "condition") },
+            call.Text("topic"), call.Caller.Sees);
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
         return page with { Rows = [.. page.Rows.Select(row => row with { Failures = failures.OfGroup(row.Id) })] };
     }
@@ -21,7 +22,7 @@ internal static class GroupsApi
     public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
     {
         ListQuery query = call.List;
-        bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
+        bool sortsByLag = call.Choice("order", otherwise: "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
         IReadOnlySet<TopicPartition> onlyMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
         IReadOnlyList<LagSample> past = call.Api.Lags.Watch(call.Caller.Client, group);
@@ -39,14 +40,14 @@ internal static class GroupsApi
         // The verdict may be a moment older than the description.
         LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.SeesTopic);
         PartitionLag[] page = await WithAgesAsync(
-            call, group.Kind, query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
+            call, group.Kind, query.PageOf<LagRow>(sortsByLag ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
-        Finding[] ofLetters =
+        Finding[] ofDeadLetters =
         [
             .. (await Backlogs.LetterProblemsAsync(call.Cluster, group)).Select(problem => new Finding("bad", problem)),
             .. failures.FindingsOf(group.Group),
         ];
-        Finding[] findings = GroupFindings.Join(ofLetters, GroupFindings.Of(group, past, onlyMarkers, verdict));
+        Finding[] findings = GroupFindings.Join(ofDeadLetters, GroupFindings.Of(group, past, onlyMarkers, verdict));
         return new GroupAnswer(
             group.Group, group.Kind, group.State, lag, [.. group.Partitions.Select(row => row.Topic).Distinct()],
             findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
@@ -86,7 +87,7 @@ internal static class GroupsApi
             call.Cluster, id, Position.Parse(asked.To, DateTimeOffset.Now), asked.Topic is { } named ? [named] : null,
             asked.Partition is { } one ? [one] : null);
 
-        // The broker would refuse some topics, and commit the others.
+        // Check all topics first. Otherwise the broker would refuse the forbidden topics but commit the others.
         foreach (string topic in reset.Rows.Select(row => row.Topic).Distinct()) call.Require(AclOperation.Read, AclResource.Topic(topic));
         if (!call.IsDry)
         {
@@ -97,10 +98,10 @@ internal static class GroupsApi
         List<string> command = ["group", "reset", id, "--to", asked.To];
         if (asked.Topic is not null) command.AddRange("-t", asked.Topic);
         if (asked.Partition is not null) command.AddRange("-p", $"{asked.Partition}");
-        long again = reset.Rows.Sum(row => Math.Max(0, -row.Skipped()));
+        long repeated = reset.Rows.Sum(row => Math.Max(0, -row.Skipped()));
         long skipped = reset.Rows.Sum(row => Math.Max(0, row.Skipped()));
         List<string> warnings = [];
-        if (again > 0) warnings.Add($"The group will read {Words.Count(again, "record")} again.");
+        if (repeated > 0) warnings.Add($"The group will read {Words.Count(repeated, "record")} again.");
         if (skipped > 0) warnings.Add($"The group will skip {Words.Count(skipped, "record")}.");
         int moved = reset.Rows.Count(row => row.From != row.To);
         return new Change(
@@ -126,6 +127,8 @@ internal static class GroupsApi
 
         UnreadRange BacklogOf(LagRow row)
         {
+            // The first unread offset. End - Lag skips deleted records. A share group finishes records in any order, so there only the
+            // committed offset tells where the unread records begin.
             long? next = kind == GroupRoster.Share ? row.Committed : row.End - row.Lag;
             if (next is null) return new UnreadRange(row.Topic, row.Partition, Offset: 0, Lag: 0);
             return new UnreadRange(row.Topic, row.Partition, next.Value, row.Lag ?? 0);
@@ -137,7 +140,7 @@ internal static class GroupsApi
         string id = call.Context.Request.Query.ContainsKey("id") ? call.Text("id") ?? "" : call["group"];
         call.Require(needed, AclResource.Group(id));
 
-        // Asking for a coordinator would create this topic.
+        // Without __consumer_offsets there is no group, and asking for a coordinator would create that topic.
         return call.Metadata.Topics.ContainsKey(TopicNames.ConsumerOffsets) ? id : throw Refusal.Of(id, KafkaError.GroupIdNotFound);
     }
 

@@ -12,31 +12,34 @@ namespace Chronik.WebConsole;
 internal sealed class LagWatches(ConsoleApi api, Task ended)
 {
     private const int WatchesMax = 32;
-    private const int PauseFactor = 20; // A large group is asked less often.
-    private const long SpanMs = 15 * 60_000;
+    private const int PauseFactor = 20; // The pause between samples is at least this many times as long as a sample took.
+    private const long HistoryMs = 15 * 60_000;
     private const long SampleGapMs = 1_500;
 
-    private static readonly TimeSpan Step = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(Client, string Group), Watched> _watches = [];
 
     private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    /// <summary>Notes a description that a user has asked for, and keeps asking for it. Returns the samples, the oldest first.</summary>
+    /// <summary>
+    /// Adds a sample from the group's description, and starts sampling the group in the background if the watch is new. Returns the
+    /// samples, the oldest first.
+    /// </summary>
     public IReadOnlyList<LagSample> Watch(Client caller, GroupDetails group)
     {
         lock (_lock)
         {
             if (!_watches.TryGetValue((caller, group.Group), out Watched? watch))
             {
-                if (_watches.Count == WatchesMax) _watches.Remove(_watches.MinBy(one => one.Value.SeenMs).Key);
+                if (_watches.Count == WatchesMax) _watches.Remove(_watches.MinBy(one => one.Value.AskedAtMs).Key);
                 watch = new Watched();
                 _watches[(caller, group.Group)] = watch;
                 _ = FollowAsync(caller, group.Group, watch);
             }
 
-            watch.SeenMs = NowMs;
+            watch.AskedAtMs = NowMs;
             watch.AddSample(group);
             return [.. watch.Samples];
         }
@@ -44,13 +47,13 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
 
     private async Task FollowAsync(Client caller, string id, Watched watch)
     {
-        TimeSpan pause = Step;
+        TimeSpan pause = MinPause;
         while (await Task.WhenAny(Task.Delay(pause), ended) != ended)
         {
             lock (_lock)
             {
                 if (_watches.GetValueOrDefault((caller, id)) != watch) return;
-                if (NowMs - watch.SeenMs > SpanMs && _watches.Remove((caller, id))) return;
+                if (NowMs - watch.AskedAtMs > HistoryMs && _watches.Remove((caller, id))) return;
             }
 
             long began = Stopwatch.GetTimestamp();
@@ -59,7 +62,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             {
                 using KafkaCluster cluster = api.Connect(caller, ApiCall.ReadTimeout, CancellationToken.None);
                 group = await GroupDescription.OfAsync(cluster, id);
-                pause = TimeSpan.FromTicks(Math.Max(Step.Ticks, PauseFactor * Stopwatch.GetElapsedTime(began).Ticks));
+                pause = TimeSpan.FromTicks(Math.Max(MinPause.Ticks, PauseFactor * Stopwatch.GetElapsedTime(began).Ticks));
             }
             catch (ClientException e) when (!e.IsTemporary)
             {
@@ -79,7 +82,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
     private sealed class Watched
     {
         /// <summary>When the user last asked.</summary>
-        public long SeenMs { get; set; }
+        public long AskedAtMs { get; set; }
 
         public List<LagSample> Samples { get; } = [];
 
@@ -89,10 +92,10 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             long now = NowMs;
             IReadOnlyList<LagRow> rows = group?.Partitions ?? [];
 
-            // The newest sample is always the present one. It replaces one that came soon after the one before.
+            // The new sample is always added. To keep the list short, it replaces the last sample if the last two are close together.
             if (Samples is [.., { } before, { } last] && last.Time - before.Time < SampleGapMs) Samples.RemoveAt(Samples.Count - 1);
             Samples.Add(new LagSample(now, GroupsApi.Total(rows.Select(row => row.Lag)), GroupsApi.Total(rows.Select(row => row.End))));
-            Samples.RemoveAll(sample => now - sample.Time > SpanMs);
+            Samples.RemoveAll(sample => now - sample.Time > HistoryMs);
         }
     }
 }

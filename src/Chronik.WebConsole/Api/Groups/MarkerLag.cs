@@ -34,7 +34,7 @@ internal static class MarkerLag
 
         return found;
 
-        // A share group may have finished records between its open ones.
+        // The unread offsets must be the last ones of the log. A share group finishes records in any order, so that needs a check.
         bool IsSmall(LagRow row) => row is { Lag: > 0 and <= LagRules.MarkersMax, End: not null }
             && (group.Kind != GroupRoster.Share || row.Committed + row.Lag == row.End);
     }
@@ -50,14 +50,14 @@ internal static class MarkerLag
             foreach (FetchedPartition answer in await fetcher.FetchAsync(unanswered))
             {
                 unanswered.Remove(answer.Partition);
-                if (IsHiddenUpTo(answer, rows[answer.Partition].End!.Value)) found.Add(new TopicPartition(topic, answer.Partition));
+                if (HasNoRecordUpTo(answer, rows[answer.Partition].End!.Value)) found.Add(new TopicPartition(topic, answer.Partition));
             }
         }
 
         return found;
     }
 
-    private static bool IsHiddenUpTo(FetchedPartition answer, long end)
+    private static bool HasNoRecordUpTo(FetchedPartition answer, long end)
     {
         for (BatchEnumerator batches = answer.Batches; batches.MoveNext();)
         {

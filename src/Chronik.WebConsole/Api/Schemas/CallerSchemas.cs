@@ -17,13 +17,13 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     public RegistryImage Image => image;
 
     /// <summary>True if the cluster has schemas, whichever registry has written them.</summary>
-    private static bool Exist(ApiCall call) =>
+    private static bool ClusterHasSchemas(ApiCall call) =>
         call.Metadata.Level >= FeatureLevel.RecordAware && call.Metadata.Topics.ContainsKey(TopicNames.Schemas);
 
     /// <exception cref="RegistryException">The schemas cannot be read.</exception>
     public static async Task<CallerSchemas> OfAsync(ApiCall call)
     {
-        if (!Exist(call)) return new CallerSchemas(call, RegistryImage.Empty);
+        if (!ClusterHasSchemas(call)) return new CallerSchemas(call, RegistryImage.Empty);
         NodeSchemas schemas = call.Api.Node.Schemas.Value;
         return new CallerSchemas(call, await schemas.FindAsync(current => current, call.Context.RequestAborted));
     }
@@ -31,12 +31,13 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     /// <summary>Decodes a topic's records in the request's formats. While the schemas cannot be read, records show their bytes.</summary>
     public static async Task<SchemaDecoder?> DecoderAsync(ApiCall call, string topic)
     {
-        if (!Exist(call)) return null;
+        if (!ClusterHasSchemas(call)) return null;
         try
         {
             CallerSchemas schemas = await OfAsync(call).WaitAsync(ApiCall.ReadTimeout);
             return new SchemaDecoder(Find, SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value")) { Topic = topic };
 
+            // The decoder names the topic's default subject. That name only tells key from value; SubjectOf chooses the real subject.
             NamedSchema? Find(SchemaId id, string subject) =>
                 schemas.Find(id, schemas.SubjectOf(topic, isKey: subject == RecordSchemas.SubjectOf(topic, isKey: true)));
         }
@@ -60,7 +61,9 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         return new SchemaEncoder(schemas.Parse(stored), message, isKey);
     }
 
-    /// <summary>A schedule without a subject of its own has that of its target.</summary>
+    /// <summary>
+    /// The subject of a topic's keys or values. A topic of scheduled records that has no subject uses that of its target topic.
+    /// </summary>
     public string SubjectOf(string topic, bool isKey)
     {
         string own = RecordSchemas.SubjectOf(topic, isKey);
@@ -88,7 +91,11 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
             call.Require(AclOperation.Read, AclResource.Topic(SubjectAccess.TopicOf(subject)));
     }
 
-    /// <summary>Each context counts its own ids, so the topic's subject tells which schema an id means.</summary>
+    /// <summary>
+    /// The schema with an id; null if it is unknown or invalid, or if the caller may not read it or its references. Each context (a
+    /// namespace of the registry) counts its own ids, so the subject tells which schema is meant. The subject's own version is preferred,
+    /// but any readable subject that uses the schema will do.
+    /// </summary>
     private NamedSchema? Find(SchemaId id, string subject)
     {
         string resolved = image.Resolve(subject);

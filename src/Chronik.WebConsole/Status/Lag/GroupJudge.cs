@@ -4,11 +4,18 @@ namespace Chronik.WebConsole;
 internal readonly record struct UnreadRange(string Topic, int Partition, long Offset, long Lag);
 
 /// <summary>Adds the condition and the lag in time to the reports of groups. Thread-safe.</summary>
+/// <remarks>
+/// A place (<see cref="LagPlace"/>) is a partition in which a group has lag, and a backlog is the unread records there. A verdict needs the
+/// timestamp of the oldest unread record, so callers first load these records into the cache.
+/// </remarks>
 internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
 {
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Loads the oldest unread records of the most suspicious among all groups. Later calls go on with the others.</summary>
+    /// <summary>
+    /// Evicts the cached records that no group needs any more, and loads missing ones: first for stalled groups with members, then by lag.
+    /// One call loads a limited number, and later calls load the rest.
+    /// </summary>
     public Task LoadWorstAsync(IReadOnlyList<GroupReport> all)
     {
         unread.KeepOnly(BacklogsOf(all));
@@ -41,7 +48,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     /// <summary>The group's lag in each of its topics, from the records that are loaded.</summary>
     public IEnumerable<GroupLag> LagsOf(GroupReport group) => (group.Topics ?? []).Select(topic =>
     {
-        if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, 0, 0, 0);
+        if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, Records: 0, AgeMs: 0, StalledMs: 0);
         (LagPlace Place, UnreadRecord? First)[] places =
             [.. (topic.Places ?? []).Select(place => (place, unread.Find(BacklogOf((topic.Topic, place)))))];
         return new GroupLag(

@@ -1,6 +1,11 @@
 namespace Chronik.WebConsole;
 
 /// <summary>Decides whether a group needs attention. All thresholds for that are here; docs/console.md repeats them.</summary>
+/// <remarks>
+/// A place is a partition in which a group has lag. It has two durations: <c>StillMs</c> since the group last advanced there or changed its
+/// members, and <c>WatchedMs</c> since this node first saw lag at the current offset. The timestamp of the first unread record is negative
+/// if the record has none, and null if only markers and aborted records wait.
+/// </remarks>
 internal static class LagRules
 {
     /// <summary>
@@ -50,12 +55,13 @@ internal static class LagRules
 
     public static bool IsMoving(LagPlace place) => place is { Rate: not null, StillMs: < StandstillMs };
 
+    /// <summary>True if real records wait. While the first one is unknown, a small lag is taken to be only markers.</summary>
     private static bool HasRecords(LagPlace place, UnreadRecord? first) =>
         first is null ? place.Lag > MarkersMax : first.Timestamp is not null;
 
     private static LagCondition ConditionOf(LagPlace place, long? ageMs, bool hasMembers)
     {
-        // Producers choose timestamps, so what the node has seen itself counts, too.
+        // A producer may set any timestamp, so a record counts as at least as old as the node has watched it wait.
         if (Math.Max(ageMs ?? 0, place.WatchedMs) < StandstillMs) return LagCondition.Fine;
 
         // Consumers that assign their own partitions commit without being members.

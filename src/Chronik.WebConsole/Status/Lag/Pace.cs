@@ -21,6 +21,6 @@ internal readonly record struct Pace(long Offset, long SinceMs, long EarlierOffs
         return isEarlierOld ? new Pace(offset, timeMs, Offset, SinceMs) : this with { Offset = offset, SinceMs = timeMs };
     }
 
-    /// <summary>The pace of the members that the group has had since a time. They are not to blame for the time before.</summary>
+    /// <summary>The pace without the history before a time at which the group's members changed.</summary>
     public Pace From(long timeMs) => timeMs >= SinceMs ? At(Offset, timeMs) : this with { EarlierMs = Math.Max(EarlierMs, timeMs) };
 }

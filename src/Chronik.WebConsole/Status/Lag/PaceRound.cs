@@ -15,41 +15,48 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
 {
     private const long PauseMs = 20_000;
 
-    private readonly Dictionary<(string Group, TopicPartition Partition), Observation> _seen = [];
+    private readonly Dictionary<(string Group, TopicPartition Partition), Observation> _thisRound = [];
     private readonly Dictionary<TopicPartition, RecentCommits> _logs = [];
     private readonly bool _isAfterPause = before is null || nowMs - before.NowMs > PauseMs;
-    private Dictionary<(string Group, TopicPartition Partition), Observation> _earlier = before?._seen ?? [];
+    private Dictionary<(string Group, TopicPartition Partition), Observation> _previousRound = before?._thisRound ?? [];
 
     private long NowMs => nowMs;
 
-    /// <summary>Notes a partition in which a group has lag.</summary>
+    /// <summary>
+    /// Remembers a partition with lag for the next round. Returns the group's rate there, and how long it has stood still.
+    /// </summary>
     /// <param name="committed">Null if the group has no offset there.</param>
     public LagPlace Note(MeasuredGroup measured, TopicPartition partition, long? committed, long end, long lag)
     {
         (string group, bool isShared, int membersHash) = measured;
 
-        // A share group finishes records in any order, and its coordinator's log does not have them.
+        // The offset that measures progress; -1 without a commit. A share group finishes records in any order, so its committed offset may
+        // stand still while end - lag advances. Its progress is not in the coordinator's log either.
         long offset = isShared ? end - lag : committed ?? -1;
-        bool wasSeen = _earlier.TryGetValue((group, partition), out Observation seen);
+        bool wasSeen = _previousRound.TryGetValue((group, partition), out Observation seen);
         bool hasSameMembers = wasSeen && seen.MembersHash == membersHash;
         if (!hasSameMembers || seen.Pace.Offset != offset)
         {
-            Pace? logged = _isAfterPause && !isShared ? LogOf(group)?.PaceOf(group, partition, offset) : null;
-            Pace watched = hasSameMembers && seen.Pace.Offset >= 0 ? seen.Pace.Then(offset, nowMs) : Pace.At(offset, nowMs);
-            long firstSeenMs = wasSeen && seen.Pace.Offset == offset ? seen.FirstMs : nowMs;
-            seen = new Observation(logged ?? watched, firstSeenMs, membersHash);
+            Pace? fromLog = _isAfterPause && !isShared ? LogOf(group)?.PaceOf(group, partition, offset) : null;
+            Pace fromRounds = hasSameMembers && seen.Pace.Offset >= 0 ? seen.Pace.Then(offset, nowMs) : Pace.At(offset, nowMs);
+            long firstSeenMs = wasSeen && seen.Pace.Offset == offset ? seen.FirstSeenMs : nowMs;
+            seen = new Observation(fromLog ?? fromRounds, firstSeenMs, membersHash);
         }
 
-        _seen[(group, partition)] = seen;
-        long next = isShared ? committed ?? offset : end - lag;
-        return new LagPlace(partition.Partition, next, lag, Math.Max(0, nowMs - seen.Pace.SinceMs), nowMs - seen.FirstMs, seen.Pace.Rate);
+        _thisRound[(group, partition)] = seen;
+
+        // A share group's oldest unfinished record is at its committed offset. For other groups, end - lag skips deleted records.
+        long firstUnread = isShared ? committed ?? offset : end - lag;
+        return new LagPlace(
+            partition.Partition, firstUnread, lag, StillMs: Math.Max(0, nowMs - seen.Pace.SinceMs),
+            WatchedMs: nowMs - seen.FirstSeenMs, seen.Pace.Rate);
     }
 
     /// <summary>Frees what the next round does not need.</summary>
     public PaceRound End()
     {
         _logs.Clear();
-        _earlier = [];
+        _previousRound = [];
         return this;
     }
 
@@ -60,7 +67,7 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         return _logs[partition];
     }
 
-    /// <param name="FirstMs">When a round first saw lag at this offset.</param>
+    /// <param name="FirstSeenMs">When a round first saw lag at this offset.</param>
     /// <param name="MembersHash">A hash of the members' ids.</param>
-    private readonly record struct Observation(Pace Pace, long FirstMs, int MembersHash);
+    private readonly record struct Observation(Pace Pace, long FirstSeenMs, int MembersHash);
 }

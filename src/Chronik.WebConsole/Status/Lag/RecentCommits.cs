@@ -17,7 +17,7 @@ internal sealed class RecentCommits
 
     private readonly Dictionary<(string Group, TopicPartition Partition), Pace> _paces = [];
     private readonly Dictionary<string, long> _membersChangedMs = [];
-    private long? _beganMs;
+    private long? _firstRecordMs;
 
     /// <summary>Reads the log. The result knows nothing if the log cannot be read.</summary>
     /// <param name="view">A partition of __consumer_offsets; null if this node has lost it.</param>
@@ -40,8 +40,10 @@ internal sealed class RecentCommits
     /// <summary>How a group came to its committed offset; null if the log does not tell.</summary>
     public Pace? PaceOf(string group, TopicPartition partition, long offset)
     {
-        if (_beganMs is not { } beganMs) return null;
-        if (!_paces.TryGetValue((group, partition), out Pace pace)) pace = Pace.At(offset, beganMs);
+        if (_firstRecordMs is not { } firstRecordMs) return null;
+
+        // Without a commit in the records that were read, the group has stood still at least since the first of these records.
+        if (!_paces.TryGetValue((group, partition), out Pace pace)) pace = Pace.At(offset, firstRecordMs);
         return pace.Offset == offset ? pace.From(_membersChangedMs.GetValueOrDefault(group)) : null;
     }
 
@@ -58,7 +60,7 @@ internal sealed class RecentCommits
         if (batch.IsControl || !IsCommitted(batch, view)) return;
         foreach (RecordView record in batch.Records())
         {
-            _beganMs ??= record.Timestamp;
+            _firstRecordMs ??= record.Timestamp;
 
             // The key of each record begins with its type and its group. All types but offsets describe the members.
             KafkaReader key = new(record.Key.ToArray());

@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 /// <param name="progress">Null if the coordinator did not answer.</param>
 internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress? progress, PaceRound round)
 {
-    private const int PlacesOfEachKind = 2;
+    private const int PlacesOfEachKind = 2; // Picks this many stalled partitions, and this many with the largest lag.
 
     private readonly HashSet<TopicPartition> _assigned = [.. (roster?.Members ?? []).SelectMany(member => member.Partitions)];
     private readonly int _membersHash =
@@ -26,14 +26,14 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         {
             TopicPartition partition = new(topic, i);
             long? lag = progress?.LagOf(partition, logs[i]?.Start, logs[i]?.End);
-            sum += lag;
+            sum += lag; // One unknown lag makes the sum null.
             if (lag > worstLag)
             {
                 worst = i;
                 worstLag = lag.Value;
             }
 
-            if (lag > 0 && PlaceOf(partition, logs[i], lag.Value, committed > 0) is { } place) places.Add(place);
+            if (lag > 0 && PlaceOf(partition, logs[i], lag.Value, commitsInTopic: committed > 0) is { } place) places.Add(place);
         }
 
         IEnumerable<LagPlace> largest = places.OrderByDescending(place => place.Lag);

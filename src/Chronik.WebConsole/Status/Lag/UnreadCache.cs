@@ -8,7 +8,10 @@ namespace Chronik.WebConsole;
 /// <summary>Records of a partition that a group has not read.</summary>
 internal readonly record struct Backlog(ReadPosition Position, long Lag);
 
-/// <summary>The first unread records of groups, from any node. A group that stands still costs one read in all. Thread-safe.</summary>
+/// <summary>
+/// Caches the first unread record at the offsets of groups, from any node. While a group stands still, its record is read only once.
+/// Thread-safe.
+/// </summary>
 internal sealed class UnreadCache(ChronikNode node)
 {
     private const int ReadsMax = 1000;
@@ -21,7 +24,10 @@ internal sealed class UnreadCache(ChronikNode node)
     public Backlog? BacklogOf(string topic, int partition, long offset, long lag) =>
         node.Metadata.Topics.GetValueOrDefault(topic) is { } image ? new Backlog(new(image.Id.Value, partition, offset), lag) : null;
 
-    /// <summary>Null if it is not loaded, or if records may have followed the markers that were found.</summary>
+    /// <summary>
+    /// The backlog's first record; null if it is not loaded. Also null if the cached search found only markers (no timestamp) and ended
+    /// before the backlog's end, because records may have arrived since.
+    /// </summary>
     public UnreadRecord? Find(Backlog? backlog)
     {
         if (backlog is not { } asked || !_known.TryGetValue(asked.Position, out UnreadRecord? found)) return null;
@@ -42,6 +48,7 @@ internal sealed class UnreadCache(ChronikNode node)
         foreach (ReadPosition left in _known.Keys.Except(backlogs.Select(one => one.Position))) _known.TryRemove(left, out _);
     }
 
+    /// <summary>The node to ask: this node if its replica has the offset, otherwise the leader.</summary>
     private NodeId HolderOf(ReadPosition position)
     {
         TopicId topic = new(position.Topic);

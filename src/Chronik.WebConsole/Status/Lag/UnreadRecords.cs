@@ -55,7 +55,8 @@ internal static class UnreadRecords
     {
         if (node.Find(new TopicId(position.Topic), position.Partition)?.View is not { } view) return null;
 
-        // Older records are in the object store. The first one on the disk is younger, so the lag is at least its age.
+        // Records before the local log's start are in the object store. The first record on the disk stands in for them: it is younger, so
+        // its age is a lower bound.
         KafkaOffset next = new(Math.Max(position.Offset, view.Log.LogStartOffset.Value));
         if (next >= view.HighWatermark) return null;
         try
