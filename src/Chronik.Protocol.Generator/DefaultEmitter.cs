@@ -3,7 +3,7 @@ namespace Chronik.Protocol.Generator;
 /// <summary>Generates default values, and the checks for them that tagged fields need.</summary>
 internal static class DefaultEmitter
 {
-    /// <summary>The initial value of a property that is not lazy; empty when it is C#'s own default.</summary>
+    /// <summary>The initializer of an auto-property; empty when the value is C#'s own default.</summary>
     public static string Initial(Field field)
     {
         if (field.DefaultsToNull) return "";

@@ -16,27 +16,27 @@ internal static class ReadEmitter
         string flexible = Names.Flexible(message, versions);
         if (flexible != "false") code.Line($"bool flexible = {flexible};");
         code.Line($"var value = new {name}();");
-        foreach (Field field in fields.Where(field => field.Tag is null)) Positional(code, message, field, versions);
-        if (flexible != "false") Tags(code, message, fields, versions);
+        foreach (Field field in fields.Where(field => field.Tag is null)) EmitUntaggedField(code, message, field, versions);
+        if (flexible != "false") EmitTaggedFields(code, message, fields, versions);
         code.Line("return value;");
         code.Close();
     }
 
-    private static void Positional(CodeText code, Message message, Field field, VersionRange versions)
+    private static void EmitUntaggedField(CodeText code, Message message, Field field, VersionRange versions)
     {
         string condition = Names.Condition(field.Versions, versions);
         if (condition == "")
         {
-            Value(code, message, field, field.Versions);
+            EmitValue(code, message, field, field.Versions);
             return;
         }
 
         code.Open($"if ({condition})");
-        Value(code, message, field, field.Versions);
+        EmitValue(code, message, field, field.Versions);
         code.Close();
     }
 
-    private static void Tags(CodeText code, Message message, List<Field> fields, VersionRange versions)
+    private static void EmitTaggedFields(CodeText code, Message message, List<Field> fields, VersionRange versions)
     {
         List<Field> tagged = fields.Where(field => field.Tag is not null).OrderBy(field => field.Tag).ToList();
         if (tagged.Count == 0)
@@ -54,7 +54,7 @@ internal static class ReadEmitter
             string condition = Names.Condition(field.Versions, versions.And(message.Schema.Flexible));
             code.Line($"case {field.Tag}{(condition == "" ? "" : $" when {condition}")}:");
             code.Open("");
-            Value(code, message, field, field.Versions);
+            EmitValue(code, message, field, field.Versions);
             code.Line("break;");
             code.Close();
         }
@@ -66,17 +66,17 @@ internal static class ReadEmitter
         code.Close();
     }
 
-    private static void Value(CodeText code, Message message, Field field, VersionRange versions)
+    private static void EmitValue(CodeText code, Message message, Field field, VersionRange versions)
     {
         string target = "value." + Names.Stored(field);
         string flexible = FlexibleArgument(message, field);
         string nullable = Names.Condition(field.Nullable, versions);
-        if (field.IsArray) Array(code, message, field, target, flexible, nullable);
+        if (field.IsArray) EmitArray(code, message, field, target, flexible, nullable);
         else if (field.Kind == WireKind.Struct) Struct(code, message, field, target, nullable);
         else code.Line($"{target} = {Scalar(field, flexible, nullable)};");
     }
 
-    private static void Array(CodeText code, Message message, Field field, string target, string flexible, string nullable)
+    private static void EmitArray(CodeText code, Message message, Field field, string target, string flexible, string nullable)
     {
         string count = Names.Local(field, "Count");
         string list = Names.Local(field, "List");

@@ -7,8 +7,8 @@ internal static class SchemaChecker
     public static void Complete(Message message)
     {
         StructType[] declared = message.Structs.ToArray();
-        Collect(message, message.Fields);
-        foreach (StructType type in declared) Collect(message, type.Fields);
+        CollectInlineStructs(message, message.Fields);
+        foreach (StructType type in declared) CollectInlineStructs(message, type.Fields);
 
         HashSet<string> taken = new(message.Structs.Select(type => type.Name));
         foreach (Field field in message.Fields)
@@ -38,7 +38,7 @@ internal static class SchemaChecker
         _ => Math.Max(1, StructOf(message, field).SmallestSize),
     };
 
-    private static void Collect(Message message, List<Field> fields)
+    private static void CollectInlineStructs(Message message, List<Field> fields)
     {
         foreach (Field field in fields)
         {
@@ -50,7 +50,7 @@ internal static class SchemaChecker
             }
 
             message.Structs.Add(new StructType(field.StructName!, field.Versions, field.Fields));
-            Collect(message, field.Fields);
+            CollectInlineStructs(message, field.Fields);
         }
     }
 
@@ -68,7 +68,7 @@ internal static class SchemaChecker
             if (field.Kind == WireKind.Struct)
             {
                 StructType type = StructOf(message, field);
-                if (field.Tag is not null && !field.IsArray) RequireDefaultCheck(message, type);
+                if (field.Tag is not null && !field.IsArray) MarkNeedsDefaultCheck(message, type);
             }
 
             if (field.Tag is int tag)
@@ -82,13 +82,13 @@ internal static class SchemaChecker
         }
     }
 
-    private static void RequireDefaultCheck(Message message, StructType type)
+    private static void MarkNeedsDefaultCheck(Message message, StructType type)
     {
         if (type.NeedsDefaultCheck) return;
         type.NeedsDefaultCheck = true;
         foreach (Field field in type.Fields)
         {
-            if (field.Kind == WireKind.Struct && !field.IsArray) RequireDefaultCheck(message, StructOf(message, field));
+            if (field.Kind == WireKind.Struct && !field.IsArray) MarkNeedsDefaultCheck(message, StructOf(message, field));
         }
     }
 
@@ -98,13 +98,13 @@ internal static class SchemaChecker
         for (int version = versions.Low; version <= versions.High; version++)
         {
             bool flexible = message.Schema.Flexible.Contains(version);
-            int size = flexible ? 1 : 0;
+            int size = flexible ? 1 : 0; // The count of tagged fields.
             foreach (Field field in fields)
             {
                 if (field.Tag is not null || !field.Versions.Contains(version)) continue;
-                if (field.IsArray) size += flexible ? 1 : 4;
+                if (field.IsArray) size += flexible ? 1 : 4; // The length of an empty array.
                 else if (field.Kind != WireKind.Struct) size += SmallestElement(message, field, flexible);
-                else if (!field.Nullable.IsEmpty) size += 1;
+                else if (!field.Nullable.IsEmpty) size += 1; // The byte that says that a struct is null.
                 else size += SmallestSize(message, StructOf(message, field).Fields, new VersionRange(version, version));
             }
 

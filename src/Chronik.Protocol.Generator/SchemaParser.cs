@@ -12,6 +12,7 @@ internal sealed class SchemaException : Exception
 }
 
 /// <summary>Parses schema files. Schemas/README.md describes the notation.</summary>
+/// <remarks>In all methods, <c>at</c> is the number of the line, for error messages.</remarks>
 internal sealed class SchemaParser
 {
     private const int IndentWidth = 2;
@@ -34,8 +35,8 @@ internal sealed class SchemaParser
             if (comment >= 0) line = line.Substring(0, comment);
             if (line.Trim().Length == 0) continue;
             int indent = line.Length - line.TrimStart(' ').Length;
-            if (indent == 0) parser.HeadLine(line.Trim(), i);
-            else parser.FieldLine(line.Trim(), indent, i);
+            if (indent == 0) parser.ParseTopLevelLine(line.Trim(), i);
+            else parser.ParseFieldLine(line.Trim(), indent, i);
         }
 
         if (parser._schema.Messages.Count == 0) throw new SchemaException(0, "no message in this file");
@@ -43,20 +44,20 @@ internal sealed class SchemaParser
         return parser._schema;
     }
 
-    private void HeadLine(string line, int at)
+    private void ParseTopLevelLine(string line, int at)
     {
         string[] words = line.Split(new[] { ' ' }, StringSplitOptions.RemoveEmptyEntries);
         switch (words[0])
         {
             case "api":
                 _schema.IsApi = true;
-                Head(words, at, hasKey: true);
+                ParseNameAndKey(words, at, hasKey: true);
                 break;
             case "header" or "data":
-                Head(words, at, hasKey: false);
+                ParseNameAndKey(words, at, hasKey: false);
                 break;
             case "record-key" or "record-value":
-                Head(words, at, hasKey: true);
+                ParseNameAndKey(words, at, hasKey: true);
                 break;
             case "internal":
                 _schema.IsInternal = true;
@@ -72,17 +73,17 @@ internal sealed class SchemaParser
                 if (Word(words, 1, at) != "none") _schema.Flexible = Range(words[1], _schema.Versions.High, at);
                 break;
             case "request":
-                Begin(_schema.Name + "Request", MessageKind.Request);
+                BeginMessage(_schema.Name + "Request", MessageKind.Request);
                 break;
             case "response":
-                Begin(_schema.Name + "Response", MessageKind.Response);
+                BeginMessage(_schema.Name + "Response", MessageKind.Response);
                 break;
             case "fields":
-                Begin(_schema.Name, _kind);
+                BeginMessage(_schema.Name, _kind);
                 break;
             case "struct":
                 if (_message is null) throw new SchemaException(at, "a struct before any message");
-                StructType type = Declare(Word(words, 1, at), _schema.Versions, new List<Field>(), at);
+                StructType type = DeclareStruct(Word(words, 1, at), _schema.Versions, new List<Field>(), at);
                 _scopes.Clear();
                 _scopes.Push(new Scope(0, type.Fields, _schema.Versions));
                 break;
@@ -91,7 +92,7 @@ internal sealed class SchemaParser
         }
     }
 
-    private void Head(string[] words, int at, bool hasKey)
+    private void ParseNameAndKey(string[] words, int at, bool hasKey)
     {
         _schema.Name = Word(words, 1, at);
         if (hasKey) _schema.Key = int.Parse(Word(words, 2, at), CultureInfo.InvariantCulture);
@@ -104,7 +105,7 @@ internal sealed class SchemaParser
         };
     }
 
-    private void Begin(string name, MessageKind kind)
+    private void BeginMessage(string name, MessageKind kind)
     {
         _message = new Message(name, kind, _schema);
         _structs[_message] = new Dictionary<string, StructType>();
@@ -113,7 +114,7 @@ internal sealed class SchemaParser
         _scopes.Push(new Scope(0, _message.Fields, _schema.Versions));
     }
 
-    private StructType Declare(string name, VersionRange versions, List<Field> fields, int at)
+    private StructType DeclareStruct(string name, VersionRange versions, List<Field> fields, int at)
     {
         StructType type = new(name, versions, fields);
         if (_structs[_message!].ContainsKey(name)) throw new SchemaException(at, $"struct {name} is defined twice");
@@ -122,7 +123,7 @@ internal sealed class SchemaParser
         return type;
     }
 
-    private void FieldLine(string line, int indent, int at)
+    private void ParseFieldLine(string line, int indent, int at)
     {
         if (_message is null) throw new SchemaException(at, "a field before any message");
         if (indent % IndentWidth != 0) throw new SchemaException(at, "indent by two spaces for each level");
@@ -132,17 +133,17 @@ internal sealed class SchemaParser
 
         string[] words = line.Split(new[] { ' ' }, 3, StringSplitOptions.RemoveEmptyEntries);
         Field field = new(words[0], at) { Versions = parent.Versions };
-        TypeOf(field, Word(words, 1, at));
+        SetType(field, Word(words, 1, at));
         if (words.Length > 2)
         {
-            foreach (string option in words[2].Split(',')) Option(field, option.Trim(), at);
+            foreach (string option in words[2].Split(',')) ApplyOption(field, option.Trim(), at);
         }
 
         parent.Fields.Add(field);
         _scopes.Push(new Scope(indent, field.Fields, field.Versions));
     }
 
-    private static void TypeOf(Field field, string type)
+    private static void SetType(Field field, string type)
     {
         if (type.StartsWith("[]", StringComparison.Ordinal))
         {
@@ -168,7 +169,7 @@ internal sealed class SchemaParser
         if (field.Kind == WireKind.Struct) field.StructName = type;
     }
 
-    private void Option(Field field, string option, int at)
+    private void ApplyOption(Field field, string option, int at)
     {
         string[] words = option.Split(new[] { ' ' }, StringSplitOptions.RemoveEmptyEntries);
         if (words.Length == 0) throw new SchemaException(at, "an empty option");
@@ -200,6 +201,7 @@ internal sealed class SchemaParser
     private static string Word(string[] words, int index, int at) =>
         index < words.Length ? words[index] : throw new SchemaException(at, $"something is missing after '{words[words.Length - 1]}'");
 
+    /// <summary>Parses "3", "3-5" or "3+". The last form ends at <paramref name="highest"/>.</summary>
     private static VersionRange Range(string text, int highest, int at)
     {
         string[] ends = text.Split('-');

@@ -19,15 +19,15 @@ internal static class WriteEmitter
         {
             string condition = Names.Condition(field.Versions, versions);
             if (condition != "") code.Open($"if ({condition})");
-            Value(code, message, name, field, field.Versions);
+            EmitValue(code, message, name, field, field.Versions);
             if (condition != "") code.Close();
         }
 
-        if (flexible != "false") Tags(code, message, name, fields, versions);
+        if (flexible != "false") EmitTaggedFields(code, message, name, fields, versions);
         code.Close();
     }
 
-    private static void Tags(CodeText code, Message message, string owner, List<Field> fields, VersionRange versions)
+    private static void EmitTaggedFields(CodeText code, Message message, string owner, List<Field> fields, VersionRange versions)
     {
         List<Field> tagged = fields.Where(field => field.Tag is not null).OrderBy(field => field.Tag).ToList();
         if (tagged.Count == 0)
@@ -50,7 +50,7 @@ internal static class WriteEmitter
         {
             code.Open($"if ({Names.Local(field, "Present")})");
             code.Line($"int {Names.Local(field, "Start")} = writer.BeginTag({field.Tag});");
-            Value(code, message, owner, field, field.Versions);
+            EmitValue(code, message, owner, field, field.Versions);
             code.Line($"writer.EndTag({Names.Local(field, "Start")});");
             code.Close();
         }
@@ -58,17 +58,17 @@ internal static class WriteEmitter
         code.Close();
     }
 
-    private static void Value(CodeText code, Message message, string owner, Field field, VersionRange versions)
+    private static void EmitValue(CodeText code, Message message, string owner, Field field, VersionRange versions)
     {
         string source = Names.Stored(field);
         string flexible = FlexibleArgument(message, field);
         string nullable = Names.Condition(field.Nullable, versions);
-        if (field.IsArray) Array(code, owner, field, source, flexible, nullable);
+        if (field.IsArray) EmitArray(code, owner, field, source, flexible, nullable);
         else if (field.Kind == WireKind.Struct) Struct(code, owner, field, source, nullable);
         else code.Line(Scalar(field, owner, source, flexible, nullable) + ";");
     }
 
-    private static void Array(CodeText code, string owner, Field field, string source, string flexible, string nullable)
+    private static void EmitArray(CodeText code, string owner, Field field, string source, string flexible, string nullable)
     {
         string list = Names.Local(field, "List");
         string allowed = nullable == "" ? "true" : nullable;
