@@ -65,19 +65,20 @@ public static class Crc32C
         public Shift(int length)
         {
             Length = length;
-            Span<uint> bits = stackalloc uint[32];
-            for (int bit = 0; bit < bits.Length; bit++)
+            Span<uint> shiftedBits = stackalloc uint[32];
+            for (int bit = 0; bit < shiftedBits.Length; bit++)
             {
                 uint state = 1u << bit;
                 for (int i = 0; i < length; i += sizeof(ulong)) state = BitOperations.Crc32C(state, 0UL);
-                bits[bit] = state;
+                shiftedBits[bit] = state;
             }
 
+            // Entry i is for the value i % 256 in byte i / 256 of the CRC. It is the XOR of the results for that value's set bits.
             for (int i = 0; i < _tables.Length; i++)
             {
                 for (int bit = 0; bit < 8; bit++)
                 {
-                    if ((i >> bit & 1) != 0) _tables[i] ^= bits[i / 256 * 8 + bit];
+                    if ((i >> bit & 1) != 0) _tables[i] ^= shiftedBits[i / 256 * 8 + bit];
                 }
             }
         }

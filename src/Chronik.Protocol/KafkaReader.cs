@@ -75,12 +75,12 @@ public ref struct KafkaReader
 
     /// <param name="flexible">True when the length has the compact encoding.</param>
     /// <param name="field">For the exception.</param>
-    public string ReadString(bool flexible, string field) => ReadNullableString(flexible, field) ?? throw Null(field);
+    public string ReadString(bool flexible, string field) => ReadNullableString(flexible, field) ?? throw UnexpectedNull(field);
 
     public string? ReadNullableString(bool flexible, string field)
     {
         int length = flexible ? CompactLength(field) : ReadInt16();
-        if (length < 0) return length == -1 ? null : throw Negative(field, length);
+        if (length < 0) return length == -1 ? null : throw BadLength(field, length);
         if (length == 0) return "";
         try
         {
@@ -93,20 +93,20 @@ public ref struct KafkaReader
     }
 
     /// <summary>Returns a slice of the frame.</summary>
-    public ReadOnlyMemory<byte> ReadBytes(bool flexible, string field) => ReadNullableBytes(flexible, field) ?? throw Null(field);
+    public ReadOnlyMemory<byte> ReadBytes(bool flexible, string field) => ReadNullableBytes(flexible, field) ?? throw UnexpectedNull(field);
 
     /// <summary>Returns a slice of the frame.</summary>
     public ReadOnlyMemory<byte>? ReadNullableBytes(bool flexible, string field)
     {
         int length = flexible ? CompactLength(field) : ReadInt32();
-        if (length < 0) return length == -1 ? null : throw Negative(field, length);
+        if (length < 0) return length == -1 ? null : throw BadLength(field, length);
         int start = _position;
         Take(length, field);
         return _memory.Slice(start, length);
     }
 
     /// <summary>Returns a slice of the frame.</summary>
-    public Records ReadRecords(bool flexible, string field) => ReadNullableRecords(flexible, field) ?? throw Null(field);
+    public Records ReadRecords(bool flexible, string field) => ReadNullableRecords(flexible, field) ?? throw UnexpectedNull(field);
 
     /// <summary>Returns a slice of the frame.</summary>
     public Records? ReadNullableRecords(bool flexible, string field) =>
@@ -119,8 +119,8 @@ public ref struct KafkaReader
         int count = flexible ? CompactLength(field) : ReadInt32();
         if (count < 0)
         {
-            if (count != -1) throw Negative(field, count);
-            return nullable ? -1 : throw Null(field);
+            if (count != -1) throw BadLength(field, count);
+            return nullable ? -1 : throw UnexpectedNull(field);
         }
 
         if ((long)count * smallest > Remaining) Fail($"{field} claims {count} elements, more than the remaining bytes can hold");
@@ -136,6 +136,7 @@ public ref struct KafkaReader
     public TagSection ReadTags()
     {
         uint count = ReadUnsignedVarint();
+        // Each field has at least two bytes: its tag and its length.
         if (count * 2L > Remaining) Fail($"{count} tagged fields, more than the remaining bytes can hold");
         return new TagSection { Left = (int)count };
     }
@@ -176,7 +177,7 @@ public ref struct KafkaReader
     private int CompactLength(string field)
     {
         uint plusOne = ReadUnsignedVarint();
-        if (plusOne > int.MaxValue) throw Negative(field, plusOne - 1L);
+        if (plusOne > int.MaxValue) throw BadLength(field, plusOne - 1L);
         return (int)plusOne - 1;
     }
 
@@ -188,9 +189,9 @@ public ref struct KafkaReader
         return taken;
     }
 
-    private readonly ProtocolException Null(string field) => new($"{field} must not be null, before byte {_position}");
+    private readonly ProtocolException UnexpectedNull(string field) => new($"{field} must not be null, before byte {_position}");
 
-    private readonly ProtocolException Negative(string field, long length) =>
+    private readonly ProtocolException BadLength(string field, long length) =>
         new($"{field} has the length {length}, before byte {_position}");
 
     [DoesNotReturn]

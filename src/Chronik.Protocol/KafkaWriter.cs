@@ -203,6 +203,7 @@ public sealed class KafkaWriter : IDisposable
         if (block.Length > 0) ArrayPool<byte>.Shared.Return(block);
     }
 
+    /// <summary>One byte for every 7 significant bits, rounded up: (32 - leading zeros + 6) / 7. Zero counts as one bit.</summary>
     private static int VarintSize(uint value) => (38 - BitOperations.LeadingZeroCount(value | 1)) / 7;
 
     private static void PutVarint(Span<byte> target, uint value)

@@ -15,7 +15,7 @@ public static class RequestFrame
         writer.WriteInt16(version);
         writer.WriteInt32(correlationId);
         writer.WriteNullableString(clientId, flexible: false, nullable: true, "ClientId");
-        if (ApiCatalog.Get(request.ApiKey).RequestHeaderVersion(version) > 1) writer.WriteUnsignedVarint(0);
+        if (ApiCatalog.Get(request.ApiKey).RequestHeaderVersion(version) > 1) writer.WriteUnsignedVarint(0); // No tagged fields.
         request.Write(writer, version);
         writer.EndFrame(start);
     }

@@ -41,6 +41,7 @@ public static partial class JaasConfig
         string other => other,
     };
 
+    // The alternatives: a comment, text in double quotes, text in single quotes, a word without quotes, and "=" or ";".
     [GeneratedRegex("""
         (?<comment>/\*.*?\*/ | //[^\r\n]*)
         | "(?<quoted>(?:\\.|[^"\\])*)"?
@@ -50,6 +51,7 @@ public static partial class JaasConfig
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline)]
     private static partial Regex Token();
 
+    // A backslash, followed by an octal number up to 377 or by any one character.
     [GeneratedRegex(@"\\([0-3][0-7]{0,2}|[4-7][0-7]?|.)", RegexOptions.Singleline)]
     private static partial Regex Escape();
 }

@@ -36,6 +36,7 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
 
     private HashAlgorithmName Hash => credentials.Mechanism == Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
 
+    /// <summary>RFC 5802's client-first-message-bare: the first message without its header "n,,".</summary>
     private string FirstBare =>
         $"n={credentials.User.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}"
         + (credentials.IsToken ? ",tokenauth=true" : "");
@@ -52,6 +53,7 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
         string text = Encoding.UTF8.GetString(answer);
         if (text == _serverSignature) return null;
         if (_serverSignature is not null) throw new ProtocolException("the broker does not know the password, so it may be a false one");
+        // The server's first message is "r=NONCE,s=SALT,i=ITERATIONS".
         string[] parts = text.Split(',');
         bool hasAllAttributes = parts.Length >= 3
             && parts[0].StartsWith($"r={nonce}", StringComparison.Ordinal)
@@ -61,14 +63,15 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
             || !int.TryParse(parts[2].AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture, out int iterations)
             || iterations is < IterationsMin or > IterationsMax)
             throw new ProtocolException("the broker's answer to the login is invalid");
-        int size = Hash == HashAlgorithmName.SHA256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
-        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(credentials.Password, SaltOf(parts[1][2..]), iterations, Hash, size);
+        int hashBytes = Hash == HashAlgorithmName.SHA256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
+        byte[] saltedPassword = Rfc2898DeriveBytes.Pbkdf2(credentials.Password, SaltOf(parts[1][2..]), iterations, Hash, hashBytes);
         string finalWithoutProof = $"c=biws,{parts[0]}"; // "biws" is the header "n,," in Base64.
         byte[] authMessage = Encoding.UTF8.GetBytes($"{FirstBare},{text},{finalWithoutProof}");
-        byte[] proof = Hmac(salted, "Client Key"u8);
+        // The proof is the client key XOR the client signature. The array holds the key until the loop has run.
+        byte[] proof = Hmac(saltedPassword, "Client Key"u8);
         byte[] clientSignature = Hmac(CryptographicOperations.HashData(Hash, proof), authMessage);
         for (int i = 0; i < proof.Length; i++) proof[i] ^= clientSignature[i];
-        _serverSignature = $"v={Convert.ToBase64String(Hmac(Hmac(salted, "Server Key"u8), authMessage))}";
+        _serverSignature = $"v={Convert.ToBase64String(Hmac(Hmac(saltedPassword, "Server Key"u8), authMessage))}";
         return Encoding.UTF8.GetBytes($"{finalWithoutProof},p={Convert.ToBase64String(proof)}");
     }
 

@@ -8,7 +8,7 @@ namespace Chronik.Protocol.Clients;
 /// <summary>The steps of a login on a Kafka port: of a node on another broker, or of a client. The caller does the I/O.</summary>
 internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
 {
-    private const short Version = 1; // Of both APIs. Headers have no tags in it.
+    private const short Version = 1; // Of SaslHandshake and SaslAuthenticate. In this version, headers have no tagged fields.
     private const int AnswerBytesMax = 1 << 20;
 
     private readonly SaslClient _client = new(credentials, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)));
@@ -20,11 +20,11 @@ internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
     /// <summary>The login ends after this time; zero means never.</summary>
     public long LifetimeMs { get; private set; }
 
-    /// <param name="size">The four bytes before an answer.</param>
+    /// <param name="lengthPrefix">The four bytes before an answer.</param>
     /// <exception cref="ProtocolException">No Kafka broker has sent them.</exception>
-    public static byte[] BufferFor(ReadOnlySpan<byte> size)
+    public static byte[] BufferFor(ReadOnlySpan<byte> lengthPrefix)
     {
-        int length = BinaryPrimitives.ReadInt32BigEndian(size);
+        int length = BinaryPrimitives.ReadInt32BigEndian(lengthPrefix);
         return length is < sizeof(int) or > AnswerBytesMax ? throw new ProtocolException($"an answer of {length} bytes") : new byte[length];
     }
 
@@ -33,14 +33,14 @@ internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
     {
         if (_request is null) return null;
         using KafkaWriter writer = new();
-        RequestFrame.Write(writer, _request, Version, 0, clientId);
+        RequestFrame.Write(writer, _request, Version, correlationId: 0, clientId);
         return writer.ToArray();
     }
 
     /// <exception cref="ProtocolException">This is not the answer of a Kafka broker that knows the password.</exception>
     public void Read(byte[] answer)
     {
-        KafkaReader reader = new(answer.AsMemory(sizeof(int)));
+        KafkaReader reader = new(answer.AsMemory(sizeof(int))); // Skips the correlation id.
         object response = RequestDecoder.DecodeResponse(_request!.ApiKey, Version, ref reader);
         byte[]? token = response is SaslHandshakeResponse handshake ? Read(handshake) : Read((SaslAuthenticateResponse)response);
         _request = token is null ? null : new SaslAuthenticateRequest { AuthBytes = token };

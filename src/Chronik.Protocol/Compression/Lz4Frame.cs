@@ -29,6 +29,7 @@ internal sealed unsafe class Lz4Frame(byte* source, int length) : PullStream
 
         _ended = true;
         if (_length == 0) throw new InvalidDataException("the lz4 frame is cut short");
+        // StreamState is the number of compressed bytes that the reader has consumed.
         if (_reader.StreamState != _length) throw new InvalidDataException("bytes follow the lz4 frame");
         return 0;
     }

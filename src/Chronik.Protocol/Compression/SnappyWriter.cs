@@ -20,8 +20,8 @@ internal sealed class SnappyWriter : PushStream
         _destination = destination;
         Span<byte> header = destination.GetSpan(SnappyFrame.HeaderSize);
         SnappyFrame.Magic.CopyTo(header);
-        BinaryPrimitives.WriteInt32BigEndian(header[8..], 1);
-        BinaryPrimitives.WriteInt32BigEndian(header[12..], 1);
+        BinaryPrimitives.WriteInt32BigEndian(header[8..], 1); // The version of the framing.
+        BinaryPrimitives.WriteInt32BigEndian(header[12..], 1); // The oldest compatible version.
         destination.Advance(SnappyFrame.HeaderSize);
     }
 

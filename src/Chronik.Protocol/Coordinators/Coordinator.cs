@@ -24,7 +24,7 @@ public abstract class Coordinator
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(partitionCount, 1);
         int hash = 0;
-        foreach (char unit in id) hash = unchecked((31 * hash) + unit);
+        foreach (char unit in id) hash = unchecked((31 * hash) + unit); // Java's String.hashCode.
         return hash == int.MinValue ? 0 : Math.Abs(hash) % partitionCount;
     }
 
@@ -37,15 +37,15 @@ public abstract class Coordinator
     /// <summary>Runs the tasks that are due.</summary>
     public void Tick() => Step(() => { });
 
-    /// <summary>Every write up to a number, that was not reported yet, is committed (None) or has failed.</summary>
+    /// <summary>Reports the result of all pending writes up to a number: committed if the error is None, otherwise failed.</summary>
     /// <param name="through">The number of the last write.</param>
     /// <param name="error">How the log answered.</param>
     /// <param name="offset">An offset in the log, not below that of the write before and not above that of the one after.</param>
     public void Settle(long through, KafkaError error, KafkaOffset offset) => Step(() => State.Settle(through, error, offset));
 
     /// <summary>
-    /// Writes the whole live state to the log again. Once that is committed, everything before it can be deleted. Allowed only while no
-    /// write is in flight, or the copy could overtake what it copies.
+    /// Writes the whole live state to the log again. Once those records are committed, all older records can be deleted. Allowed only while
+    /// no write is in flight: the copy might lack that write's change, and would follow it in the log.
     /// </summary>
     public void WriteLiveState()
     {

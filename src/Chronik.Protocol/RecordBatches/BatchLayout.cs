@@ -18,20 +18,22 @@ internal sealed class BatchLayout
         _header = batch.Bytes[..HeaderSize].ToArray();
         _records = new (int, uint)[batch.LastOffsetDelta + 1];
         ReadOnlySpan<byte> payload = batch.Payload;
-        int next = 0;
+        int nextDelta = 0;
         RecordScanner records = new(payload);
         while (records.Remaining > 0)
         {
             int start = records.Position;
             int delta = DeltasOf(records.Take(records.Varint())).Offset;
-            if (delta < next || delta >= _records.Length) ProtocolException.Throw("the offsets of a batch's records are not in order");
-            while (next < delta) _records[next++].End = start; // Removed records.
-            _records[next++] = (records.Position, Crc32C.Compute(payload[start..records.Position]));
+            if (delta < nextDelta || delta >= _records.Length)
+                ProtocolException.Throw("the offsets of a batch's records are not in order");
+            while (nextDelta < delta) _records[nextDelta++].End = start; // Removed records.
+            _records[nextDelta++] = (records.Position, Crc32C.Compute(payload[start..records.Position]));
         }
 
-        while (next < _records.Length) _records[next++].End = payload.Length;
+        while (nextDelta < _records.Length) _records[nextDelta++].End = payload.Length;
     }
 
+    /// <summary>About how much memory this layout takes: the header, and 8 bytes for each offset.</summary>
     public long Bytes => HeaderSize + ((long)sizeof(long) * _records.Length);
 
     /// <summary>False if the whole batch is as cheap to read as a part, or if the layout would be a large part of its size.</summary>

@@ -28,7 +28,7 @@ internal static class DeletionMark
         return found is <= NumberMax ? found : null;
     }
 
-    /// <summary>True if the record has the header, or a near miss of it.</summary>
+    /// <summary>True if the record has the header, or a misspelling of its name.</summary>
     public static bool IsMeant(in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)

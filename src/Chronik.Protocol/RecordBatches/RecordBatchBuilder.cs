@@ -10,7 +10,7 @@ namespace Chronik.Protocol.RecordBatches;
 public sealed class RecordBatchBuilder
 {
     private readonly ArrayBufferWriter<byte> _records = new();
-    private readonly ArrayBufferWriter<byte> _body = new();
+    private readonly ArrayBufferWriter<byte> _body = new(); // The record that is being added; in Build, the compressed records.
     private long _baseTimestamp;
     private long _maxTimestamp;
 
@@ -116,7 +116,7 @@ public sealed class RecordBatchBuilder
     internal static void PutVarlong(ArrayBufferWriter<byte> target, long value)
     {
         ulong zigzag = (ulong)(value << 1) ^ (ulong)(value >> 63);
-        Span<byte> bytes = target.GetSpan(10);
+        Span<byte> bytes = target.GetSpan(10); // Enough for 64 bits, at 7 bits in each byte.
         int length = 0;
         for (; zigzag >= 0x80; zigzag >>= 7) bytes[length++] = (byte)(zigzag | 0x80);
         bytes[length++] = (byte)zigzag;
@@ -132,9 +132,9 @@ public sealed class RecordBatchBuilder
         }
 
         _body.ResetWrittenCount();
-        _body.Write<byte>([0]);
+        _body.Write<byte>([0]); // The record's attributes, which Kafka does not use.
         PutVarlong(_body, timestamp - _baseTimestamp);
-        PutVarlong(_body, Count);
+        PutVarlong(_body, Count); // The offset delta.
     }
 
     private void EndRecord(long timestamp)

@@ -34,7 +34,7 @@ public sealed class RecordBatchFilter
     {
         int index = 0;
         int kept = 0;
-        long latest = -1;
+        long latestTimestamp = -1;
         foreach (RecordView record in batch.BoundedRecords())
         {
             bool isKept = stays(record);
@@ -42,20 +42,20 @@ public sealed class RecordBatchFilter
             _stays[index++] = isKept;
             if (!isKept) continue;
             kept++;
-            latest = Math.Max(latest, record.Timestamp);
+            latestTimestamp = Math.Max(latestTimestamp, record.Timestamp);
         }
 
         ReadOnlySpan<byte> whole = batch.Bytes[..(int)batch.Size];
         if (kept == batch.RecordCount) return batch.IsTransactional ? WithoutTransaction(whole) : whole;
         if (kept == 0) return default;
-        return Build(batch, kept, batch.IsLogAppendTime ? batch.MaxTimestamp : latest);
+        return Build(batch, kept, batch.IsLogAppendTime ? batch.MaxTimestamp : latestTimestamp);
     }
 
     private ReadOnlySpan<byte> WithoutTransaction(ReadOnlySpan<byte> batch)
     {
         _batch.ResetWrittenCount();
         _batch.Write(batch);
-        return Complete();
+        return ClearTransactionFlagAndRenewCrc();
     }
 
     private ReadOnlySpan<byte> Build(RecordBatchView batch, int count, long maxTimestamp)
@@ -67,13 +67,13 @@ public sealed class RecordBatchFilter
         BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchView.LengthAt..], bytes.Length - RecordBatchView.LengthOverhead);
         BinaryPrimitives.WriteInt64BigEndian(bytes[RecordBatchView.MaxTimestampAt..], maxTimestamp);
         BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchView.RecordCountAt..], count);
-        return Complete();
+        return ClearTransactionFlagAndRenewCrc();
     }
 
-    /// <summary>Reads the batch a second time, so that the records need not wait in memory until it is known whether any go.</summary>
+    /// <summary>Copies the kept records. It reads the batch a second time, so that the first pass need not hold them in memory.</summary>
     private void CopyRecords(RecordBatchView batch, int count, Stream target)
     {
-        // The producer may have compressed far better than this codec does.
+        // The copy can be larger than the original, because the producer may have compressed far better. This bounds its memory.
         int maxBytes = (int)Math.Min(int.MaxValue, RecordLimits.RecordBytes + (2 * batch.Size));
         using RecordWalker records = new(batch, RecordBatchRules.DefaultMaxDecompressedBytes);
         _records.ResetWrittenCount();
@@ -105,7 +105,7 @@ public sealed class RecordBatchFilter
         if (_batch.WrittenCount > maxBytes) ProtocolException.Throw(RecordLimits.Exceeded("a batch", _batch.WrittenCount, maxBytes));
     }
 
-    private ReadOnlySpan<byte> Complete()
+    private ReadOnlySpan<byte> ClearTransactionFlagAndRenewCrc()
     {
         Span<byte> bytes = MemoryMarshal.AsMemory(_batch.WrittenMemory).Span;
         short attributes = BinaryPrimitives.ReadInt16BigEndian(bytes[RecordBatchView.AttributesAt..]);

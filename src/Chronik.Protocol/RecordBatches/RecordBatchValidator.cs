@@ -52,14 +52,14 @@ public static class RecordBatchValidator
     /// <returns>The error for the partition's response; None when the batch may be appended.</returns>
     public static KafkaError Validate(ReadOnlySpan<byte> field, in RecordBatchRules rules, out RecordBatchInfo info, out string? message)
     {
-        info = new RecordBatchInfo(-1, 0, -1, -1);
-        (KafkaError error, message) = Header(field, rules);
+        info = new RecordBatchInfo(MaxTimestamp: -1, MaxTimestampDelta: 0, FirstNullKey: -1, BadRecord: -1);
+        (KafkaError error, message) = ValidateHeader(field, rules);
         if (error != KafkaError.None) return error;
 
         RecordBatchView batch = new(field);
         try
         {
-            return Records(batch, rules, ref info, out message);
+            return ValidateRecords(batch, rules, ref info, out message);
         }
         catch (ProtocolException e)
         {
@@ -73,7 +73,7 @@ public static class RecordBatchValidator
         }
     }
 
-    private static (KafkaError Error, string? Message) Header(ReadOnlySpan<byte> field, in RecordBatchRules rules)
+    private static (KafkaError Error, string? Message) ValidateHeader(ReadOnlySpan<byte> field, in RecordBatchRules rules)
     {
         if (field.IsEmpty) return (KafkaError.InvalidRecord, "there is no record batch");
         if (field.Length > RecordBatchView.MagicAt && (sbyte)field[RecordBatchView.MagicAt] != RecordBatchView.CurrentMagic)
@@ -113,10 +113,10 @@ public static class RecordBatchValidator
 
         if (batch.IsTransactional && batch.ProducerId < 0) return (KafkaError.InvalidRecord, "a transaction's batch needs a producer id");
         if (batch.IsLogAppendTime) return (KafkaError.InvalidTimestamp, "only the broker may set the time of the append");
-        return Codec(batch.Compression, rules);
+        return ValidateCodec(batch.Compression, rules);
     }
 
-    private static (KafkaError Error, string? Message) Codec(CompressionType type, in RecordBatchRules rules)
+    private static (KafkaError Error, string? Message) ValidateCodec(CompressionType type, in RecordBatchRules rules)
     {
         if (type == CompressionType.Zstd && !rules.AllowZstd)
         {
@@ -128,7 +128,7 @@ public static class RecordBatchValidator
             : (KafkaError.UnsupportedCompressionType, $"compression type {(int)type} is not known");
     }
 
-    private static unsafe KafkaError Records(
+    private static unsafe KafkaError ValidateRecords(
         RecordBatchView batch, in RecordBatchRules rules, ref RecordBatchInfo info, out string? message)
     {
         ReadOnlySpan<byte> payload = batch.Payload;
@@ -157,7 +157,7 @@ public static class RecordBatchValidator
     {
         for (int index = 0; index < batch.RecordCount; index++)
         {
-            info = info with { BadRecord = index };
+            info = info with { BadRecord = index }; // Set in advance, because the walker throws at a damaged record.
             WalkedRecord record = walker.Next();
             if (record.OffsetDelta != index)
             {

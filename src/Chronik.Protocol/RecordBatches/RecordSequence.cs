@@ -42,7 +42,7 @@ public ref struct RecordSequence : IDisposable
 
     private readonly RecordView Read(RecordScanner record)
     {
-        record.Take(1);
+        record.Take(1); // The attributes.
         long timestamp = TimestampOf(record.Varlong());
         int offsetDelta = record.Varint();
         int keyLength = record.Varint();
@@ -56,7 +56,7 @@ public ref struct RecordSequence : IDisposable
     private RecordView ReadWithoutValue(int length)
     {
         long end = _walker.Consumed + length;
-        _walker.Skip(1, end);
+        _walker.Skip(1, end); // The attributes.
         long timestamp = TimestampOf(_walker.Varlong());
         int offsetDelta = _walker.Varint();
         int keyLength = _walker.Varint();

@@ -47,7 +47,9 @@ public readonly ref struct RecordView
 
     internal int ValueBytes { get; }
 
-    /// <summary>Only from <see cref="RecordBatchView.BoundedRecords"/>. <see cref="Value"/> then throws, so it is never wrong.</summary>
+    /// <summary>
+    /// True if <see cref="RecordBatchView.BoundedRecords"/> left out a value that is too large. <see cref="Value"/> then throws.
+    /// </summary>
     internal bool IsValueSkipped => _value.Length < ValueBytes;
 
     internal string WhySkipped => RecordLimits.Exceeded("the compressed record", Bytes, RecordLimits.RecordBytes);

@@ -36,7 +36,7 @@ internal ref struct RecordWalker : IDisposable
         int length = Varint();
         if (length < 0) Fail($"a record of {length} bytes");
         long end = Consumed + length;
-        Skip(1, end);
+        Skip(1, end); // The attributes.
         long timestampDelta = Varlong();
         int offsetDelta = Varint();
         int keyLength = Varint();
@@ -58,14 +58,14 @@ internal ref struct RecordWalker : IDisposable
     /// <summary>Checks that no bytes follow the last record.</summary>
     public void RequireEnd()
     {
-        if (_position < _window.Length || Fill()) Fail("bytes follow the last record");
+        if (_position < _window.Length || TryRefillWindow()) Fail("bytes follow the last record");
     }
 
     /// <summary>The bytes are valid until the next call of any method.</summary>
     public ReadOnlySpan<byte> Take(int count)
     {
         if (count < 0) Fail($"a record has a field of {count} bytes");
-        if (count > _window.Length - _position && !Fill(count)) Fail("the records are cut short");
+        if (count > _window.Length - _position && !TryRefillWindow(count)) Fail("the records are cut short");
         _position += count;
         return _window.Slice(_position - count, count);
     }
@@ -79,12 +79,13 @@ internal ref struct RecordWalker : IDisposable
         return (int)value;
     }
 
+    /// <summary>Reads a zigzag number of at most 64 bits.</summary>
     public long Varlong()
     {
         ulong value = 0;
         for (int shift = 0; ; shift += 7)
         {
-            if (_position == _window.Length && !Fill()) Fail("the records are cut short");
+            if (_position == _window.Length && !TryRefillWindow()) Fail("the records are cut short");
             byte next = _window[_position++];
             if (shift == 63 && next > 1) Fail("a number in a record is longer than 64 bits");
             value |= (ulong)(next & 0x7F) << shift;
@@ -100,7 +101,7 @@ internal ref struct RecordWalker : IDisposable
         {
             count -= _window.Length - _position;
             _position = _window.Length;
-            if (!Fill()) Fail("the records are cut short");
+            if (!TryRefillWindow()) Fail("the records are cut short");
         }
 
         _position += count;
@@ -113,7 +114,7 @@ internal ref struct RecordWalker : IDisposable
         return 0;
     }
 
-    private bool Fill(int wanted = 1)
+    private bool TryRefillWindow(int wanted = 1)
     {
         if (_decompressor is null) return false;
         _consumedBefore += _position;

@@ -16,7 +16,7 @@ internal ref struct ScheduleHeaders
     public const string Cancel = "chronik.schedule.cancel";
     public const string CancelOffset = "chronik.schedule.cancel.offset";
 
-    /// <summary>In the delivered record: TOPIC-PARTITION@OFFSET of the one that has waited.</summary>
+    /// <summary>In the delivered record: TOPIC-PARTITION@OFFSET of the scheduled record.</summary>
     public const string Source = "chronik.schedule.source";
 
     private static readonly string[] Names = [DeliverAt, Id, Cancel, CancelOffset];
@@ -32,7 +32,7 @@ internal ref struct ScheduleHeaders
     /// <summary>The id that the record takes over or cancels; empty for none.</summary>
     public ReadOnlySpan<byte> NamedId { get; private set; }
 
-    /// <summary>The id by which the record can be cancelled. An id that it has only inherited from a delivery replaces nothing.</summary>
+    /// <summary>The id by which the record can be cancelled. A spent id serves for that, but replaces no other record.</summary>
     public readonly ReadOnlySpan<byte> OwnId => NamedId.IsEmpty ? _spentId : NamedId;
 
     public long? NamedOffset { get; private set; }
@@ -124,7 +124,10 @@ internal ref struct ScheduleHeaders
         return -1;
     }
 
-    /// <summary>A client that adds a header keeps the old one, so only the first one with the delivered value is spent.</summary>
+    /// <summary>
+    /// Stores the value and returns true if the header is spent. A client may add a header with the same value after the old one, so only
+    /// the first match is spent.
+    /// </summary>
     private bool TakeSpent(string name, ReadOnlySpan<byte> value)
     {
         if (_mark is not { } mark || value.IsEmpty) return false;
