@@ -3,12 +3,16 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>How long a member waits for a leader before it starts an election (Raft paper, 5.2).</summary>
+/// <remarks>
+/// The membership lists the voters in order of preference. A full wait lasts between one and two election timeouts. A short wait starts at
+/// a few ticks, and is used when there is no leader to wait for. A round is one attempt to be elected.
+/// </remarks>
 internal sealed class ElectionTimer(RaftState state, Members members, RandomNumbers random)
 {
     private long _startedAt; // When the present wait began.
     private long _waitTicks;
     private int _failedRounds;
-    private bool _usesShortWait; // True if the leader is known to be gone, or if this member is to be the first leader of a new group.
+    private bool _usesShortWait; // True if the leader is gone, the votes were split, or this member is to lead a new group first.
 
     public long Waited => state.Now - _startedAt;
 
@@ -35,9 +39,8 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     }
 
     /// <summary>
-    /// Begins a new wait. At first, each voter has its own slot between one and two timeouts, preferred voters first. So they rarely start
-    /// elections at the same time (Raft paper, 5.2). With each failed round the order counts for less, so that a preferred voter that
-    /// cannot win does not block the others.
+    /// Begins a new wait. For a full wait, the time between one and two timeouts is divided into one slot for each voter, preferred voters
+    /// first. So voters rarely start elections at the same time (Raft paper, 5.2).
     /// </summary>
     public void Restart()
     {
@@ -53,8 +56,9 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
         }
 
         int slotWidth = Math.Max(1, timeout / Math.Max(1, members.Latest.Voters.Length));
-        int from = Math.Min(timeout - slotWidth, (Rank() >> Math.Min(_failedRounds, 16)) * slotWidth);
-        _waitTicks = timeout + from + random.Below(_failedRounds == 0 ? slotWidth : timeout - from);
+        // Each failed round halves the rank, so that a preferred voter that cannot win does not block the others.
+        int slotStart = Math.Min(timeout - slotWidth, (Rank() >> Math.Min(_failedRounds, 16)) * slotWidth);
+        _waitTicks = timeout + slotStart + random.Below(_failedRounds == 0 ? slotWidth : timeout - slotStart);
     }
 
     /// <summary>Begins the same wait again, after a sign of life.</summary>
@@ -81,6 +85,7 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     {
         _usesShortWait = true;
         _startedAt = from;
+        // Each voter has two ticks of its own, and picks one of them at random.
         _waitTicks = 1 + (2 * Rank()) + random.Below(2);
     }
 

@@ -3,12 +3,16 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>Starts elections, and votes in them (Raft paper, 5.2 and 5.4.1; thesis, 4.2.3 and 9.6).</summary>
+/// <remarks>
+/// A member is loyal while its leader may be alive: it then neither votes for others nor starts an election, unless the leader asks for
+/// one. A node is lost if it is unreachable, and has ended if its process is known to be gone.
+/// </remarks>
 internal sealed class Elections(
     RaftState state, Members members, ElectionTimer timer, LeaderStickiness stickiness, Replies replies, ForwardedReads reads,
     Quiescence quiescence, LeaderRole leader)
 {
-    private RefusedPreVote? _refused; // The latest pre-vote that arrived while this member was loyal.
-    private bool _askedFirst; // True for a pre-vote right after the leader's end: other voters may not know of the end yet.
+    private RefusedPreVote? _refusedPreVote; // The latest pre-vote that arrived while this member was loyal.
+    private bool _isEarlyPreVote; // True for a pre-vote right after the leader's end: other voters may not know of the end yet.
 
     /// <summary>
     /// True if this member may start an election. That includes a member that an entry removes, until it knows that the entry is committed
@@ -30,6 +34,7 @@ internal sealed class Elections(
 
     private bool MayVote => !state.IsRecovering || state.Has(PlantedFault.RecoveringVotes);
 
+    /// <summary>True for a follower whose wait has just begun, and that has no reason to start an election soon.</summary>
     public bool IsCalm => state.Role == RaftRole.Follower && timer.HasJustBegun && !stickiness.IsLeaderReportedGone && !IsOnlyVoter;
 
     /// <param name="leaderNodeAnswers">True if the leader's node has been heard from just now, although the leader may be silent.</param>
@@ -54,19 +59,19 @@ internal sealed class Elections(
     {
         bool granted = MayVote && request.Term > state.Term && !stickiness.IsLoyal && IsUpToDate(request);
         replies.SendVote(request, MessageKind.PreVoteReply, granted, granted ? request.Term : state.Term);
-        if (stickiness.IsLoyal) _refused = new RefusedPreVote(request, state.Now);
+        if (stickiness.IsLoyal) _refusedPreVote = new RefusedPreVote(request, state.Now);
 
-        // After a leader's end, the preferred voter often lacks its last entry. Then the next in turn need not wait.
+        // After a leader's end, the preferred voter often lacks the leader's last entry. Then the second voter need not wait.
         bool isNextInTurn = !IsUpToDate(request) && state.Role == RaftRole.Follower && timer.IsSecondInTurn;
         if (isNextInTurn && CanCampaign && !stickiness.IsLoyal) StartPreVote();
     }
 
     public void AnswerVote(in RaftMessage request)
     {
-        bool isFree = !state.HardState.Vote.IsSome && !stickiness.HasHeardIn(state.Term) && MayConsider(request);
-        bool isVoteAvailable = isFree || state.HardState.Vote == request.From;
+        bool mayCastNewVote = !state.HardState.Vote.IsSome && !stickiness.HasHeardIn(state.Term) && MayConsider(request);
+        bool isVoteAvailable = mayCastNewVote || state.HardState.Vote == request.From;
         bool granted = MayVote && request.Term == state.Term && isVoteAvailable && IsUpToDate(request);
-        if (granted && isFree) // A repeated request must not end the loyalty to the leader that the first one elected.
+        if (granted && mayCastNewVote) // A repeated request must not end the loyalty to the leader that the first one elected.
         {
             state.HardState = new HardState(state.Term, request.From);
             stickiness.Forget();
@@ -85,7 +90,7 @@ internal sealed class Elections(
         peer.Vote = granted;
         MeasureRoundTrip(peer, reply);
         if (members.Quorum.IsElected) Campaign(isTransfer: false);
-        else if (members.Quorum.CannotBeElected && !_askedFirst) GiveUp();
+        else if (members.Quorum.CannotBeElected && !_isEarlyPreVote) GiveUpElection();
     }
 
     public void CountVote(in RaftMessage reply)
@@ -94,9 +99,10 @@ internal sealed class Elections(
         peer.Vote = !reply.Has(MessageFlags.Rejected);
         MeasureRoundTrip(peer, reply);
         if (members.Quorum.IsElected) leader.Begin();
-        else if (members.Quorum.CannotBeElected) GiveUp();
+        else if (members.Quorum.CannotBeElected) GiveUpElection();
     }
 
+    /// <summary>Becomes or stays a follower of the leader that sent the message, unless that leader's node is lost.</summary>
     /// <returns>True if the message has renewed the loyalty to its sender.</returns>
     public bool Follow(in RaftMessage message)
     {
@@ -126,14 +132,14 @@ internal sealed class Elections(
     {
         if (stickiness.SleepingLeader == node) stickiness.LoseSleepingLeader();
         if (state.IsLeader) return;
-        bool wasToLead = state.Leader == node || (!state.Leader.IsSome && state.HardState.Vote == node);
-        if (wasToLead) LeaderLost();
+        bool wasLeaderOrVotedFor = state.Leader == node || (!state.Leader.IsSome && state.HardState.Vote == node);
+        if (wasLeaderOrVotedFor) LeaderLost();
     }
 
     /// <summary>Called when the process of a node has ended, and with it every leader there.</summary>
     /// <remarks>
-    /// The preferred voter asks for votes at once. A voter that learns of the end later has refused by then, so it answers again. That is
-    /// safe, because the request could also have arrived late.
+    /// The preferred voter sends its pre-vote at once. A voter that learns of the end later was still loyal and has refused that pre-vote,
+    /// so it now answers again. That is safe, because the request could also have arrived late.
     /// </remarks>
     public void PeerEnded(NodeId node)
     {
@@ -145,17 +151,17 @@ internal sealed class Elections(
         if (CanCampaign && timer.IsFirstInTurn)
         {
             StartPreVote();
-            _askedFirst = true;
+            _isEarlyPreVote = true;
         }
-        else if (_refused is { } refused && state.Now - refused.At <= state.Options.ElectionTimeoutTicks)
+        else if (_refusedPreVote is { } refused && state.Now - refused.At <= state.Options.ElectionTimeoutTicks)
         {
             AnswerPreVote(refused.Request with { Round = 0 }); // Without a round, the wait does not count as a round trip.
         }
 
-        _refused = null;
+        _refusedPreVote = null;
     }
 
-    /// <summary>The node may live on without its replica, which a sleeping group cannot notice.</summary>
+    /// <summary>Called when a running node says that it no longer leads this group. A sleeping group would not notice that.</summary>
     public void LeaderGone(NodeId node)
     {
         if (state.Leader != node) return; // Another leader is known by now.
@@ -229,7 +235,7 @@ internal sealed class Elections(
 
     private void BecomeCandidate(RaftRole role)
     {
-        _askedFirst = false;
+        _isEarlyPreVote = false;
         state.Role = role;
         state.Leader = NodeId.None;
         foreach (Progress peer in members.Peers) peer.Vote = null;
@@ -237,7 +243,7 @@ internal sealed class Elections(
         timer.Restart();
     }
 
-    private void GiveUp()
+    private void GiveUpElection()
     {
         timer.RoundFailed(isSplit: state.Role == RaftRole.Candidate);
         state.BecomeFollower(state.Term, NodeId.None);
@@ -246,6 +252,7 @@ internal sealed class Elections(
 
     private void MeasureRoundTrip(Progress peer, in RaftMessage reply)
     {
+        // In an election, Round is the tick at which this member sent the request. 0 means that the tick is unknown.
         if (reply.Round > 0) peer.SetRoundTrip(state.Now - (long)reply.Round);
     }
 

@@ -51,11 +51,13 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
         state.Commit(message.Commit < Agreed ? message.Commit : Agreed);
         bool asksToSleep = message.Has(MessageFlags.Sleep) || message.Has(MessageFlags.Quiesce);
         bool sleeps = asksToSleep && quiescence.FallAsleep(message);
+        // Round 0 needs no answer. Nor does an accepted Quiesce, which is an older version's request to sleep.
         if (message.Round == 0 || (sleeps && message.Has(MessageFlags.Quiesce))) return;
         LogIndex held = Agreed > state.CommitIndex ? Agreed : state.CommitIndex;
         replies.Send(message, MessageKind.HeartbeatReply, index: held, sleeps: sleeps);
     }
 
+    /// <summary>Removes the entries after a snapshot's last entry, if this log has another term at that index.</summary>
     public void PrepareForSnapshot(LogIndex index, Term term)
     {
         if (index <= state.CommitIndex || state.IsLeader || state.Log.Last <= index || state.Log.Holds(index, term)) return;
@@ -68,9 +70,9 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
     /// </summary>
     public void InstallSnapshot(LogIndex index, Term term, KafkaOffset next, Membership membership)
     {
-        bool keeps = state.Log.Holds(index, term);
-        Invariant.Require(keeps || !state.IsLeader);
-        if (keeps)
+        bool keepsLog = state.Log.Holds(index, term);
+        Invariant.Require(keepsLog || !state.IsLeader);
+        if (keepsLog)
         {
             state.Log.MarkApplied(index);
             state.Log.Compact(index);
@@ -83,7 +85,7 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
             state.DurableIndex = index;
         }
 
-        members.History.Install(index, membership, keeps);
+        members.History.Install(index, membership, keepsLog);
         if (state.CommitIndex < index) state.CommitIndex = index;
         if (state.DurableIndex < index) state.DurableIndex = index;
         LogIndex agreed = Agreed < index ? index : Agreed; // Every leader holds all committed entries.
@@ -131,9 +133,10 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
     /// </summary>
     private void RequireCommitted(LogIndex index, Term term)
     {
-        bool isKnown = index >= state.Log.Base;
-        Term committed = state.Log.TermAt(isKnown ? index : state.Log.Base);
-        bool agrees = isKnown ? term == committed : term <= committed;
+        // The terms of entries before the log's base are forgotten, but cannot be higher than the base's term.
+        bool isTermKnown = index >= state.Log.Base;
+        Term committed = state.Log.TermAt(isTermKnown ? index : state.Log.Base);
+        bool agrees = isTermKnown ? term == committed : term <= committed;
         if (agrees) return;
         throw new InvalidDataException($"committed entry {index} was lost by a majority: the leader has an entry of term {term} instead");
     }

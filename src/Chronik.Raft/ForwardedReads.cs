@@ -68,13 +68,13 @@ internal sealed class ForwardedReads(RaftState state, ulong firstRequestId)
         }
         else if (_asked.Count > 0 && state.Leader.IsSome && state.Now - _askedAt >= state.Options.HeartbeatTicks * 2)
         {
-            // Under its old number: the answer may only be slow, and every request reached the leader after these reads had begun.
+            // The request keeps its id, so a slow answer still counts. That is safe: the reads began before the first attempt.
             _askedAt = state.Now;
             SendRequest(state.Leader);
         }
     }
 
-    /// <summary>Asks all voters, for a read that no client waits for. The leader answers, and is awake then.</summary>
+    /// <summary>Wakes an unknown leader by sending a ReadIndex request to all voters. No client waits for the answer.</summary>
     public void LookForLeader(ImmutableArray<NodeId> voters)
     {
         _requestId++;

@@ -3,6 +3,10 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>Appends, sends and commits a leader's entries (Raft paper, figure 2, "Rules for Servers, Leaders").</summary>
+/// <remarks>
+/// A commit can remove this member from the voters, and then it steps down. So the methods check again whether it leads after they have
+/// advanced the commit index.
+/// </remarks>
 internal sealed class LeaderRole(
     RaftState state, Members members, ElectionTimer timer, ForwardedReads forwarded, PendingReads reads, HeartbeatRounds rounds,
     LeaderTransfer transfer, RecoveringMembers recovering, LogReplication replication, Quiescence quiescence)
@@ -83,8 +87,8 @@ internal sealed class LeaderRole(
     {
         if (!state.IsLeader || members.Find(reply.From) is not { } peer || !TryAcceptReply(peer, reply)) return;
         rounds.Confirm();
-        bool forgot = peer.State == ReplicationState.Replicate && peer.IsIdle && reply.Index < peer.Match;
-        if (forgot) peer.Probe(peer.Match.Next); // The peer has restarted, and does not know yet that its log equals this leader's.
+        bool peerForgotMatch = peer.State == ReplicationState.Replicate && peer.IsIdle && reply.Index < peer.Match;
+        if (peerForgotMatch) peer.Probe(peer.Match.Next); // A restarted peer does not know yet that its log equals this leader's.
         replication.Send(peer);
         if (reply.Has(MessageFlags.Sleep)) quiescence.TakeReply(peer, reply.Round);
     }
@@ -106,8 +110,8 @@ internal sealed class LeaderRole(
     }
 
     /// <summary>
-    /// A sleeping leader only notes whether the follower's log has an end to rely on. Any message in return would release a follower that
-    /// the lease still counts on.
+    /// Handles a reply that arrives after this leader fell asleep: only stores the follower's log end offset. A message in return would
+    /// wake the follower, and end the promise not to vote on which a sleeping leader's lease rests.
     /// </summary>
     public void TakeLateReply(in RaftMessage reply)
     {
@@ -115,10 +119,10 @@ internal sealed class LeaderRole(
     }
 
     /// <summary>Called when a snapshot has replaced this leader's state machine, and more is committed than the leader knew.</summary>
-    /// <param name="isFirst">True if the leader had not committed an entry in its term before.</param>
-    public void SnapshotInstalled(bool isFirst)
+    /// <param name="isFirstCommit">True if the leader had not committed an entry in its term before.</param>
+    public void SnapshotInstalled(bool isFirstCommit)
     {
-        if (isFirst && state.HasCommittedInTerm) BeginReads();
+        if (isFirstCommit && state.HasCommittedInTerm) BeginReads();
         ContinueMembershipChange();
     }
 
@@ -136,14 +140,14 @@ internal sealed class LeaderRole(
     public bool ChangeMembership(Membership target)
     {
         Membership current = members.Latest;
-        bool possible = state.HasCommittedInTerm && !transfer.IsInProgress && members.IsLatestCommitted && !current.IsJoint
+        bool mayChange = state.HasCommittedInTerm && !transfer.IsInProgress && members.IsLatestCommitted && !current.IsJoint
             && !target.IsJoint && !target.Voters.IsEmpty;
-        if (!possible) return false;
+        if (!mayChange) return false;
         if (target.Equals(current)) return true;
         quiescence.Wake(sendHeartbeat: true);
         bool sameVoters = target.Voters.Length == current.Voters.Length && target.Voters.All(current.Voters.Contains);
-        bool directly = sameVoters || state.Has(PlantedFault.DirectMembership);
-        Append(directly ? target : new Membership(target.Voters, current.Voters, target.Learners));
+        bool skipsJointConfiguration = sameVoters || state.Has(PlantedFault.DirectMembership);
+        Append(skipsJointConfiguration ? target : new Membership(target.Voters, current.Voters, target.Learners));
         return true;
     }
 
@@ -153,6 +157,7 @@ internal sealed class LeaderRole(
         state.Log.Append(entry);
         state.Effects.Append.Add(entry);
         quiescence.CancelSleep();
+        // Only with the planted fault does the leader count its own entry before the entry is durable.
         if (!state.Has(PlantedFault.LeaderCountsUnsynced)) return;
         members.Own.Match = state.Log.Last;
         AdvanceCommit();
@@ -177,9 +182,9 @@ internal sealed class LeaderRole(
         LogIndex held = members.Quorum.Match;
         bool mayCommit = held > state.CommitIndex && (state.Log.TermAt(held) == state.Term || state.Has(PlantedFault.CommitOldTerms));
         if (!mayCommit) return;
-        bool isFirst = !state.HasCommittedInTerm;
+        bool isFirstCommit = !state.HasCommittedInTerm;
         state.Commit(held);
-        if (isFirst) BeginReads();
+        if (isFirstCommit) BeginReads();
         ContinueMembershipChange();
         if (state.IsLeader) transfer.Continue();
     }
@@ -209,6 +214,7 @@ internal sealed class LeaderRole(
         if (reads.Begin(rounds.Latest + 1)) rounds.Begin();
     }
 
+    /// <summary>Records the contact and the round of a reply. Then lets members that have recovered from a lost disk vote again.</summary>
     /// <returns>True if the rest of the reply can be believed.</returns>
     private bool TryAcceptReply(Progress peer, in RaftMessage reply)
     {

@@ -32,7 +32,7 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
         }
     }
 
-    /// <summary>True if the voter can take over. None stands for the voter with the longest log.</summary>
+    /// <summary>True if the target can take over. A target of None is first replaced with the voter that has the longest log.</summary>
     public bool CanBegin(ref NodeId target)
     {
         if (!state.IsLeader) return false;
@@ -57,7 +57,7 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
         if (members.Find(_successor) is { } successor) Continue(successor);
     }
 
-    /// <summary>This leader commits and answers all appended entries before another voter may start an election.</summary>
+    /// <summary>Tells the peer to start an election if it is the successor, has the whole log, and all entries are committed.</summary>
     public void Continue(Progress peer)
     {
         if (peer.Id != _successor) return;

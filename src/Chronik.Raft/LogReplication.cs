@@ -3,6 +3,10 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>Sends the leader's log to the other members, and tracks how much of it each one holds (Raft paper, 5.3).</summary>
+/// <remarks>
+/// The window limits the unanswered messages and bytes for one peer. For entries that have left memory, a message only names the indexes;
+/// the shell (the code around the Raft core) reads those entries from disk.
+/// </remarks>
 internal sealed class LogReplication(RaftState state, Members members, HeartbeatRounds rounds, RecoveringMembers recovering)
 {
     private const int LoadEntries = 1024; // Entries that the shell is asked to read at a time; its own byte limit comes first.
@@ -27,13 +31,13 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
             LogIndex before = peer.Next;
             if (!IsInMemory(peer.Next))
             {
-                if (peer.InflightCount == 0) SendLoaded(peer);
+                if (peer.InflightCount == 0) SendFromDisk(peer);
                 return;
             }
 
             if (!peer.HasRoom(state.Options.InflightMessages, state.Options.InflightBytes)) return;
-            LogEntry[] entries = Batch(peer.Next);
-            SendAppend(peer, entries, 0);
+            LogEntry[] entries = PrepareBatch(peer.Next);
+            SendAppend(peer, entries, loadCount: 0);
             peer.Sent(entries[^1].Index, _batchBytes, state.Now);
             Invariant.Require(peer.Next > before);
         }
@@ -54,17 +58,17 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
     public bool Acknowledge(Progress peer, LogIndex match)
     {
         Invariant.Require(match <= state.Log.Last);
-        bool isNews = peer.Acknowledge(match, state.Now);
+        bool hasAdvanced = peer.Acknowledge(match, state.Now);
         if (peer.State == ReplicationState.Probe || (peer.State == ReplicationState.Snapshot && match >= state.Log.Base)) peer.Replicate();
-        return isNews;
+        return hasAdvanced;
     }
 
     /// <summary>Finds where the peer's log agrees. Hint and terms skip a whole term at a time (Raft paper, end of 5.3).</summary>
     public void BackOff(Progress peer, in RaftMessage reply)
     {
         LogIndex last = state.Log.Last;
-        LogIndex agree = state.Log.LastUpTo(reply.Hint < last ? reply.Hint : last, reply.LogTerm);
-        bool isAnswer = peer.State switch
+        LogIndex lastPossibleMatch = state.Log.LastUpTo(reply.Hint < last ? reply.Hint : last, reply.LogTerm);
+        bool answersCurrentAppend = peer.State switch
         {
             ReplicationState.Probe => peer.Next.Previous == reply.Index,
             ReplicationState.Replicate => true,
@@ -72,27 +76,30 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
         };
         if (reply.Index <= peer.Match)
         {
-            bool forgot = peer.State == ReplicationState.Probe && isAnswer && agree < peer.Match;
-            if (!peer.IsRecovering && !forgot) return; // Out of date: the peer has acknowledged more since.
+            bool hasLostEntries = peer.State == ReplicationState.Probe && answersCurrentAppend && lastPossibleMatch < peer.Match;
+            if (!peer.IsRecovering && !hasLostEntries) return; // Out of date: the peer has acknowledged more since.
             // The peer lost its disk, or the last writes on it.
-            if (agree < peer.Match) peer.Match = peer.IsRecovering ? agree : LogIndex.Zero;
+            if (lastPossibleMatch < peer.Match) peer.Match = peer.IsRecovering ? lastPossibleMatch : LogIndex.Zero;
             peer.IsInvited = false;
             recovering.Begin(peer);
         }
 
-        if (!isAnswer) return;
-        LogIndex next = agree.Next < reply.Index ? agree.Next : reply.Index;
+        if (!answersCurrentAppend) return;
+        LogIndex next = lastPossibleMatch.Next < reply.Index ? lastPossibleMatch.Next : reply.Index;
         peer.Probe(next > peer.Match ? next : peer.Match.Next);
     }
 
-    /// <summary>The shell has finished a snapshot: asks the peer how far it is now; after a failure, a while later.</summary>
+    /// <summary>
+    /// Probes the peer's log after a snapshot. If the snapshot failed, the probe is only marked as sent, so that it goes out after a
+    /// timeout.
+    /// </summary>
     public void SnapshotSent(Progress peer, bool ok)
     {
         if (peer.State != ReplicationState.Snapshot) return;
         LogIndex held = ok && state.Log.Base > peer.Match ? state.Log.Base : peer.Match;
         peer.Probe(held.Next);
         if (ok) Send(peer);
-        else peer.SentAlone(0, state.Now);
+        else peer.SentAlone(bytes: 0, state.Now);
     }
 
     private void SendProbe(Progress peer)
@@ -101,17 +108,17 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
         bool hasMore = peer.Next <= state.Log.Last;
         if (hasMore && !IsInMemory(peer.Next))
         {
-            SendLoaded(peer);
+            SendFromDisk(peer);
             return;
         }
 
-        LogEntry[]? entries = hasMore ? Batch(peer.Next) : null;
-        SendAppend(peer, entries, 0);
+        LogEntry[]? entries = hasMore ? PrepareBatch(peer.Next) : null;
+        SendAppend(peer, entries, loadCount: 0);
         peer.SentAlone(entries is null ? 0 : _batchBytes, state.Now);
     }
 
     /// <summary>Sends entries from disk. One message at a time: the shell may shorten it, and only the reply tells where.</summary>
-    private void SendLoaded(Progress peer)
+    private void SendFromDisk(Progress peer)
     {
         if (peer.Next.Previous < state.Log.Base)
         {
@@ -125,13 +132,16 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
         long count = Math.Min(LoadEntries, through - peer.Next.Previous);
         if (count <= 0) return; // Applied, but not durable on this disk yet: sent once it is.
         SendAppend(peer, null, (int)count);
-        peer.SentAlone(0, state.Now);
+        peer.SentAlone(bytes: 0, state.Now);
     }
 
     private bool IsInMemory(LogIndex index) => index > state.Log.LastOnDiskOnly;
 
-    /// <summary>The entries from an index on: at least one, and more up to the byte limit of a message. The array never changes.</summary>
-    private LogEntry[] Batch(LogIndex from)
+    /// <summary>
+    /// Returns the entries from an index on, and sets <c>_batchBytes</c> to their size: at least one entry, and more up to the byte limit
+    /// of a message. The array never changes.
+    /// </summary>
+    private LogEntry[] PrepareBatch(LogIndex from)
     {
         if (_batch is not null && _batch[0].Index == from) return _batch;
         long bytes = 0;

@@ -12,12 +12,13 @@ namespace Chronik.Raft;
 public sealed record Membership
 {
     private const byte Version = 1;
+    private const int ListCount = 3; // Voters, outgoing voters and learners.
 
     /// <summary>No member is known yet. A node with this membership follows any leader, and never starts an election.</summary>
     public static readonly Membership Empty = new([]);
 
     /// <param name="voters">Distinct nodes, the preferred leader first.</param>
-    /// <exception cref="ArgumentException">The lists contradict these rules.</exception>
+    /// <exception cref="ArgumentException">A node is invalid or repeated, a voter is a learner, or no member is a voter.</exception>
     public Membership(ImmutableArray<NodeId> voters, ImmutableArray<NodeId> outgoing = default, ImmutableArray<NodeId> learners = default)
     {
         Voters = voters.IsDefault ? [] : voters;
@@ -53,7 +54,7 @@ public sealed record Membership
     /// <summary>The payload of an entry: the version, then three lists with their lengths.</summary>
     public byte[] ToBytes()
     {
-        byte[] bytes = new byte[1 + (4 * (3 + Voters.Length + Outgoing.Length + Learners.Length))];
+        byte[] bytes = new byte[1 + (sizeof(int) * (ListCount + Voters.Length + Outgoing.Length + Learners.Length))];
         bytes[0] = Version;
         Span<byte> rest = bytes.AsSpan(1);
         Write(ref rest, Voters);
@@ -110,21 +111,21 @@ public sealed record Membership
     private static void Write(ref Span<byte> to, ImmutableArray<NodeId> nodes)
     {
         BinaryPrimitives.WriteInt32LittleEndian(to, nodes.Length);
-        to = to[4..];
+        to = to[sizeof(int)..];
         foreach (NodeId node in nodes)
         {
             BinaryPrimitives.WriteInt32LittleEndian(to, node.Value);
-            to = to[4..];
+            to = to[sizeof(int)..];
         }
     }
 
     private static ImmutableArray<NodeId> ReadNodes(ref ReadOnlySpan<byte> from)
     {
-        int count = from.Length < 4 ? -1 : BinaryPrimitives.ReadInt32LittleEndian(from);
-        if (count < 0 || count > (from.Length - 4) / 4) throw new InvalidDataException("the membership is cut off");
+        int count = from.Length < sizeof(int) ? -1 : BinaryPrimitives.ReadInt32LittleEndian(from);
+        if (count < 0 || count > (from.Length - sizeof(int)) / sizeof(int)) throw new InvalidDataException("the membership is cut off");
         ImmutableArray<NodeId>.Builder nodes = ImmutableArray.CreateBuilder<NodeId>(count);
-        for (int i = 1; i <= count; i++) nodes.Add(new NodeId(BinaryPrimitives.ReadInt32LittleEndian(from[(4 * i)..])));
-        from = from[(4 * (count + 1))..];
+        for (int i = 1; i <= count; i++) nodes.Add(new NodeId(BinaryPrimitives.ReadInt32LittleEndian(from[(sizeof(int) * i)..])));
+        from = from[(sizeof(int) * (count + 1))..];
         return nodes.MoveToImmutable();
     }
 }

@@ -20,7 +20,7 @@ internal sealed class MessageReceiver(
 
         quiescence.Wake(sendHeartbeat: false);
         HearFrom(message.From);
-        if (message.Term > state.Term && !AdoptsTerm(message)) return;
+        if (message.Term > state.Term && !HandleHigherTerm(message)) return;
         switch (message.Kind)
         {
             case MessageKind.PreVote:
@@ -74,11 +74,11 @@ internal sealed class MessageReceiver(
     }
 
     /// <summary>
-    /// Handles the term of a later message. While a leader is alive, this member ignores vote requests (thesis, 4.2.3), unless that leader
+    /// Usually adopts the message's term. While a leader is alive, this member ignores vote requests (thesis, 4.2.3), unless that leader
     /// asked for them. A pre-vote is about a term that has not begun.
     /// </summary>
     /// <returns>False if the message must be ignored.</returns>
-    private bool AdoptsTerm(in RaftMessage message)
+    private bool HandleHigherTerm(in RaftMessage message)
     {
         switch (message.Kind)
         {
@@ -93,10 +93,14 @@ internal sealed class MessageReceiver(
         }
     }
 
-    /// <summary>An answer to a round, or to a request to sleep, promises loyalty. The leader's lease rests on that.</summary>
+    /// <summary>
+    /// Removes the round and the request to sleep from a message whose sender this member does not follow. An answer to either would
+    /// promise not to vote for others, and the sender's lease would rest on that promise.
+    /// </summary>
     private static RaftMessage WithoutPromise(in RaftMessage message) =>
         message with { Round = 0, Flags = message.Flags & ~(MessageFlags.Sleep | MessageFlags.Quiesce) };
 
+    /// <summary>True for a reply to a message that this sleeping leader sent before it fell asleep.</summary>
     private bool IsLateReply(in RaftMessage message) =>
         state.IsAsleep && state.IsLeader && message.Term == state.Term && message.Round < rounds.Latest
         && message.Kind is (MessageKind.HeartbeatReply or MessageKind.AppendReply);

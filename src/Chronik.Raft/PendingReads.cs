@@ -16,7 +16,10 @@ internal sealed class PendingReads(RaftState state)
 
     public bool Any => _reads.Count > 0;
 
-    /// <summary>The read waits for the first commit of this term: before that, the leader does not know the commit index.</summary>
+    /// <summary>
+    /// Queues a read. Until the first commit of its term, a leader does not know the commit index. A read that comes so early has index and
+    /// round 0 until <c>Begin</c> sets them.
+    /// </summary>
     /// <returns>True if the next round must begin now.</returns>
     public bool Add(NodeId from, ulong id, ulong nextRound)
     {

@@ -5,7 +5,7 @@ namespace Chronik.Raft;
 /// <summary>Disk writes that are not durable yet, and how much of the log each of them makes durable.</summary>
 internal sealed class PendingWrites
 {
-    private Write[] _ring = new Write[4];
+    private Write[] _ring = new Write[4]; // The length is a power of two, so "& (Length - 1)" wraps an index around.
     private int _head;
     private int _count;
     private ulong _lastHardStateWrite; // The last write with a hard state.

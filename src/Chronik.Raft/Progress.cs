@@ -14,12 +14,12 @@ namespace Chronik.Raft;
 /// </remarks>
 internal sealed class Progress(NodeId id)
 {
-    private const int MostDoublings = 2;
+    private const int MaxTimeoutDoublings = 2;
 
-    private Inflight[] _inflight = [];
+    private Inflight[] _inflight = []; // A ring of unanswered appends. Its length is a power of two, so a mask wraps an index.
     private int _head;
     private long _inflightBytes;
-    private int _resent; // How often in a row, without an answer.
+    private int _resendCount; // Resends in a row without an answer. Each one doubles the timeout.
     private ulong _timedRound; // The round whose answer is timed; 0 if there is none.
     private long _timedFrom;
 
@@ -41,7 +41,7 @@ internal sealed class Progress(NodeId id)
     /// <summary>Since when there was no progress, although messages are under way.</summary>
     public long WaitingSince { get; private set; }
 
-    /// <summary>The latest round that it has answered in this term.</summary>
+    /// <summary>The latest heartbeat round that the peer has answered in this term.</summary>
     public ulong Round { get; set; }
 
     /// <summary>The latest round in which it said that it sleeps.</summary>
@@ -70,16 +70,16 @@ internal sealed class Progress(NodeId id)
     /// <summary>True if it lost its disk: its acknowledgements do not count.</summary>
     public bool IsRecovering { get; set; }
 
-    /// <summary>See <see cref="RaftRestart.Life"/>.</summary>
+    /// <summary>Not an index: a unique number that the peer chose after it lost its disk (<see cref="RaftRestart.Life"/>).</summary>
     public LogIndex Life { get; set; }
 
     /// <summary>The other voters must have answered this round or a later one before it may vote again.</summary>
     public ulong RecoveryRound { get; set; }
 
-    /// <summary>The last entry that may have been committed with the help of its earlier life.</summary>
+    /// <summary>The last entry that may have been committed with the peer's help before the peer lost its disk.</summary>
     public LogIndex RecoveryMark { get; set; }
 
-    /// <summary>True while every message tells it that it may vote.</summary>
+    /// <summary>True while every message invites the peer, that is, tells it that it may vote again.</summary>
     public bool IsInvited { get; set; }
 
     /// <summary>The round in which the invitation began, or 0. A member that answers has recovered, or lost its disk again.</summary>
@@ -108,6 +108,7 @@ internal sealed class Progress(NodeId id)
         Probe(next);
     }
 
+    /// <summary>Starts to measure the round trip, unless a measurement is under way.</summary>
     public void Asked(ulong round, long now)
     {
         if (_timedRound != 0) return;
@@ -176,16 +177,16 @@ internal sealed class Progress(NodeId id)
     {
         if (IsIdle) return false;
         long windows = 1 + (_inflightBytes / window);
-        long allowedTicks = (timeout * windows) << _resent;
+        long allowedTicks = (timeout * windows) << _resendCount;
         return now - WaitingSince >= allowedTicks;
     }
 
-    /// <summary>Sends everything after the last held entry again.</summary>
+    /// <summary>Goes back to the entry after <see cref="Match"/>, so that the caller sends from there again.</summary>
     public void Resend()
     {
-        int resent = Math.Min(_resent + 1, MostDoublings);
+        int resent = Math.Min(_resendCount + 1, MaxTimeoutDoublings);
         Probe(Match.Next);
-        _resent = resent;
+        _resendCount = resent; // Probe has reset the count.
     }
 
     /// <returns>True if it had not acknowledged that much before.</returns>
@@ -194,7 +195,7 @@ internal sealed class Progress(NodeId id)
         if (match <= Match) return false;
         Match = match;
         WaitingSince = now;
-        _resent = 0;
+        _resendCount = 0;
         if (match >= Next)
         {
             Next = match.Next;
@@ -217,7 +218,7 @@ internal sealed class Progress(NodeId id)
         AwaitsReply = false;
         InflightCount = 0;
         _inflightBytes = 0;
-        _resent = 0;
+        _resendCount = 0;
     }
 
     private void Grow()

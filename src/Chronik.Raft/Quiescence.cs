@@ -22,11 +22,11 @@ internal sealed class Quiescence(
 {
     private const int WokenRounds = 2; // Heartbeats after which a group without work sleeps again.
 
-    private bool _hasReturned; // True if a lost member is back: it need no longer stand by this leader.
+    private bool _hasLostMemberReturned; // True if a lost member is back: it need no longer stand by this leader.
     private ulong _sleepRound; // The latest round in which this leader asked others to sleep; 0 once there is work.
     private long _askedAt; // When this leader asked all of them.
 
-    /// <summary>Ticks since the first of the requests that the followers answer.</summary>
+    /// <summary>Ticks since this leader began to ask its followers to sleep. Repeated requests do not restart the count.</summary>
     public long AskedTicks => state.Now - _askedAt;
 
     /// <summary>True while this leader waits for its followers to sleep.</summary>
@@ -61,21 +61,21 @@ internal sealed class Quiescence(
     public bool StaysAsleepWithout(NodeId lost)
     {
         if (!state.IsAsleep) return false;
-        if (state.IsLeader) return members.Quorum.IsReachable && !_hasReturned;
+        if (state.IsLeader) return members.Quorum.IsReachable && !_hasLostMemberReturned;
         return stickiness.SleepingLeader.IsSome && stickiness.SleepingLeader != lost;
     }
 
     /// <summary>
-    /// True if the group can stay asleep although a lost node is back. A leader wakes if the node lacks entries. It also wakes if that node
-    /// had lost this one, and this one did not notice: the others may have elected another leader. A follower hears from its leader if
-    /// there is work.
+    /// True if the group can stay asleep although a lost node is back. A leader wakes if that node lacks entries. It also wakes if it had
+    /// not noticed the loss of contact, because the others may have elected another leader. A leader that stays asleep remembers the
+    /// return, and wakes at the next loss of a node. A follower hears from its leader if there is work.
     /// </summary>
     public bool StaysAsleepWith(Progress returned)
     {
         if (!state.IsAsleep) return false;
         if (!state.IsLeader) return stickiness.SleepingLeader.IsSome;
         bool hasEverything = returned.IsLost && !returned.IsRecovering && returned.Match == state.Log.Last;
-        _hasReturned |= hasEverything;
+        _hasLostMemberReturned |= hasEverything;
         return hasEverything;
     }
 
@@ -103,7 +103,7 @@ internal sealed class Quiescence(
     {
         if (!state.IsAsleep) return;
         state.IsAsleep = false;
-        _hasReturned = false;
+        _hasLostMemberReturned = false;
         timer.Postpone();
         stickiness.Wake();
         if (!state.IsLeader) return;

@@ -11,18 +11,18 @@ internal sealed class Quorum
     private readonly Majority _voters;
     private readonly Majority? _outgoing;
 
-    /// <param name="countsAnybody"><see cref="PlantedFault.CountAnybody"/>.</param>
+    /// <param name="countsAnybody">A planted fault: learners and members that lost their disk count, too.</param>
     public Quorum(Membership membership, Func<NodeId, Progress> progressOf, bool countsAnybody = false)
     {
-        ImmutableArray<NodeId> others = countsAnybody ? membership.Learners : [];
-        _voters = new Majority(membership.Voters, others, progressOf, countsAnybody);
-        if (membership.IsJoint) _outgoing = new Majority(membership.Outgoing, others, progressOf, countsAnybody);
+        ImmutableArray<NodeId> countedLearners = countsAnybody ? membership.Learners : [];
+        _voters = new Majority(membership.Voters, countedLearners, progressOf, countsAnybody);
+        if (membership.IsJoint) _outgoing = new Majority(membership.Outgoing, countedLearners, progressOf, countsAnybody);
     }
 
-    public bool IsElected => _voters.Votes(true) && (_outgoing is null || _outgoing.Votes(true));
+    public bool IsElected => _voters.IsDecided(vote: true) && (_outgoing is null || _outgoing.IsDecided(vote: true));
 
     /// <summary>True if so many voters refused or are unreachable that the remaining votes cannot elect the candidate.</summary>
-    public bool CannotBeElected => _voters.Votes(false) || (_outgoing is not null && _outgoing.Votes(false));
+    public bool CannotBeElected => _voters.IsDecided(vote: false) || (_outgoing is not null && _outgoing.IsDecided(vote: false));
 
     public bool IsReachable => _voters.IsReachable && (_outgoing is null || _outgoing.IsReachable);
 
@@ -42,12 +42,13 @@ internal sealed class Quorum
         private readonly int _needed;
         private readonly bool _countsAnybody;
 
-        public Majority(ImmutableArray<NodeId> voters, ImmutableArray<NodeId> others, Func<NodeId, Progress> progressOf, bool countsAnybody)
+        public Majority(
+            ImmutableArray<NodeId> voters, ImmutableArray<NodeId> countedLearners, Func<NodeId, Progress> progressOf, bool countsAnybody)
         {
             _voters = voters.Length;
             _needed = (_voters / 2) + 1;
-            _members = new Progress[_voters + others.Length];
-            for (int i = 0; i < _members.Length; i++) _members[i] = progressOf(i < _voters ? voters[i] : others[i - _voters]);
+            _members = new Progress[_voters + countedLearners.Length];
+            for (int i = 0; i < _members.Length; i++) _members[i] = progressOf(i < _voters ? voters[i] : countedLearners[i - _voters]);
             _sorted = new ulong[_members.Length];
             _countsAnybody = countsAnybody;
         }
@@ -63,7 +64,7 @@ internal sealed class Quorum
         }
 
         /// <summary>True if enough members voted so: a majority in favour, or so many against that no majority is left.</summary>
-        public bool Votes(bool vote)
+        public bool IsDecided(bool vote)
         {
             int votes = 0;
             for (int i = 0; i < _voters; i++) votes += HasVoted(_members[i], vote) ? 1 : 0;
@@ -87,6 +88,7 @@ internal sealed class Quorum
 
         private bool Counts(Progress member) => !member.IsRecovering || _countsAnybody;
 
+        /// <summary>The highest value that a majority has reached. The caller has put each member's value into <c>_sorted</c>.</summary>
         private ulong HighestOfMajority()
         {
             Array.Sort(_sorted);

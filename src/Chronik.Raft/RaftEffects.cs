@@ -7,7 +7,10 @@ namespace Chronik.Raft;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadGrant(ulong Id, LogIndex Index);
 
-/// <summary>The shell's tasks after a step. The shell owns and reuses this, and calls <see cref="Clear"/> before each step.</summary>
+/// <summary>
+/// The tasks that a step leaves for the shell, the code around the core that does the I/O. The shell owns and reuses this object, and calls
+/// <see cref="Clear"/> before each step.
+/// </summary>
 /// <remarks>
 /// The hard state, truncation and entries of a step form one disk write, in that order. <see cref="Messages"/> need not wait for it;
 /// <see cref="AfterWrite"/> must. Disk writes become durable in the order of their numbers.
@@ -20,7 +23,9 @@ public sealed class RaftEffects
     /// <summary>The hard state comes first in this step's disk write.</summary>
     public HardState? HardState { get; internal set; }
 
-    /// <summary>The entries from here on go before <see cref="Append"/> is added. None was committed. Release their payloads.</summary>
+    /// <summary>
+    /// Remove the entries from this index on, and release their payloads, before adding <see cref="Append"/>. None of them was committed.
+    /// </summary>
     public LogIndex? TruncateFrom { get; internal set; }
 
     /// <summary>The entries of this step's disk write, in order.</summary>

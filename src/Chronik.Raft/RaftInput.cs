@@ -8,6 +8,7 @@ namespace Chronik.Raft;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ProposedEntry(EntryKind Kind, KafkaOffset NextOffset, BufferSlice Payload);
 
+/// <summary>An event for the Raft core. It comes from the shell: the code around the core that does the I/O.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct RaftInput
 {

@@ -11,10 +11,10 @@ namespace Chronik.Raft;
 /// </remarks>
 internal sealed class RaftLog
 {
-    private const int KeptTail = 1024; // An empty ring of up to this size is kept for the next burst.
+    private const int MaxKeptTailLength = 1024; // An empty ring of up to this size is kept for the next burst.
 
     private readonly List<TermStart> _terms = []; // Ascending in both fields; the first one covers the base entry.
-    private LogEntry[] _tail = []; // A ring over (Applied, Last]; allocated with the first entry.
+    private LogEntry[] _tail = []; // A ring of the unapplied entries. Its length is a power of two, so a mask wraps an index.
     private int _tailHead;
     private int _tailCount;
     private KafkaOffset _appliedOffset; // The log end offset after the last applied entry.
@@ -88,7 +88,7 @@ internal sealed class RaftLog
     {
         Invariant.Require(index >= Base && index <= Last);
         int run = _terms.Count - 1;
-        while (_terms[run].From > index) run--; // Nearly always the last run.
+        while (_terms[run].From > index) run--; // A run is the entries of one term. The last run nearly always fits.
         return _terms[run].Term;
     }
 
@@ -126,7 +126,7 @@ internal sealed class RaftLog
 
         _tailCount -= count;
         Applied = through;
-        if (_tailCount > 0 || _tail.Length <= KeptTail) return;
+        if (_tailCount > 0 || _tail.Length <= MaxKeptTailLength) return;
         _tail = []; // A restart or a slow disk has made it large.
         _tailHead = 0;
     }

@@ -16,7 +16,8 @@ internal sealed class RaftState
         Options = options;
         Self = options.Self;
         HardState = restart.HardState;
-        if (restart.SnapshotTerm > Term) HardState = new HardState(restart.SnapshotTerm, NodeId.None); // Installed, then a crash.
+        // The node may have crashed after it installed a snapshot, but before it stored the snapshot's term as its own.
+        if (restart.SnapshotTerm > Term) HardState = new HardState(restart.SnapshotTerm, NodeId.None);
         IsRecovering = restart.IsRecovering;
         Life = new LogIndex(restart.Life);
         Log = new RaftLog(restart.SnapshotIndex, restart.SnapshotTerm, restart.SnapshotNextOffset);
@@ -63,7 +64,7 @@ internal sealed class RaftState
     /// <summary>See <see cref="RaftRestart.IsRecovering"/>.</summary>
     public bool IsRecovering { get; private set; }
 
-    /// <summary>Only valid while this member recovers; see <see cref="RaftRestart.Life"/>.</summary>
+    /// <summary>Not an index: a unique number that this member chose after it lost its disk (<see cref="RaftRestart.Life"/>).</summary>
     public LogIndex Life { get; }
 
     public bool HasCommittedInTerm => IsLeader && Log.TermAt(CommitIndex) == Term;
@@ -102,7 +103,10 @@ internal sealed class RaftState
         if (through > CommitIndex) CommitIndex = through;
     }
 
-    /// <summary>Nothing that this member may have forgotten matters now. A permission for an earlier life has no effect.</summary>
+    /// <summary>
+    /// Ends the recovery from a lost disk if the leader's message permits this member to vote, and names its present <see cref="Life"/>.
+    /// The member may have forgotten a vote in this term, so it records one for that leader.
+    /// </summary>
     public void Recover(in RaftMessage message)
     {
         if (!IsRecovering || !message.Has(MessageFlags.MayVote) || message.Hint != Life) return;

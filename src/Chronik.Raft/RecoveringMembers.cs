@@ -3,10 +3,15 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>Decides on the leader when a member that lost its disk may vote and count again.</summary>
+/// <remarks>
+/// After each loss, a member chooses a unique number, its life. Its replies carry that number in the field <c>Commit</c>. To invite the
+/// member is to tell it that it may vote again.
+/// </remarks>
 internal sealed class RecoveringMembers(RaftState state, Members members, HeartbeatRounds rounds)
 {
     /// <summary>
-    /// Decides whether a reply can be believed. Everything that a member acknowledged before it lost its disk is void, also replies that
+    /// Records the start or the end of a recovery that a reply reports.
+    /// Returns whether the reply can be believed. Everything that a member acknowledged before it lost its disk is void, also replies that
     /// are still under way. The member does not count from its first reply that reports the loss until it was told that it may vote.
     /// </summary>
     public bool AcceptsReply(Progress peer, in RaftMessage reply)
@@ -27,7 +32,10 @@ internal sealed class RecoveringMembers(RaftState state, Members members, Heartb
         return true;
     }
 
-    /// <summary>Everything that the member may have forgotten was sent to it, so it lies before the log's present end.</summary>
+    /// <summary>
+    /// Sets the round and the entry that an invitation waits for. The member cannot have forgotten entries beyond the log's present end,
+    /// because none were sent to it.
+    /// </summary>
     public void Begin(Progress peer)
     {
         peer.RecoveryRound = rounds.Latest + 1;

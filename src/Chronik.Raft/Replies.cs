@@ -19,6 +19,7 @@ internal sealed class Replies(RaftState state)
             Index = index,
             LogTerm = logTerm,
             Hint = hint,
+            // A member that lost its disk uses this field for the number that identifies its recovery.
             Commit = state.IsRecovering ? state.Life : LogIndex.Zero,
             NextOffset = kind == MessageKind.AppendReply ? state.Log.NextOffset : KafkaOffset.Zero,
             Round = request.Round,
