@@ -20,7 +20,10 @@ internal sealed class Permissions(HttpCaller caller)
         throw Refusal($"{needed} on the topic '{topic}' for the subject '{subject}'");
     }
 
-    /// <summary>The refusal names no subject, because anybody can count through the ids.</summary>
+    /// <summary>
+    /// Returns the first of the versions with this schema id that the caller may read, or throws. The refusal names no subject, because
+    /// anybody could learn the subjects by trying all ids.
+    /// </summary>
     public StoredSchema DemandOne(IEnumerable<StoredSchema> uses, SchemaId id)
     {
         StoredSchema found = uses.FirstOrDefault(MayRead) ?? uses.FirstOrDefault() ?? throw RegistryErrors.NoSchema($"{id}");

@@ -11,7 +11,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Chronik.Registry;
 
 /// <summary>One request to the schema registry. Reads and changes the registry with the caller's permissions and quota.</summary>
-/// <remarks>Parsing and comparing schemas can take long, so users take turns at it (<see cref="WorkAsync"/>).</remarks>
+/// <remarks>
+/// Parsing and comparing schemas can take long, so that work waits in a queue in which users take turns (<see cref="WorkAsync"/>). A
+/// decision is a function that computes a change from the registry's image. It may run several times for one request.
+/// </remarks>
 internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog audit)
 {
     /// <summary>How long a decision may at first hold up the changes of other users.</summary>
@@ -62,6 +65,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         }
         catch (RegistryException error) when (error.Code != RegistryErrors.Timeout)
         {
+            // The image in memory may be out of date, so try again if there is a newer one.
             RegistryImage current = await CurrentAsync().ConfigureAwait(false);
             if (current == known) throw;
             return await RunAsync(find, current).ConfigureAwait(false);
@@ -123,14 +127,14 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         limit.CancelAfter(RequestLimits.Timeout);
         try
         {
-            return await node.Work.RunAsync(_quota.User, Begin, _quota.Worked, limit.Token).ConfigureAwait(false);
+            return await node.Work.RunAsync(_quota.User, WorkWithoutTimeLimit, _quota.Worked, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
             throw RequestLimits.Busy();
         }
 
-        T Begin()
+        T WorkWithoutTimeLimit()
         {
             limit.CancelAfter(Timeout.Infinite);
             return work();
@@ -140,25 +144,27 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
     /// <exception cref="SlowDecisionException">Nothing was written.</exception>
     private async Task<RegistryChange<T>> CommitAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, TimeSpan timeLimit)
     {
-        RegistryChange<T>? last = null;
-        long fromReserve = 0;
+        RegistryChange<T>? lastDecision = null;
+        long takenFromMemoryReserve = 0;
 
         // A disconnect does not cancel the change, so that the audit log records it.
         await node.ChangeAsync(_quota.User, Decide, CancellationToken.None).ConfigureAwait(false);
-        node.Memory.Count(_quota.User, fromReserve);
-        return last!;
+        node.Memory.Count(_quota.User, takenFromMemoryReserve);
+        return lastDecision!;
 
         RegistryChange<T> Decide(RegistryImage image)
         {
             Stopwatch watch = Stopwatch.StartNew();
             try
             {
-                last = Checkpoint.Run(() => decide(image), () =>
+                // Long work on schemas calls the second function from time to time, and the exception aborts that work.
+                lastDecision = Checkpoint.Run(() => decide(image), () =>
                 {
                     if (watch.Elapsed > timeLimit) throw new SlowDecisionException();
                 });
-                if (!HttpMethods.IsDelete(http.Request.Method)) fromReserve = node.Memory.Admit(image, last.Records, _quota.User);
-                return last;
+                if (!HttpMethods.IsDelete(http.Request.Method))
+                    takenFromMemoryReserve = node.Memory.Admit(image, lastDecision.Records, _quota.User);
+                return lastDecision;
             }
             finally
             {

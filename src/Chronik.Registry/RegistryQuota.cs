@@ -10,7 +10,9 @@ namespace Chronik.Registry;
 /// <param name="quotas">Null while the node starts.</param>
 internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
 {
-    /// <summary>Serializers fail when the registry takes long, also if only their records have used up the quota.</summary>
+    /// <summary>
+    /// Serializers fail when the registry answers late. So the pause is limited: the user's Kafka traffic alone can use up the quota.
+    /// </summary>
     private const int LongestPauseMs = 5_000;
 
     private readonly Client _client = HttpCaller.Of(http).Client;
@@ -21,8 +23,9 @@ internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
     /// <summary>Delays the request of a user who is above a quota. Refuses a large one if the pause would be too long.</summary>
     public Task PauseAsync()
     {
+        // The key of the byte-rate quota that applies: a GET counts as consuming, any other request as producing.
         string bytes = HttpMethods.IsGet(http.Request.Method) ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
-        long pauseMs = Math.Max(Count(bytes, 0), Count(QuotaKeys.RequestPercentage, 0));
+        long pauseMs = Math.Max(Count(bytes, amount: 0), Count(QuotaKeys.RequestPercentage, amount: 0));
         if (pauseMs <= LongestPauseMs || !RequestLimits.IsLarge(http))
             return Task.Delay((int)Math.Min(pauseMs, LongestPauseMs), http.RequestAborted);
         long seconds = (pauseMs + 999) / 1000;
@@ -37,5 +40,6 @@ internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
 
     public void Worked(TimeSpan time) => Count(QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
 
+    /// <summary>Adds to the user's usage, and returns the pause that is due, in milliseconds. An amount of 0 only asks.</summary>
     private long Count(string key, double amount) => quotas is { IsUsed: true } ? quotas.Count(key, _client.Principal.Name, "", amount) : 0;
 }

@@ -44,10 +44,13 @@ internal sealed class RequestLimits
 
         ReadOnlySpan<byte> bytes = body.GetBuffer().AsSpan(0, (int)body.Length);
         if (bytes.IsEmpty) throw new RegistryException(StatusCodes.Status422UnprocessableEntity, "The request needs a JSON body.");
-        return JsonFields.ParseObject(bytes is [0xEF, 0xBB, 0xBF, .. var afterMark] ? afterMark : bytes);
+        return JsonFields.ParseObject(bytes is [0xEF, 0xBB, 0xBF, .. var afterByteOrderMark] ? afterByteOrderMark : bytes);
     }
 
-    /// <summary>Null for a small body, so that slow senders of large ones do not hold up producers.</summary>
+    /// <summary>
+    /// Waits until a large body may be read. Dispose the result to admit the next request. A small body gets null at once, so that slow
+    /// senders of large bodies do not hold up producers.
+    /// </summary>
     public async Task<IDisposable?> TurnForBodyAsync(HttpContext context, string user)
     {
         if (!IsLarge(context)) return null;

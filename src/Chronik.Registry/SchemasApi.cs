@@ -11,12 +11,12 @@ internal static class SchemasApi
     public static Task<JsonNode?> ListAsync(RegistryCall call) => call.ReadAsync(image =>
     {
         Func<StoredSchema, bool> isShown = call.Url.DeletedFilter();
-        int count = call.Url.Flag("latestOnly") ? 1 : int.MaxValue;
+        int versionsPerSubject = call.Url.Flag("latestOnly") ? 1 : int.MaxValue;
         IEnumerable<StoredSchema> firstOfEachSubject =
             Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
         IEnumerable<StoredSchema> schemas = firstOfEachSubject
             .Where(call.Permissions.MayRead)
-            .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(count).OrderBy(schema => schema.Version));
+            .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(versionsPerSubject).OrderBy(schema => schema.Version));
         if (call.Url.Query("ruleType") is { Length: > 0 } type) schemas = schemas.Where(schema => HasRule(schema, type));
         if (!call.Url.Flag("invalidOnly"))
             return call.Url.Page(schemas, schema => call.Describe(image, schema, isFormatted: false), ListMax);
@@ -60,7 +60,10 @@ internal static class SchemasApi
     private static IEnumerable<StoredSchema> Uses(RegistryCall call, RegistryImage image) =>
         image.Uses(IdOf(call.Url), Find(call, image).Schema.Context).Where(call.Permissions.MayRead);
 
-    /// <summary>The parameter subject picks the context. The id need not be the subject's: records are copied between topics.</summary>
+    /// <summary>
+    /// Finds the schema whose id is in the path. The query parameter <c>subject</c> picks the context. The schema may belong to another
+    /// subject, because records are copied between topics.
+    /// </summary>
     private static (StoredSchema Schema, bool IsOfSubject) Find(RegistryCall call, RegistryImage image)
     {
         SchemaId id = IdOf(call.Url);

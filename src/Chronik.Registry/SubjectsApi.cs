@@ -9,9 +9,9 @@ internal static class SubjectsApi
 {
     public static Task<JsonNode?> ListAsync(RegistryCall call) => call.ReadAsync(image =>
     {
-        // A subject's first version is live, unless all are deleted.
-        IEnumerable<StoredSchema> firsts = Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
-        return call.Url.Page(firsts.Where(call.Url.DeletedFilter()).Where(call.Permissions.MayRead), schema => schema.Subject);
+        // A subject's live versions are listed first. So the first one listed is deleted only if the whole subject is.
+        IEnumerable<StoredSchema> firstVersions = Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
+        return call.Url.Page(firstVersions.Where(call.Url.DeletedFilter()).Where(call.Permissions.MayRead), schema => schema.Subject);
     });
 
     public static Task<JsonNode?> VersionsAsync(RegistryCall call) => call.ReadAsync(image =>
@@ -23,7 +23,7 @@ internal static class SubjectsApi
         return call.Url.Page(versions, schema => schema.IsDeleted && marksDeleted ? -schema.Version : schema.Version);
     });
 
-    /// <summary>Consumers read references by their version numbers, so those are found like ids.</summary>
+    /// <summary>Consumers read references by version number, so a numbered version may be answered from memory.</summary>
     public static Task<JsonNode?> VersionAsync(RegistryCall call)
     {
         return call.Url.Version == StoredSchema.LatestVersion ? call.ReadAsync(Read) : call.FindAsync(Read);
