@@ -5,6 +5,10 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Decides whether the leader takes an append. Accepted batches get their offset; refused ones get the reason.</summary>
+/// <remarks>
+/// NOT_ENOUGH_REPLICAS also stands for "try again later", because every client retries that error. If a batch of a new producer is refused
+/// for now, the producer is deferred: its later batches are refused until that batch comes again.
+/// </remarks>
 internal sealed class AppendValidator(
     GroupContext group, Leadership leadership, LeaderLease lease, FollowerMonitor followers, StateMachine machine, HeldPayloads held,
     Purgatory purgatory, Deliveries deliveries)
@@ -12,7 +16,7 @@ internal sealed class AppendValidator(
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
 
-    /// <summary>Why the partition would refuse a cancellation for some time; null if it takes one.</summary>
+    /// <summary>Why the partition would refuse the cancellation of a scheduled record for now; null if it takes one.</summary>
     public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToDeliver ? null : NoRoom);
 
     private string? WhyTooFewInSync => followers.HasEnoughInSync
@@ -43,14 +47,14 @@ internal sealed class AppendValidator(
         ProducerBatch producer = machine.ProducerOf(batch);
         if (FindRefusal(request, proposal) is { } refusal)
         {
-            if (refusal.Error != KafkaError.NotLeaderOrFollower && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
+            if (refusal.Error != KafkaError.NotLeaderOrFollower && IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
             Refuse(request, refusal.Error, refusal.Message);
             return;
         }
 
         if (producer.IsIdempotent)
         {
-            if (IsUnknown(producer) && _deferred.HasEarlierBatch(producer, group.Node.NowMs))
+            if (IsNewProducer(producer) && _deferred.HasEarlierBatch(producer, group.Node.NowMs))
             {
                 // The partition accepts any first batch of an unknown producer. If it took this one, the earlier batch that was refused
                 // could never be appended.
@@ -79,11 +83,14 @@ internal sealed class AppendValidator(
         else RefuseInvalid(request, proposal, producer, invalid);
     }
 
-    /// <summary>Clients never retry POLICY_VIOLATION, and it may rest on proposed records. So it waits for their commit.</summary>
+    /// <summary>
+    /// Clients never retry POLICY_VIOLATION, and its cause may be a record that is not committed yet. So that answer waits until all
+    /// entries proposed so far are committed.
+    /// </summary>
     private void RefuseInvalid(BatchAppend request, Proposal proposal, in ProducerBatch producer, BatchRefusal refusal)
     {
         if (refusal.Error == KafkaError.PolicyViolation && !lease.IsValid) refusal = BatchRefusal.WithoutLease;
-        if (refusal.Error == KafkaError.NotEnoughReplicas && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
+        if (refusal.Error == KafkaError.NotEnoughReplicas && IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
         if (refusal.Error != KafkaError.PolicyViolation)
         {
             Refuse(request, refusal.Error, refusal.Message, refusal.BadRecord);
@@ -99,7 +106,7 @@ internal sealed class AppendValidator(
         original = OriginalBatch.None;
         if (producer.IsMarker)
         {
-            original = new OriginalBatch(machine.Producers.MarkerOf(producer.ProducerId), -1);
+            original = new OriginalBatch(machine.Producers.MarkerOf(producer.ProducerId), TimestampMs: -1);
             return machine.Producers.ValidateMarker(producer, request.IsRaised, request.Decision);
         }
 
@@ -108,7 +115,7 @@ internal sealed class AppendValidator(
         return verdict == SequenceVerdict.Append ? machine.Producers.ValidateTransaction(producer, request.ConfirmedAt) : verdict;
     }
 
-    private bool IsUnknown(in ProducerBatch batch) =>
+    private bool IsNewProducer(in ProducerBatch batch) =>
         batch is { IsIdempotent: true, FirstSequence: >= 0 } && !machine.Producers.Knows(batch.ProducerId);
 
     /// <summary>
@@ -145,7 +152,7 @@ internal sealed class AppendValidator(
         if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
-        if (Versions?.Delay(proposal.NextOffset) is { } delay) return (KafkaError.NotEnoughReplicas, delay);
+        if (Versions?.Delay(proposal.NextOffset) is { } whyNotYet) return (KafkaError.NotEnoughReplicas, whyNotYet);
         if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } tooFewInSync) return (KafkaError.NotEnoughReplicas, tooFewInSync);
         if (!HasRoomFor(request)) return (KafkaError.KafkaStorageError, NoRoom);
         if (machine.Shortage is { } why) return (KafkaError.KafkaStorageError, $"earlier writes must finish first: {why}");
@@ -185,7 +192,7 @@ internal sealed class AppendValidator(
                     $"producer {producer.ProducerId}: sequence {producer.FirstSequence} is not the next one");
                 break;
             case SequenceVerdict.WrongTransaction when !IsTransactionKnown(request, producer):
-                if (IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
+                if (IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
                 Refuse(request, KafkaError.NotEnoughReplicas, $"producer {producer.ProducerId}: its transaction is not confirmed yet");
                 break;
             case SequenceVerdict.WrongTransaction:
@@ -212,9 +219,10 @@ internal sealed class AppendValidator(
         PendingAppend duplicate = new(
             _core.LastIndex + proposal.Entries.Count, request, original.BaseOffset, appendTime, proposal.TakenAt, IsDuplicate: true);
         bool isDurable = request.Acks == RequiredAcks.Leader && duplicate.Index <= purgatory.WrittenIndex;
-        bool isHeld = request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
+        bool isReplicatedEnough =
+            request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
         bool isApplied = original.BaseOffset != KafkaOffset.Unknown && original.BaseOffset < machine.AppliedNext;
-        if (isDurable || (isHeld && isApplied)) purgatory.Answer(duplicate);
+        if (isDurable || (isReplicatedEnough && isApplied)) purgatory.Answer(duplicate);
         else purgatory.Add(duplicate);
         purgatory.AnswerCommitted();
     }

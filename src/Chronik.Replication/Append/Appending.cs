@@ -36,13 +36,19 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// </summary>
     public KafkaOffset? ConfirmedAt { get; init; }
 
-    /// <summary>Why the transaction or the schemas are not confirmed. Refused here, so that later batches do not overtake.</summary>
+    /// <summary>
+    /// Why the batch's transaction or schemas could not be confirmed; otherwise null. The sender leaves the refusal to the replica, so that
+    /// the producer's later batches cannot overtake this one.
+    /// </summary>
     public string? Unconfirmed { get; init; }
 
     /// <summary>Only the leader of this epoch may append the batch; unknown: any leader.</summary>
     public LeaderEpoch Epoch { get; init; } = LeaderEpoch.Unknown;
 
-    /// <summary>For a marker: the number of the decision, or -1. A number not above the producer's last is a repetition.</summary>
+    /// <summary>
+    /// For a marker: the number of the coordinator's decision to commit or abort, or -1. The marker is a duplicate unless this number is
+    /// above that of the producer's last marker.
+    /// </summary>
     public long Decision { get; init; } = -1;
 
     /// <summary>For a marker: true if its epoch is above that of the transaction that it ends (KIP-890).</summary>
@@ -79,7 +85,9 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
 /// <param name="BadRecord">The index of the record that is the cause, in its batch; null if there is none.</param>
 internal sealed record BatchRefusal(KafkaError Error, string Message, int? BadRecord = null)
 {
-    /// <summary>Another leader may have newer versions, or this very batch.</summary>
+    /// <summary>
+    /// Makes the client retry. Without the lease, another leader may have newer versions of the keys, or this very batch.
+    /// </summary>
     public static readonly BatchRefusal WithoutLease = new(KafkaError.NotEnoughReplicas, "this node may no longer lead the partition");
 
     public static BatchRefusal Of(int record, string reason, KafkaError error = KafkaError.InvalidRecord) =>

@@ -12,7 +12,10 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     private readonly Queue<PendingDelete> _deleting = new();
     private readonly Queue<PendingRefusal> _refusing = new();
 
-    /// <summary>How far acks=1 is answered. A schedule obeys only committed cancellations, so it acknowledges nothing earlier.</summary>
+    /// <summary>
+    /// The last entry for which acks=1 may be answered. In a topic of scheduled records the entry must also be applied, because a
+    /// cancellation takes effect only once it is committed.
+    /// </summary>
     public LogIndex WrittenIndex => IsSchedule && _core.AppliedIndex < _core.DurableIndex ? _core.AppliedIndex : _core.DurableIndex;
 
     private bool IsSchedule => group.Config.Schedule is not null;
@@ -78,7 +81,10 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     public void Answer(in PendingAppend append) => append.Request.Answer(
         new AppendResult(KafkaError.None, append.BaseOffset, append.AppendTimeMs, machine.LogStartOffset, null));
 
-    /// <summary>Entries after the index may still be committed later; the error makes the producer retry.</summary>
+    /// <summary>
+    /// Fails the appends and deletions that wait for an entry after the given index, and all waiting refusals. Their entries may still be
+    /// committed later.
+    /// </summary>
     public void Refuse(KafkaError error, string? message, LogIndex after = default)
     {
         foreach (Queue<PendingAppend> queue in (Queue<PendingAppend>[])[_committing, _writing])
@@ -123,7 +129,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
 internal readonly record struct PendingAppend(
     LogIndex Index, BatchAppend Request, KafkaOffset BaseOffset, long AppendTimeMs, long TakenAt, bool IsDuplicate);
 
-/// <summary>A refusal that is true once <paramref name="Index"/> is committed.</summary>
+/// <summary>A refusal whose cause may be an uncommitted entry. It is sent once <paramref name="Index"/> is applied.</summary>
 internal readonly record struct PendingRefusal(LogIndex Index, BatchAppend Request, BatchRefusal Refusal);
 
 internal readonly record struct PendingDelete(LogIndex Index, Action<DeleteRecordsResult> Answer);

@@ -54,8 +54,8 @@ internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, i
     public Delivery Build()
     {
         byte[] batch = _builder.Build();
-        bool hasGrown = batch.Length > RecordBatchView.HeaderSize + _builder.RecordBytes;
-        if (!hasGrown || _targetCodec is not null) return new Delivery(target, batch);
+        bool grewByCompression = batch.Length > RecordBatchView.HeaderSize + _builder.RecordBytes;
+        if (!grewByCompression || _targetCodec is not null) return new Delivery(target, batch);
         _builder.Compression = CompressionType.None;
         return new Delivery(target, _builder.Build());
     }

@@ -14,34 +14,34 @@ internal sealed record Delivery(TopicPartition Target, byte[] Batch)
 /// takes its records out of the source.
 /// </summary>
 /// <param name="Source">The id of a share group, or <see cref="Schedule"/>.</param>
-/// <param name="Open">Null if no delivery follows.</param>
+/// <param name="Open">The delivery that is under way from this entry on; null if no delivery follows.</param>
 internal sealed record DeliveryChange(string Source, Delivery? Open)
 {
-    /// <summary>No group has an empty id.</summary>
+    /// <summary>The source that stands for the partition's scheduled records. No share group has an empty id.</summary>
     public const string Schedule = "";
 
-    private const byte Plain = 1;
-    private const byte Extended = 2; // From level 6 on, for a cursor that needs it.
+    private const byte PlainFormat = 1;
+    private const byte ExtendedFormat = 2; // From level 6 on, for a cursor that needs it.
 
-    /// <summary>Null if the schedule's cursor stays.</summary>
+    /// <summary>How far the scheduled records have been taken for delivery; null if that does not change.</summary>
     public ScheduleCursor? Cursor { get; init; }
 
-    /// <summary>The group's records whose letters are in the delivery.</summary>
+    /// <summary>The share group's records whose dead letters are in the delivery.</summary>
     public IReadOnlyList<ShareRange> Finished { get; init; } = [];
 
     /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
     public static DeliveryChange ReadFrom(BinaryReader reader)
     {
         byte version = reader.ReadByte();
-        if (version is not (Plain or Extended))
-            throw new InvalidDataException($"an entry about moved records has format {version}; this version reads up to {Extended}");
+        if (version is not (PlainFormat or ExtendedFormat))
+            throw new InvalidDataException($"an entry about moved records has format {version}; this version reads up to {ExtendedFormat}");
         string source = reader.ReadString();
         Delivery? open = reader.ReadBoolean()
             ? new Delivery(new TopicPartition(reader.ReadString(), reader.ReadInt32()), reader.ReadBytes(reader.ReadInt32()))
             : null;
         return new DeliveryChange(source, open)
         {
-            Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader, version == Extended) : null,
+            Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader, version == ExtendedFormat) : null,
             Finished = ShareStates.ReadRanges(reader),
         };
     }
@@ -49,14 +49,14 @@ internal sealed record DeliveryChange(string Source, Delivery? Open)
     public static DeliveryChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
 
     public static int LevelOf(ReadOnlySpan<byte> payload) =>
-        payload is [Extended, ..] ? FeatureLevel.ExtendedSchedules : FeatureLevel.RecordAware;
+        payload is [ExtendedFormat, ..] ? FeatureLevel.ExtendedSchedules : FeatureLevel.RecordAware;
 
     public byte[] ToBytes()
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
         bool isExtended = Cursor is { IsExtended: true };
-        writer.Write(isExtended ? Extended : Plain);
+        writer.Write(isExtended ? ExtendedFormat : PlainFormat);
         writer.Write(Source);
         writer.Write(Open is not null);
         if (Open is not null)

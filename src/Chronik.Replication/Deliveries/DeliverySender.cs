@@ -20,12 +20,12 @@ namespace Chronik.Replication;
 /// <param name="inherited">The delivery that an earlier leader has left open.</param>
 internal sealed class DeliverySender(GroupContext group, IStepper raft, string name, IDeliverySource source, Delivery? inherited)
 {
-    private const long FirstProducerId = 1L << 62; // The controller counts from 0.
+    private const long FirstProducerId = 1L << 62; // Far above the ids of clients, which the controller counts from 0.
     private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
-    private Delivery? _open = inherited;
+    private Delivery? _open = inherited; // The open delivery: step 1 has begun it, and step 3 has not ended it yet.
     private Stage _stage = InitialStage(group, inherited);
     private LogIndex _openedAt;
     private long _failedAt;
@@ -82,7 +82,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
                 return _isFresh ? Send() : Retry();
             case Stage.SequenceRejected:
                 group.Effects.Log($"{group.Name}: {_open!.Target} may have lost some of {Subject}, as in a take-over");
-                return ReplaceOpen(Renumbered());
+                return ReplaceOpen(WithNewProducerId());
             default:
                 return null;
         }
@@ -106,6 +106,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     private static Stage InitialStage(GroupContext group, Delivery? inherited)
     {
         if (inherited is null) return Stage.Idle;
+        // The planted fault gives an inherited delivery a new producer id, so that the target may store it twice.
         return group.Has(ReplicaFault.RenumberDelivery) ? Stage.SequenceRejected : Stage.Committing;
     }
 
@@ -114,7 +115,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         TimeSpan? due = source.DueIn();
         bool isDue = due == TimeSpan.Zero;
         DeliveryChange? change = null;
-        if (isDue) (change, Problem) = Take();
+        if (isDue) (change, Problem) = TakeFromSource();
         else Problem = null;
 
         if (change is not null || _open is not null) Propose(change ?? new DeliveryChange(name, null));
@@ -129,7 +130,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return change is null ? RetryDelay : null;
     }
 
-    private (DeliveryChange?, string?) Take() => group.Node.Storage.HasRoomToDeliver ? source.Take(NewBatch) : (null, NoRoom);
+    private (DeliveryChange?, string?) TakeFromSource() => group.Node.Storage.HasRoomToDeliver ? source.Take(NewBatch) : (null, NoRoom);
 
     private DeliveryBatch NewBatch(DeliveryTarget topic)
     {
@@ -138,7 +139,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return new DeliveryBatch(target, topic.Config!, group.Node.Limits.DeliveryBytes, group.Node.NowMs, producer.Id, producer.Sequence);
     }
 
-    private Delivery Renumbered()
+    private Delivery WithNewProducerId()
     {
         byte[] batch = [.. _open!.Batch];
         RecordBatchStamp.SetFirstOfProducer(batch, NewProducerId());
@@ -175,8 +176,8 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
     }
 
     /// <summary>
-    /// Replaces the open delivery. A former leader may also get here, but cannot commit that. The target may have either form of it, so
-    /// the next one needs a new producer id.
+    /// Proposes a replacement for the open delivery; a deposed leader cannot commit one. The target may hold the old batch or the new one,
+    /// so its next sequence is unknown, and the next delivery needs a new producer id.
     /// </summary>
     private TimeSpan? ReplaceOpen(Delivery? delivery)
     {
@@ -196,7 +197,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         return null;
     }
 
-    /// <summary>Another place for the open delivery: the operator has named another topic, or has created a smaller one.</summary>
+    /// <summary>Another place for the open delivery: the operator has named another topic, or recreated it with fewer partitions.</summary>
     private TopicPartition? FindNewTarget()
     {
         if (source.Topic is not { } topic || source.Find(topic) is not { Problem: null } found) return null;
