@@ -66,7 +66,7 @@ internal sealed class AzureStore : IVersionedStore
     public byte[]? Read(string key, CancellationToken cancellation)
     {
         Download download = new();
-        return Call(() => TryGetAsync(key, default, download, cancellation), cancellation) ? download.Content : null;
+        return Call(() => TryGetAsync(key, range: default, download, cancellation), cancellation) ? download.Content : null;
     }
 
     public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
@@ -166,7 +166,7 @@ internal sealed class AzureStore : IVersionedStore
     {
         List<StoredObject> objects = [];
         GetBlobsOptions options = new() { Prefix = _prefix + prefix, Traits = BlobTraits.Metadata };
-        options.ResponseFormat = StorageResponseFormat.Xml; // Our version of the API has no other.
+        options.ResponseFormat = StorageResponseFormat.Xml; // ApiVersion supports no other format.
         await foreach (BlobItem found in _container.Value.GetBlobsAsync(options, cancellation).ConfigureAwait(false))
         {
             // An account with a hierarchical namespace lists its folders as blobs.

@@ -3,12 +3,16 @@ using Amazon.Runtime;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Gives the SDK only complete responses, on threads of the pool. Otherwise, the SDK would wait for the rest of a response without a
-/// timeout, and block the thread on which it arrives. In a broker, that thread also reads other sockets.
+/// Reads each response to its end before the AWS or Azure SDK sees it, and returns it on a thread-pool thread. Otherwise, the SDK would
+/// wait for the body without a timeout, and block the thread that received the headers. In a broker, that thread also reads other sockets.
 /// </summary>
+/// <remarks>
+/// The bytes of a stored object bypass the SDK. The store's code makes such a request inside a <c>Download</c>, which this handler finds in
+/// the async-local <c>Download.Current</c>. The handler reads the body into that download, and gives the SDK an empty body.
+/// </remarks>
 internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
-    /// <summary>True if the address of an object may have a query, such as Azure's shared access signature.</summary>
+    /// <summary>True if the URL of an object may have a query string, such as Azure's shared access signature.</summary>
     public bool DownloadsHaveQueries { get; init; }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -16,15 +20,16 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
         HttpResponseMessage answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         try
         {
-            // The AWS SDK's own requests, such as for a session or a region, have a query or another method.
-            bool isObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get
+            // During a download, the AWS SDK may make requests of its own, such as for a session or a region. Those requests have a query
+            // string or are no GET, and the SDK needs the bodies of their responses.
+            bool bodyIsStoredObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get
                 && (DownloadsHaveQueries || request.RequestUri?.Query is "");
-            if (isObject && Download.Current is { } download)
+            if (bodyIsStoredObject && Download.Current is { } download)
             {
                 await download.ReceiveAsync(answer, cancellationToken).ConfigureAwait(false);
                 answer.Content.Dispose();
                 answer.Content = new ByteArrayContent([]);
-                answer.Headers.Remove("ETag"); // The SDK would compare it with the hash of this empty body.
+                answer.Headers.Remove("ETag"); // The SDK would compare the ETag with the hash of this empty body.
             }
 
             await answer.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
@@ -35,10 +40,11 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
             throw;
         }
 
-        await Task.Yield();
+        await Task.Yield(); // Leaves the thread that reads the socket, and continues on the thread pool.
         return answer;
     }
 
+    /// <summary>Creates the HTTP client of the AWS SDK.</summary>
     /// <param name="timeout">For one request and its complete response.</param>
     internal sealed class Factory(TimeSpan timeout) : HttpClientFactory
     {

@@ -2,10 +2,12 @@ using System.Runtime.ExceptionServices;
 
 namespace Chronik.ObjectStore;
 
-/// <summary>Overlaps blocking requests to a store. It uses threads of its own, because the requests themselves need the pool.</summary>
+/// <summary>
+/// Runs blocking requests to a store in parallel. It starts threads of its own, because the requests need the thread pool to complete.
+/// </summary>
 internal static class ConcurrentRequests
 {
-    /// <summary>Enough to hide the delay of a distant store.</summary>
+    /// <summary>The usual number of parallel requests. It is enough to hide the delay of a distant store.</summary>
     public const int Usual = 16;
 
     /// <summary>Returns the results in the order of the items. The first failure ends the work, and is thrown.</summary>
@@ -14,8 +16,8 @@ internal static class ConcurrentRequests
     {
         TResult[] results = new TResult[items.Count];
         ExceptionDispatchInfo? failure = null;
-        int taken = -1;
-        Thread[] helpers = new Thread[Math.Max(0, Math.Min(most, items.Count) - 1)];
+        int lastTakenIndex = -1;
+        Thread[] helpers = new Thread[Math.Max(0, Math.Min(most, items.Count) - 1)]; // The caller's thread works, too.
         for (int i = 0; i < helpers.Length; i++)
         {
             helpers[i] = new Thread(Work) { Name = "chronik-store-request", IsBackground = true };
@@ -33,7 +35,7 @@ internal static class ConcurrentRequests
             {
                 while (Volatile.Read(ref failure) is null)
                 {
-                    int index = Interlocked.Increment(ref taken);
+                    int index = Interlocked.Increment(ref lastTakenIndex);
                     if (index >= items.Count) return;
                     results[index] = request(items[index]);
                 }

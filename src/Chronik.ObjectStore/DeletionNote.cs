@@ -11,8 +11,8 @@ namespace Chronik.ObjectStore;
 /// <param name="LogStart">Null if the note lists ranges.</param>
 internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, KafkaOffset? LogStart)
 {
-    private const string Start = "start";
-    private const string Unused = "unused";
+    private const string StartKind = "start";
+    private const string UnusedKind = "unused";
 
     /// <summary>The notes among objects.</summary>
     public static IEnumerable<DeletionNote> Among(IEnumerable<StoredObject> objects, PartitionId partition)
@@ -22,28 +22,29 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
         {
             if (!found.Key.StartsWith(prefix, StringComparison.Ordinal)) continue;
             if (found.Key[prefix.Length..].Split('-') is not [var kind, var epochText, var numberText]) continue;
-            if (kind is not (Start or Unused)) continue;
+            if (kind is not (StartKind or UnusedKind)) continue;
             long epoch = StoreKeys.Number(epochText);
             long number = StoreKeys.Number(numberText);
             if (epoch is < 0 or > int.MaxValue || number < 0) continue;
-            yield return new DeletionNote(found, new LeaderEpoch((int)epoch), kind == Start ? new KafkaOffset(number) : null);
+            yield return new DeletionNote(found, new LeaderEpoch((int)epoch), kind == StartKind ? new KafkaOffset(number) : null);
         }
     }
 
     /// <summary>True for the key of a note that lists ranges.</summary>
-    public static bool ListsRanges(string key) => StoreKeys.NameOf(key).StartsWith($"{Unused}-", StringComparison.Ordinal);
+    public static bool ListsRanges(string key) => StoreKeys.NameOf(key).StartsWith($"{UnusedKind}-", StringComparison.Ordinal);
 
     public static void WriteStart(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, KafkaOffset logStart, CancellationToken cancellation) =>
-        store.TryCreate(KeyOf(partition, Start, epoch, logStart.Value), ReadOnlyMemory<byte>.Empty, cancellation);
+        store.TryCreate(KeyOf(partition, StartKind, epoch, logStart.Value), ReadOnlyMemory<byte>.Empty, cancellation);
 
     public static void WriteUnused(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, IEnumerable<RemoteRange> ranges, CancellationToken cancellation)
     {
         byte[] lines = StoreKeys.ToLines(ranges);
-        string key = KeyOf(partition, Unused, epoch, Crc32C.Compute(lines));
+        string key = KeyOf(partition, UnusedKind, epoch, Crc32C.Compute(lines));
         if (store.TryCreate(key, lines, cancellation)) return;
-        // The name has the checksum, so other bytes there are damaged. The new note's later timestamp only delays the deletion.
+        // The key exists with other bytes. The key contains the checksum of the right bytes, so the stored note is damaged: replace it. The
+        // new note has a later timestamp, which only delays the deletion of the ranges.
         store.Delete([key], cancellation);
         store.TryCreate(key, lines, cancellation);
     }

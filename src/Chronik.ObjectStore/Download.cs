@@ -6,12 +6,12 @@ namespace Chronik.ObjectStore;
 /// <summary>Receives the body of a response straight into its final memory. The SDK would buffer it, hash it and copy it.</summary>
 internal sealed class Download
 {
-    private const int SkippedAtOnce = 64 << 10;
+    private const int SkipBufferBytes = 64 << 10;
 
     private static readonly AsyncLocal<Download?> Running = new();
 
-    private readonly long _position;
-    private readonly Memory<byte>? _part;
+    private readonly long _position; // Where the wanted part begins in the object.
+    private readonly Memory<byte>? _partBuffer; // Null for a whole object.
 
     /// <summary>For a whole object.</summary>
     public Download()
@@ -22,7 +22,7 @@ internal sealed class Download
     public Download(long position, Memory<byte> part)
     {
         _position = position;
-        _part = part;
+        _partBuffer = part;
     }
 
     /// <summary>The download to which the current request belongs. The SDK passes nothing of its caller on to an HTTP handler.</summary>
@@ -37,14 +37,16 @@ internal sealed class Download
     /// <summary>Makes a request whose response goes to this download.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> request)
     {
-        Running.Value = this; // Ends with this method, because the method is async.
+        Running.Value = this; // No reset is needed: an async method's change of an AsyncLocal does not reach its caller.
         return await request().ConfigureAwait(false);
     }
 
-    /// <summary>Reads the body of a successful response. A repeated request calls this again.</summary>
+    /// <summary>
+    /// Reads the body of a successful response, and sets <c>Content</c> or <c>Count</c>. Is called again if the SDK retries the request.
+    /// </summary>
     public async Task ReceiveAsync(HttpResponseMessage answer, CancellationToken cancellation)
     {
-        if (_part is not { } part)
+        if (_partBuffer is not { } part)
         {
             Content = await ReadAllAsync(answer.Content, cancellation).ConfigureAwait(false);
             return;
@@ -54,16 +56,19 @@ internal sealed class Download
         if (EndsAtPosition(answer.Content)) return;
 
         // A server that ignores Range sends the whole object.
-        long? first = answer.StatusCode == HttpStatusCode.PartialContent ? answer.Content.Headers.ContentRange?.From : 0;
-        if (first is null || first > _position) throw new IOException($"it did not send the bytes from {_position} on, but others");
+        long? bodyStart = answer.StatusCode == HttpStatusCode.PartialContent ? answer.Content.Headers.ContentRange?.From : 0;
+        if (bodyStart is null || bodyStart > _position) throw new IOException($"it did not send the bytes from {_position} on, but others");
         Stream body = await answer.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
-        await SkipAsync(body, _position - first.Value, cancellation).ConfigureAwait(false);
+        await SkipAsync(body, _position - bodyStart.Value, cancellation).ConfigureAwait(false);
         Count = await body.ReadAtLeastAsync(part, part.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
         bool endsEarly = Count < part.Length && _position + Count < answer.Content.Headers.ContentRange?.Length;
         if (endsEarly) throw new IOException($"it sent {Count} of {part.Length} bytes, although the object has more");
     }
 
-    /// <summary>For a range at an object's very end, Azure's emulator sends no status 416, but a range that .NET cannot parse.</summary>
+    /// <summary>
+    /// True if Azure's emulator says that the object ends where the wanted part begins. Instead of status 416, the emulator sends an empty
+    /// range such as "bytes 10-9/10", which .NET cannot parse.
+    /// </summary>
     private bool EndsAtPosition(HttpContent content) =>
         content.Headers.NonValidated.TryGetValues("Content-Range", out HeaderStringValues range)
         && range.ToString() == $"bytes {_position}-{_position - 1}/{_position}";
@@ -81,7 +86,7 @@ internal sealed class Download
     private static async Task SkipAsync(Stream body, long count, CancellationToken cancellation)
     {
         if (count == 0) return;
-        byte[] skipped = new byte[SkippedAtOnce];
+        byte[] skipped = new byte[SkipBufferBytes];
         while (count > 0)
         {
             int read = await body.ReadAsync(skipped.AsMemory(0, (int)Math.Min(count, skipped.Length)), cancellation).ConfigureAwait(false);

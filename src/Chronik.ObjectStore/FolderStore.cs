@@ -4,9 +4,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Chronik.ObjectStore;
 
 /// <summary>Stores objects in a folder, on a disk of its own or mounted from another machine.</summary>
+/// <remarks>An object is first written to an "unfinished" file with a temporary name, which gets its final name after the sync.</remarks>
 internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 {
-    private const string Unfinished = ".unfinished-";
+    private const string UnfinishedPrefix = ".unfinished-";
 
     public string Name => folder;
 
@@ -14,20 +15,20 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     {
         string path = PathOf(key);
         string parent = Path.GetDirectoryName(path)!;
-        if (File.Exists(path)) return Holds(path, content);
+        if (File.Exists(path)) return SyncIfSameContent(path, content);
         Directory.CreateDirectory(parent);
-        string unfinished = Path.Combine(parent, Unfinished + Guid.NewGuid().ToString("N"));
+        string unfinished = Path.Combine(parent, UnfinishedPrefix + Guid.NewGuid().ToString("N"));
         try
         {
             using (IDiskFile file = disk.Open(unfinished, DiskOpen.CreateNew))
             {
-                Protect(unfinished);
+                HideFromOtherUsers(unfinished);
                 file.Write(content.Span, 0);
                 file.Sync();
             }
 
-            if (!TryName(unfinished, path)) return Holds(path, content); // Another writer was faster.
-            SyncNames(path);
+            if (!TryGiveFinalName(unfinished, path)) return SyncIfSameContent(path, content); // Another writer was faster.
+            SyncParentFolders(path);
             return true;
         }
         finally
@@ -94,7 +95,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         return true;
     }, cancellation);
 
-    /// <remarks>A writer that loses its file cannot give it the final name, and so fails.</remarks>
+    /// <remarks>If a write is still running, it fails when it tries to give the deleted file its final name.</remarks>
     public void DeleteUnfinished(string prefix, CancellationToken cancellation) => Call(() =>
     {
         foreach (string path in FilesBelow(prefix).Where(IsUnfinished).Select(PathOf).ToList())
@@ -111,7 +112,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     {
     }
 
-    private static bool IsUnfinished(string key) => Path.GetFileName(key).StartsWith(Unfinished, StringComparison.Ordinal);
+    private static bool IsUnfinished(string key) => Path.GetFileName(key).StartsWith(UnfinishedPrefix, StringComparison.Ordinal);
 
     /// <summary>The names of all files with a prefix, written as keys.</summary>
     private IEnumerable<string> FilesBelow(string prefix)
@@ -124,10 +125,10 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     }
 
     /// <summary>
-    /// Objects hold credentials and records. So other users may read a file only if they may write to the store, as nodes that run as
-    /// such users must.
+    /// Takes a file's permissions for "others" away, because objects hold credentials and records. The permissions stay if others may write
+    /// to the store's folder: nodes may then run as different users, and must read each other's files.
     /// </summary>
-    private void Protect(string path)
+    private void HideFromOtherUsers(string path)
     {
         const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
         if (OperatingSystem.IsWindows() || File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherWrite)) return;
@@ -142,9 +143,10 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     }
 
     /// <summary>Gives a file its final name; false if another file has that name.</summary>
-    private static bool TryName(string unfinished, string path)
+    private static bool TryGiveFinalName(string unfinished, string path)
     {
-        if (!OperatingSystem.IsWindows() && Posix.TryLink(unfinished, path) is { } isFree) return isFree;
+        // Creating a hard link fails atomically if the name is taken. Null means that the file system has no hard links.
+        if (!OperatingSystem.IsWindows() && Posix.TryLink(unfinished, path) is { } isLinked) return isLinked;
         try
         {
             // Only Windows checks and renames in one step. Elsewhere, two writers at the same moment may both succeed.
@@ -159,18 +161,20 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 
     private static byte[] ReadFile(string path) => FileRetry.Default.Run("read", path, () => File.ReadAllBytes(path));
 
-    private bool Holds(string path, ReadOnlyMemory<byte> content)
+    /// <summary>Returns true if an existing file has this content, after making the file's name durable.</summary>
+    private bool SyncIfSameContent(string path, ReadOnlyMemory<byte> content)
     {
         if (!ReadFile(path).AsSpan().SequenceEqual(content.Span)) return false;
-        SyncNames(path); // Its writer may not have synced the names yet.
+        SyncParentFolders(path); // The file's writer may not have synced the folders yet.
         return true;
     }
 
     /// <summary>Makes the names on the path to an object durable, before the store reports that the object exists.</summary>
-    private void SyncNames(string path)
+    private void SyncParentFolders(string path)
     {
-        int top = folder.TrimEnd('/').Length;
-        for (string? name = Path.GetDirectoryName(path); name?.Length >= top; name = Path.GetDirectoryName(name)) disk.SyncDirectory(name);
+        int rootLength = folder.TrimEnd('/').Length;
+        for (string? name = Path.GetDirectoryName(path); name?.Length >= rootLength; name = Path.GetDirectoryName(name))
+            disk.SyncDirectory(name);
     }
 
     private string PathOf(string key) => Path.Combine(folder, key);

@@ -2,7 +2,10 @@ using System.Net;
 
 namespace Chronik.ObjectStore;
 
-/// <summary>The system's proxy, except for loopback. A proxy would ask its own machine, and could read a password on the way.</summary>
+/// <summary>
+/// The system's proxy, except for loopback addresses. A proxy would send a request for localhost to the proxy's own machine, and could read
+/// a password in that request.
+/// </summary>
 internal sealed class OutboundProxy(Func<IWebProxy> system) : IWebProxy
 {
     /// <summary>Every HTTP client of ours uses it.</summary>

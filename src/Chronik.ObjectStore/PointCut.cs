@@ -6,6 +6,10 @@ namespace Chronik.ObjectStore;
 /// Plans the restore of one partition to a restore point. Committed offsets and positions always go back to the point. Other records are
 /// only cut off from the first transaction that had not ended at the point. The objects' names show where that is.
 /// </summary>
+/// <remarks>
+/// The "cut" is the first offset that is not restored. A "rewrite" is a set of objects with which a leader has copied a compacted log
+/// again. The "lost cluster" wrote the restore point, and may itself have begun with a restore (<c>planner.Before</c>).
+/// </remarks>
 /// <param name="objects">All objects of the partition.</param>
 internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionId id, IEnumerable<StoredObject> objects)
 {
@@ -14,7 +18,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     // All that the store has, as a restore without a point would plan it.
     private readonly RestoredPartition _latest = planner.Choose(id, objects);
 
-    // What the lost cluster had restored itself, when it began.
+    // The plan with which the lost cluster once restored this partition; empty if that cluster did not begin with a restore.
     private readonly RestoredPartition _former = planner.Before is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
 
     /// <summary>The partition when the lost cluster began.</summary>
@@ -23,7 +27,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         Positions = _former.Positions ?? (_former.Ranges.Count > 0 ? StoredPositions.None : null),
     };
 
-    /// <summary>The partition at the point. If the point does not list it, it had served no client yet.</summary>
+    /// <summary>The partition at the point. A partition that the point does not list had served no client yet.</summary>
     private PartitionPoint AtPoint => field ??= point.Find(id) ?? Initial;
 
     /// <inheritdoc cref="RestoredPartition.IsNewerThanOffsets"/>
@@ -42,15 +46,17 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     /// <summary>The highest log start offset that the point, a deletion note or the last object's name has.</summary>
     private long Start => Math.Max(AtPoint.Start, Math.Max(_latest.LogStart ?? 0, _latest.Chosen().LastOrDefault().LogStart.Value));
 
-    private IEnumerable<RemoteRange> Uploads => planner.RangesOf(id, objects).Where(range => !range.IsRewritten);
+    /// <summary>The stored ranges that belong to no rewrite.</summary>
+    private IEnumerable<RemoteRange> OriginalRanges => planner.RangesOf(id, objects).Where(range => !range.IsRewritten);
 
     public RestoredPartition Apply(StoredTopic topic)
     {
         if (topic.IsCopyDeleted) return _latest;
         if (point.Uncopied.Contains(topic.Id))
         {
-            // The point has no offsets for this topic, so its transactions may come back in part. MissedEnd warns the operator.
-            bool hasTransactions = Uploads.Any(range => range.HasTransactions);
+            // The point has no offsets for this topic, so its transactions may come back in part. A MissedEnd of 0 makes the restore warn
+            // the operator, but reports no offsets as lost.
+            bool hasTransactions = OriginalRanges.Any(range => range.HasTransactions);
             return _latest with { MissedEnd = hasTransactions ? 0 : null };
         }
 
@@ -58,6 +64,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         plan = plan.StartingAt(Start);
         if (!AtPoint.IsPaused && plan.End.Value < AtPoint.End) plan = plan with { MissedEnd = AtPoint.End };
         plan = plan with { Positions = FindPositions(), IsNewerThanOffsets = IsNewerThanOffsets };
+        // New records must not begin before _latest.Resume. ResumingAfter adds one jump to its argument, so subtract that jump here.
         return plan.ResumingAfter(_latest.Resume.Value - RecoveryGaps.Offsets);
     }
 
@@ -65,6 +72,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private long? FindCut(StoredTopic topic)
     {
         if (HasOpenTransactions || topic.Name == ConsumerOffsets) return AtPoint.End;
+        // Cut at the first object that has transactional records after the point, but never before the point.
         IEnumerable<RemoteRange> withLaterTransactions =
             planner.RangesOf(id, objects).Where(range => range.TransactionsTo.Value > AtPoint.End && range.Next.Value > AtPoint.End);
         return withLaterTransactions.Min(range => (long?)Math.Max(range.First.Value, AtPoint.End));
@@ -78,12 +86,16 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         if (records is null) return _latest with { MissedEnd = cut };
         return _latest.WithRecordsOf(records) with
         {
-            CutRanges = [.. _latest.CutRanges ?? [], .. Uploads.Where(range => range.Next.Value > stableEnd).Select(StoreKeys.Text)],
+            CutRanges =
+                [.. _latest.CutRanges ?? [], .. OriginalRanges.Where(range => range.Next.Value > stableEnd).Select(StoreKeys.Text)],
             CutRecords = RemoteRanges.CountRecords(_latest.Chosen(), new KafkaOffset(cut), _latest.End),
         };
     }
 
-    /// <summary>Null if the store has some of these records only in a later rewrite. A cut would then lose keys.</summary>
+    /// <summary>
+    /// Plans the records before the cut. Null if the store has some of them only in a rewrite that ends after the stable end: cutting that
+    /// rewrite would lose keys.
+    /// </summary>
     private RestoredPartition? RecordsBefore(long cut, long stableEnd)
     {
         bool isRewrittenLater = _latest.Chosen().Any(range => range.IsRewritten && range.Next.Value > stableEnd);
@@ -96,33 +108,39 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         long CountOffsets(RestoredPartition candidate) => RemoteRanges.CountOffsets(candidate.Chosen(), Start, cut);
     }
 
-    /// <summary>A rewrite lacks the values that any record before its end has replaced. So no cut may go into it.</summary>
+    /// <summary>
+    /// The partition's objects, without the rewrites that end after an offset. A rewrite keeps only the last value of a key. If a cut
+    /// removed that value, the key's older value would be missing, too.
+    /// </summary>
     private List<StoredObject> WithoutRewritesAfter(long end)
     {
-        HashSet<string> earlier = [];
+        HashSet<string> keysOfEarlierRewrites = [];
         foreach (RangeList list in RangeList.Among(objects, id))
         {
             if (planner.TryRead(list) is not { } listed || listed.LastOrDefault().Next.Value > end) continue;
-            earlier.Add(list.Object.Key);
-            earlier.UnionWith(listed.Select(range => StoreKeys.Range(id, range)));
+            keysOfEarlierRewrites.Add(list.Object.Key);
+            keysOfEarlierRewrites.UnionWith(listed.Select(range => StoreKeys.Range(id, range)));
         }
 
-        return [.. objects.Where(found => earlier.Contains(found.Key) || !IsOfRewrite(found.Key))];
+        return [.. objects.Where(found => keysOfEarlierRewrites.Contains(found.Key) || !IsOfRewrite(found.Key))];
 
         bool IsOfRewrite(string key) => RangeList.IsKey(key) || StoreKeys.RangeOf(id, key) is { IsRewritten: true };
     }
 
-    /// <summary>A group or a schedule that is newer than the point begins with the first record, so that it skips none.</summary>
+    /// <summary>
+    /// The positions at the point. A share group or a schedule that is newer than the point begins with the first record, so that it skips
+    /// no record.
+    /// </summary>
     private StoredPositions? FindPositions()
     {
-        StoredPositions? noted = AtPoint.Positions ?? Initial.Positions;
+        StoredPositions? atPoint = AtPoint.Positions ?? Initial.Positions;
         StoredPositions latest = _latest.Positions ?? StoredPositions.None;
-        SortedDictionary<string, long> starts = new(noted?.ShareStarts ?? [], StringComparer.Ordinal);
+        SortedDictionary<string, long> starts = new(atPoint?.ShareStarts ?? [], StringComparer.Ordinal);
         foreach ((string group, _) in latest.ShareStarts ?? []) starts.TryAdd(group, 0);
         StoredPositions positions = latest with
         {
             ShareStarts = starts.Count > 0 ? starts : null,
-            Schedule = noted is null && latest.Schedule is not null ? StoredCursor.Start : noted?.Schedule,
+            Schedule = atPoint is null && latest.Schedule is not null ? StoredCursor.Start : atPoint?.Schedule,
         };
         return positions == StoredPositions.None ? null : positions;
     }

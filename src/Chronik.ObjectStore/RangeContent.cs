@@ -8,7 +8,7 @@ namespace Chronik.ObjectStore;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeContent
 {
-    private const int IndexedBytes = 64 << 10;
+    private const int IndexIntervalBytes = 64 << 10;
 
     private readonly List<(KafkaOffset Offset, int Position)> _index = []; // Where a batch begins, about every 64 KiB.
 
@@ -19,7 +19,7 @@ public sealed class RangeContent
         for (int at = 0; at < batches.Length;)
         {
             RecordBatchView batch = new(batches.Span[at..]);
-            if (_index.Count == 0 || at - _index[^1].Position >= IndexedBytes) _index.Add((batch.BaseOffset, at));
+            if (_index.Count == 0 || at - _index[^1].Position >= IndexIntervalBytes) _index.Add((batch.BaseOffset, at));
             at += (int)batch.Size;
         }
     }
@@ -49,7 +49,7 @@ public sealed class RangeContent
     }
 
     /// <summary>Returns whole batches from an offset on, as <see cref="Storage.LogReading.Read"/> does for a segment.</summary>
-    /// <param name="atLeastOneBatch">True if the first batch is returned even if it is larger.</param>
+    /// <param name="atLeastOneBatch">True if the first batch is returned even if it exceeds <c>maxBytes</c>.</param>
     /// <param name="next">The offset after the returned batches.</param>
     public ReadOnlyMemory<byte> Read(KafkaOffset from, int maxBytes, bool atLeastOneBatch, out KafkaOffset next) =>
         Read(from, new KafkaOffset(long.MaxValue), maxBytes, atLeastOneBatch, out next);
@@ -72,7 +72,7 @@ public sealed class RangeContent
 
             // Some clients stop at an answer that begins with an empty batch, or has two in a row.
             bool isSecondEmpty = !isFirst && isEmpty && followsEmpty;
-            if (isFirst && isEmpty && !isLast) begin = batchEnd;
+            if (isFirst && isEmpty && !isLast) begin = batchEnd; // Leaves the leading empty batch out.
             else if (isSecondEmpty || !fits) break;
             followsEmpty = isEmpty;
             end = batchEnd;

@@ -12,7 +12,7 @@ internal readonly record struct RangeBorder(KafkaOffset Offset, int Position, ui
 /// <param name="Borders">The first is the object's start. The last is where reading has stopped.</param>
 internal sealed record RangeIndex(ImmutableArray<RangeBorder> Borders)
 {
-    /// <summary>Not null once the checksum of the whole object was found correct.</summary>
+    /// <summary>The object's aborted transactions. Null until the object was read to its end, and its checksum was correct.</summary>
     public IReadOnlyList<StoredAbort>? Aborts { get; init; }
 
     /// <summary>True if the footer is known to fit the object's name, and to list no aborted transactions.</summary>
@@ -23,8 +23,8 @@ internal sealed record RangeIndex(ImmutableArray<RangeBorder> Borders)
 
     public RangeBorder End => Borders[^1];
 
-    /// <summary>About the memory that it takes.</summary>
+    /// <summary>An estimate of the index's memory: a fixed overhead, plus the sizes of its border and abort structs.</summary>
     public long Bytes => 300 + (16L * Borders.Length) + (24L * (Aborts?.Count ?? 0));
 
-    public static RangeIndex Unread(RemoteRange range) => new([new RangeBorder(range.First, 0, 0)]);
+    public static RangeIndex Unread(RemoteRange range) => new([new RangeBorder(range.First, Position: 0, Crc: 0)]);
 }

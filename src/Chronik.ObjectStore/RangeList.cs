@@ -7,6 +7,10 @@ namespace Chronik.ObjectStore;
 /// An object that lists a partition's ranges up to the last rewritten one. The newest list tells a restore which rewrite is complete. So
 /// the restore never combines an old value with a later object that lacks the value's tombstone.
 /// </summary>
+/// <remarks>
+/// In a rewrite, the leader copies a compacted log again, into new objects. It writes the list after those objects. The list's name is
+/// "list-EPOCH-COUNT-CHECKSUM".
+/// </remarks>
 /// <param name="Epoch">Of the leader that wrote it.</param>
 internal sealed record RangeList(StoredObject Object, int Epoch)
 {
@@ -23,7 +27,7 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
 
     public static bool IsKey(string key) => StoreKeys.NameOf(key).StartsWith($"{Kind}-", StringComparison.Ordinal);
 
-    /// <param name="count">Above that of the leader's earlier lists.</param>
+    /// <param name="count">A sequence number, higher than in this leader's earlier lists.</param>
     public static void Write(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, long count, IEnumerable<RemoteRange> ranges,
         CancellationToken cancellation)

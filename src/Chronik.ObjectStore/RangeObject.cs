@@ -24,9 +24,9 @@ public readonly record struct StoredAbort(long ProducerId, KafkaOffset First, Ka
 public static class RangeObject
 {
     private const int Version = 1;
-    private const int FixedBytes = (4 * sizeof(int)) + 16 + (3 * sizeof(long));
+    private const int FixedBytes = (4 * sizeof(int)) + 16 + (3 * sizeof(long)); // From the version to the number of aborts.
     private const int AbortBytes = 3 * sizeof(long);
-    private const int TailBytes = 2 * sizeof(int);
+    private const int TailBytes = 2 * sizeof(int); // The footer's length and the CRC.
 
     /// <summary>The size of a footer, with the length and the checksum after it.</summary>
     public static int FooterBytes(int aborts) => FixedBytes + (aborts * AbortBytes) + TailBytes;
@@ -61,7 +61,7 @@ public static class RangeObject
     /// <exception cref="InvalidDataException">The object is damaged, holds another range, or has a newer version.</exception>
     public static RangeContent Open(ReadOnlyMemory<byte> content, PartitionId partition, RemoteRange range)
     {
-        StoredAbort[] aborts = Check(content.Span, 0, partition, range, out int end);
+        StoredAbort[] aborts = Check(content.Span, crcBefore: 0, partition, range, out int end);
         return new RangeContent(content[..end], aborts);
     }
 
@@ -77,7 +77,7 @@ public static class RangeObject
     /// <summary>True if these are the last bytes of an object of that name without aborted transactions. Ignores the checksum.</summary>
     internal static bool IsPlainFooter(ReadOnlySpan<byte> footer, PartitionId partition, RemoteRange range)
     {
-        Span<byte> plain = stackalloc byte[FooterBytes(0)];
+        Span<byte> plain = stackalloc byte[FooterBytes(aborts: 0)];
         Seal(plain, partition, range, []);
         return footer.Length == plain.Length && footer.StartsWith(plain[..^sizeof(uint)]);
     }
@@ -87,13 +87,13 @@ public static class RangeObject
     /// <param name="end">Where the footer begins.</param>
     private static StoredAbort[] Check(ReadOnlySpan<byte> bytes, uint crcBefore, PartitionId partition, RemoteRange range, out int end)
     {
-        if (bytes.Length < FooterBytes(0)) throw new InvalidDataException($"it has {bytes.Length} bytes, which is too few");
+        if (bytes.Length < FooterBytes(aborts: 0)) throw new InvalidDataException($"it has {bytes.Length} bytes, which is too few");
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]);
         if (Crc32C.Append(crcBefore, bytes[..^sizeof(uint)]) != crc)
             throw new InvalidDataException("its checksum is wrong: it was damaged");
         int length = BinaryPrimitives.ReadInt32LittleEndian(bytes[^TailBytes..]);
         end = bytes.Length - TailBytes - length;
-        if (length < FooterBytes(0) - TailBytes || end < 0) throw new InvalidDataException($"its footer of {length} bytes does not fit");
+        if (length < FixedBytes || end < 0) throw new InvalidDataException($"its footer of {length} bytes does not fit");
         Fields fields = new(bytes[end..].ToArray());
         int version = fields.ReadInt32();
         if (version != Version) throw new InvalidDataException($"it has format {version}, this version reads {Version}");

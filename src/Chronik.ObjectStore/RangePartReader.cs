@@ -11,10 +11,11 @@ internal sealed record RangePart(RangeContent Content, KafkaOffset First, KafkaO
 
 /// <summary>Reads the batches around one offset of an object, with requests for parts of it.</summary>
 /// <remarks>
-/// The checksum at an object's end covers all of it, so a part is checked in other ways. A batch has a checksum of its own, which fails
-/// with a wrong length, too. Its offset must follow from the batch before, and the partition must know its leader epoch. A footer without
-/// aborted transactions follows from the object's name. For any other epoch or footer, the object is read to its end once, piece by piece,
-/// before a part of it is returned. A part that is read again must have the same checksum as the first time.
+/// The checksum at an object's end covers the whole object, so a part is checked in other ways. Each batch must have a correct checksum of
+/// its own, continue the offsets of the batch before, and have the leader epoch that the partition expects. The footer must be "plain": it
+/// lists no aborted transactions, and so can be computed from the object's name. If an epoch or the footer is different, the reader first
+/// reads the object to its end, piece by piece, and verifies the object's checksum. While reading, it adds "borders" to <c>Index</c>:
+/// positions between two batches, each with the checksum of all bytes before it. The borders verify a part that is read again.
 /// </remarks>
 /// <param name="epochAt">The leader epoch of an offset, as the partition knows it.</param>
 /// <param name="reserve">Is told how much memory the reader holds, before it takes more.</param>
@@ -25,11 +26,11 @@ internal sealed class RangePartReader(
     /// <summary>A part may be this much larger than wanted, to reach the end of the object or of a batch of the usual size.</summary>
     private const int ExtraBytes = 1 << 20;
 
-    private const int BorderBytes = 256 << 10;
-    private const int FooterGuess = 4 << 10;
+    private const int BorderIntervalBytes = 256 << 10;
+    private const int GuessedFooterBytes = 4 << 10;
 
     private readonly string _key = StoreKeys.Range(partition, range);
-    private int _keptBytes; // Of the part that will be returned.
+    private int _keptBytes; // The size of the part that will be returned. It stays in memory during further downloads.
 
     /// <summary>For the next reader of this object. It also has the progress of a read that failed.</summary>
     public RangeIndex Index { get; private set; } = index;
@@ -38,7 +39,7 @@ internal sealed class RangePartReader(
 
     /// <summary>The memory that a read usually needs.</summary>
     public static long MemoryFor(RemoteRange range, int bytes) =>
-        Math.Min(bytes + ExtraBytes, range.Bytes > 0 ? range.Bytes : long.MaxValue) + FooterGuess;
+        Math.Min(bytes + ExtraBytes, range.Bytes > 0 ? range.Bytes : long.MaxValue) + GuessedFooterBytes;
 
     /// <summary>Returns batches of about that size, with the one that holds the offset. Null if the object does not exist.</summary>
     /// <exception cref="InvalidDataException">The object is damaged, holds another range, or has a newer version.</exception>
@@ -55,7 +56,8 @@ internal sealed class RangePartReader(
         }
         catch (InvalidDataException)
         {
-            // That need not be damage: a lost object may have been copied again, with other batches. Its checksum decides.
+            // A failed check need not mean damage: a lost object may have been copied again, with other batches.
+            // So forget the index, download the whole object, and verify its checksum.
             Index = RangeIndex.Unread(range);
             reserve(range.Bytes);
             if (store.Read(_key, cancellation) is not { } whole) return null;
@@ -67,27 +69,27 @@ internal sealed class RangePartReader(
     private RangePart ReadPart(KafkaOffset from, int bytes, CancellationToken cancellation)
     {
         Piece? piece = null;
-        while (Index.End.Offset <= from) piece = ReadNext(bytes, cancellation);
+        while (Index.End.Offset <= from) piece = ReadAndIndexNext(bytes, cancellation);
         piece ??= ReadIndexed(from, bytes, cancellation);
         _keptBytes = piece.Batches.Length;
         bool isFooterUnknown = Index is { Aborts: null, NeedsChecksum: false, HasPlainFooter: false };
-        if (isFooterUnknown) CheckFooter(cancellation);
-        while (Index.NeedsChecksum && Index.Aborts is null) ReadNext(bytes, cancellation); // Aborts is set at the object's end.
+        if (isFooterUnknown) RecordFooterKind(cancellation);
+        while (Index.NeedsChecksum && Index.Aborts is null) ReadAndIndexNext(bytes, cancellation); // Aborts is set at the object's end.
         return new RangePart(new RangeContent(piece.Batches, Index.Aborts ?? []), piece.First, piece.Next);
     }
 
-    /// <summary>Reads and checks the batches behind the index, and adds them to it.</summary>
-    private Piece ReadNext(int bytes, CancellationToken cancellation)
+    /// <summary>Reads and checks the batches after the index's last border, and extends <c>Index</c> over them.</summary>
+    private Piece ReadAndIndexNext(int bytes, CancellationToken cancellation)
     {
         RangeBorder start = Index.End;
         long rest = range.Bytes - start.Position; // Only a hint: an object that was copied again may have another size.
         Window window = new(start.Position, []);
         bool readsToEnd = rest > 0 && rest <= bytes + ExtraBytes;
-        Extend(window, readsToEnd ? (int)rest + FooterGuess : bytes, cancellation);
+        DownloadMore(window, readsToEnd ? (int)rest + GuessedFooterBytes : bytes, cancellation);
         List<RangeBorder> borders = [.. Index.Borders];
         bool needsChecksum = Index.NeedsChecksum;
-        RangeBorder walked = start;
-        RangeBorder end = start; // Behind the last batch with records: some clients stop at an answer with only empty batches.
+        RangeBorder walked = start; // After the last checked batch.
+        RangeBorder end = start; // After the last batch with records: some clients stop at an answer with only empty batches.
         while (true)
         {
             BatchWalk walk = new(window.From(walked.Position), walked.Offset);
@@ -97,15 +99,16 @@ internal sealed class RangePartReader(
                 needsChecksum |= batch.LeaderEpoch != ExpectedEpoch(batch.BaseOffset);
                 walked = new RangeBorder(walk.Next, walked.Position + batch.Bytes.Length, Crc32C.Append(walked.Crc, batch.Bytes));
                 if (batch.RecordCount > 0 || walked.Offset == range.Next) end = walked;
-                if (end.Position - borders[^1].Position >= BorderBytes) borders.Add(end);
+                if (end.Position - borders[^1].Position >= BorderIntervalBytes) borders.Add(end);
             }
 
             if (walk.Damage is { IsCutOff: false } || walked.Offset > range.Next) throw new InvalidDataException("a batch is wrong");
 
-            // The next read downloads the bytes behind the end again. If they are many, it is better to complete their batch.
+            // The window's bytes after 'end' are dropped, and the next read downloads them again. Accept that for up to 1/16 of the window.
+            // Otherwise download the rest of the batch that the window has cut off.
             bool wastesLittle = end != start && window.From(end.Position).Length <= window.Count / 16;
             if (wastesLittle || end.Offset == range.Next) break;
-            Extend(window, MissingBytes(window, walked.Position, cancellation), cancellation);
+            DownloadMore(window, MissingBytes(window, walked.Position, cancellation), cancellation);
         }
 
         if (borders[^1] != end) borders.Add(end);
@@ -124,14 +127,16 @@ internal sealed class RangePartReader(
     /// <summary>How much to read for the batch at a position.</summary>
     private int MissingBytes(Window window, int position, CancellationToken cancellation)
     {
-        ReadOnlySpan<byte> begun = window.From(position);
+        ReadOnlySpan<byte> partialBatch = window.From(position);
         if (window.IsAtEnd) throw new InvalidDataException("its batches end too early");
-        if (begun.Length < RecordBatchView.HeaderSize) return Math.Max(window.Count / 4, RecordBatchView.HeaderSize);
-        long size = new RecordBatchView(begun).Size;
+        // Without its header, the batch's size is unknown. Grow the window by a quarter.
+        if (partialBatch.Length < RecordBatchView.HeaderSize) return Math.Max(window.Count / 4, RecordBatchView.HeaderSize);
+        long size = new RecordBatchView(partialBatch).Size;
 
-        // No checksum has confirmed the size yet. A wrong one must not take more memory than the object has bytes.
+        // No checksum has confirmed the size yet, and a damaged size must not cause a huge allocation. If the batch seems to end beyond the
+        // expected bytes, read 1 byte at its end to see whether the object is that long.
         bool fits = position + size <= range.Bytes || Download(position + size, new byte[1], cancellation) == 1;
-        return fits ? (int)size - begun.Length : throw new InvalidDataException("a batch is longer than the object");
+        return fits ? (int)size - partialBatch.Length : throw new InvalidDataException("a batch is longer than the object");
     }
 
     /// <summary>Reads batches that the index has.</summary>
@@ -141,15 +146,16 @@ internal sealed class RangePartReader(
         RangeBorder end = Index.Borders.Last(border => border.Position - start.Position <= bytes);
         if (end == start) end = Index.Borders.First(border => border.Position > start.Position);
         Window window = new(start.Position, []);
-        Extend(window, end.Position - start.Position, cancellation);
+        DownloadMore(window, end.Position - start.Position, cancellation);
         return !window.IsAtEnd && Crc32C.Append(start.Crc, window.Bytes) == end.Crc
             ? new Piece(window.Bytes, start.Offset, end.Offset)
             : throw new InvalidDataException("it has changed");
     }
 
-    private void CheckFooter(CancellationToken cancellation)
+    /// <summary>Downloads the footer if its position is known, and records in <c>Index</c> whether it is plain.</summary>
+    private void RecordFooterKind(CancellationToken cancellation)
     {
-        byte[] footer = new byte[RangeObject.FooterBytes(0) + 1]; // One more byte shows whether the object ends there.
+        byte[] footer = new byte[RangeObject.FooterBytes(aborts: 0) + 1]; // One more byte shows whether the object ends there.
         bool isPlain = range.Bytes > 0
             && RangeObject.IsPlainFooter(footer.AsSpan(0, Download(range.Bytes, footer, cancellation)), partition, range);
         Index = Index with { HasPlainFooter = isPlain, NeedsChecksum = !isPlain };
@@ -159,11 +165,12 @@ internal sealed class RangePartReader(
     private StoredAbort[] ReadFooter(Window batches, RangeBorder end, CancellationToken cancellation)
     {
         Window footer = new(end.Position, batches.From(end.Position).ToArray()) { IsAtEnd = batches.IsAtEnd };
-        while (!footer.IsAtEnd) Extend(footer, Math.Max(4 * footer.Count, FooterGuess), cancellation);
+        // The footer's size is unknown, so download in growing steps.
+        while (!footer.IsAtEnd) DownloadMore(footer, Math.Max(4 * footer.Count, GuessedFooterBytes), cancellation);
         return RangeObject.OpenFooter(footer.From(end.Position), end.Crc, partition, range);
     }
 
-    private void Extend(Window window, int bytes, CancellationToken cancellation)
+    private void DownloadMore(Window window, int bytes, CancellationToken cancellation)
     {
         reserve((long)_keptBytes + window.Count + bytes);
         byte[] longer = GC.AllocateUninitializedArray<byte>(window.Count + bytes);

@@ -3,6 +3,10 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>Chooses the objects that make up a partition's log.</summary>
+/// <remarks>
+/// An "ordinary" range is the first upload of its records. A "rewritten" range is part of a rewrite, in which a leader has copied a
+/// compacted log again. A <c>RangeList</c> names the ranges of a complete rewrite.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemoteRanges
 {
@@ -20,24 +24,26 @@ public static class RemoteRanges
     {
         HashSet<RemoteRange> existing = [.. stored];
         KafkaOffset end = listed.Count > 0 ? listed[^1].Next : KafkaOffset.Zero;
-        List<RemoteRange> later =
+        List<RemoteRange> afterList =
         [
             .. existing.Where(range => !range.IsRewritten && range.First >= end)
                 .OrderByDescending(range => range.Next).ThenByDescending(range => range.Epoch.Value),
         ];
-        List<RemoteRange> chosen = later.Count == 0 ? [] : [later.MaxBy(range => (range.Epoch.Value, range.Next))];
-        foreach (RemoteRange range in later)
+        // The ranges are chosen backwards, from the log's end.
+        List<RemoteRange> chosen = afterList.Count == 0 ? [] : [afterList.MaxBy(range => (range.Epoch.Value, range.Next))];
+        foreach (RemoteRange range in afterList)
             if (Precedes(range, chosen[^1])) chosen.Add(range);
-        if (listed.Count == 0) chosen = WithUnlisted(chosen, existing);
+        if (listed.Count == 0) chosen = FillGapsFromRewrites(chosen, existing);
         chosen.Reverse();
         return [.. listed.Where(existing.Contains), .. chosen];
     }
 
     internal static bool Precedes(RemoteRange range, RemoteRange next) => range.Next <= next.First && range.Epoch.Value <= next.Epoch.Value;
 
+    /// <summary>Drops the ranges before the log start offset that the last range has recorded.</summary>
     internal static List<RemoteRange> WithoutDeleted(List<RemoteRange> chosen) => chosen.FindAll(range => range.Next > chosen[^1].LogStart);
 
-    /// <summary>True if the first ranges begin earlier than the second, and have all of their offsets.</summary>
+    /// <summary>True if <c>older</c> begins before <c>newer</c>, and has at least as many offsets in the span of <c>newer</c>.</summary>
     internal static bool ExtendsBack(IReadOnlyList<RemoteRange> older, IReadOnlyList<RemoteRange> newer)
     {
         if (older.Count == 0 || older[0].First >= newer[0].First) return false;
@@ -54,6 +60,7 @@ public static class RemoteRanges
         chosen.Where((range, i) => i == 0 || chosen[i - 1].Next < range.First).LastOrDefault().First;
 
     /// <summary>About how many records the ranges have between two offsets, without the offsets that recoveries have skipped.</summary>
+    /// <remarks>A recovery skips a multiple of <c>RecoveryGaps.Offsets</c>, so the remainder leaves the skipped offsets out.</remarks>
     internal static long CountRecords(IEnumerable<RemoteRange> chosen, KafkaOffset from, KafkaOffset to) =>
         chosen.Sum(range => Overlap(range, from.Value, to.Value) % RecoveryGaps.Offsets);
 
@@ -73,32 +80,35 @@ public static class RemoteRanges
         Math.Max(0, Math.Min(range.Next.Value, to) - Math.Max(range.First.Value, from));
 
     /// <summary>
-    /// Without a list, parts of a log may be only in rewritten objects. Each gap gets the newest ones that end exactly where it does. A
-    /// rewrite goes from the oldest records to the newest, so these objects are at least as clean as the later ones.
+    /// Without a list, parts of a log may be only in rewritten objects. Fills each gap between ordinary ranges backwards, always with the
+    /// newest rewritten range that ends where the gap ends. A rewrite goes from the oldest records to the newest, so the added objects are
+    /// at least as compacted as the objects after them.
     /// </summary>
     /// <param name="ordinary">The last range comes first, as in the result.</param>
-    private static List<RemoteRange> WithUnlisted(List<RemoteRange> ordinary, HashSet<RemoteRange> existing)
+    private static List<RemoteRange> FillGapsFromRewrites(List<RemoteRange> ordinary, HashSet<RemoteRange> existing)
     {
         ILookup<KafkaOffset, RemoteRange> byEnd = existing.Where(range => range.IsRewritten)
             .OrderByDescending(range => (range.Epoch.Value, range.Rewrite)).ToLookup(range => range.Next);
         if (byEnd.Count == 0) return ordinary;
-        RemoteRange tail = byEnd.MaxBy(ranges => ranges.Key)!.First();
-        bool endsWithRewrite = ordinary.Count == 0 || (tail.First >= ordinary[0].Next && !OverlapsRewrite(ordinary[0]));
-        if (endsWithRewrite) ordinary = [tail, .. ordinary];
+        RemoteRange lastRewritten = byEnd.MaxBy(ranges => ranges.Key)!.First();
+        bool endsWithRewrite = ordinary.Count == 0 || (lastRewritten.First >= ordinary[0].Next && !OverlapsRewrite(ordinary[0]));
+        if (endsWithRewrite) ordinary = [lastRewritten, .. ordinary];
         List<RemoteRange> chosen = [];
         for (int i = 0; i < ordinary.Count; i++)
         {
             KafkaOffset gapStart = i + 1 < ordinary.Count ? ordinary[i + 1].Next : KafkaOffset.Zero;
-            for (RemoteRange? next = ordinary[i]; next is { } range; next = Before(range, gapStart)) chosen.Add(range);
+            for (RemoteRange? next = ordinary[i]; next is { } range; next = RewrittenBefore(range, gapStart))
+                chosen.Add(range);
         }
 
         return chosen;
 
-        // An erasure may have replaced only the last objects. A whole rewrite must not continue old objects: it may lack their tombstones.
+        // Rewritten objects may follow the last ordinary range if an erasure has replaced only the log's last objects. An overlap shows
+        // that the rewrite covers more. Such a rewrite may lack the tombstones for values in the ordinary ranges, so must not follow them.
         bool OverlapsRewrite(RemoteRange last) =>
             byEnd.SelectMany(ranges => ranges).Any(range => range.First < last.Next && range.Next > last.First);
 
-        RemoteRange? Before(RemoteRange next, KafkaOffset gapStart) =>
+        RemoteRange? RewrittenBefore(RemoteRange next, KafkaOffset gapStart) =>
             byEnd[next.First].Where(range => range.First >= gapStart).Select(range => (RemoteRange?)range).FirstOrDefault();
     }
 }

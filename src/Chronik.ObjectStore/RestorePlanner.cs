@@ -4,15 +4,18 @@ namespace Chronik.ObjectStore;
 
 /// <summary>Makes a <see cref="RestorePlan"/> from the objects that a cluster has left in the store. It only reads.</summary>
 /// <remarks>
-/// That cluster may itself have been restored. "Former" means the cluster before it, whose objects have lower leader epochs.
+/// That cluster, the owner, may itself have been restored, with the plan <c>Before</c>. "Former" means the cluster that the owner replaced,
+/// whose objects have lower leader epochs. In a "rewrite", a leader copies a compacted log again, into new objects. A "list"
+/// (<c>RangeList</c>) names the ranges of a complete rewrite. A "note" is a deletion note, and a "point" is a restore point.
 /// </remarks>
 /// <param name="owner">The cluster's number among the store's owners.</param>
 /// <param name="requests">How many requests may run at once.</param>
 internal sealed class RestorePlanner(IObjectStore store, int owner, int requests, CancellationToken cancellation)
 {
-    private const int PointsTried = 5;
+    private const int MaxPointsTried = 5;
 
-    // Read before the ranges: a running cluster writes a position only after the deliveries and letters that it has passed.
+    // The positions are read before the ranges are listed. A running cluster stores a position only after the store has the scheduled
+    // records and dead letters that were delivered up to that position. So the later listing includes those records.
     private readonly Dictionary<string, StoredPositions> _positions =
         StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
 
@@ -25,7 +28,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         RestorePlan? plan = isLatest ? Plan(point: null) : PlanAtPoint();
         if (plan is null) throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
-        return plan.Change((_, partition) => partition with { Epoch = null });
+        return plan.Change((_, partition) => partition with { Epoch = null }); // A restore uses the plan's one epoch for all partitions.
     }
 
     /// <summary>The plan for a surviving node that has taken the cluster over; null if the store has nothing.</summary>
@@ -33,7 +36,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         if (Plan(point: null) is not { } plan) return null;
 
-        // The survivor adds the gap to its own epochs, which may lag behind those in the store. Half the gap separates the two clusters.
+        // Each partition needs an epoch that is above all epochs of the old cluster, and below those of the survivor. The survivor adds the
+        // whole jump to its own epochs, which may lag behind those in the store. Half the jump leaves room on both sides.
         plan = plan.Change((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) });
         return plan with { IsTakeOver = true };
     }
@@ -46,26 +50,28 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <param name="expiredUntil">By the store's clock. Records that were deleted until then are left out.</param>
     public RestoredTopic PlanKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
     {
-        int successor = asOf < DateTimeOffset.MaxValue ? StoreKeys.FirstOwnerAfter(store, asOf, cancellation) : int.MaxValue;
-        Lazy<RestorePlan?> replacement = new(() => FirstPlanFrom(successor));
-        return PlanPartitions(topic, objects, (partition, own) =>
+        int ownerAfterAsOf = asOf < DateTimeOffset.MaxValue ? StoreKeys.FirstOwnerAfter(store, asOf, cancellation) : int.MaxValue;
+        Lazy<RestorePlan?> planAfterAsOf = new(() => FirstPlanFrom(ownerAfterAsOf));
+        return PlanPartitions(topic, objects, (partition, itsObjects) =>
         {
-            RestoredPartition latest = Choose(partition, own);
+            RestoredPartition latest = Choose(partition, itsObjects);
             bool hasCutRanges = latest.CutRanges is not null;
 
-            // A restore after asOf may have cut off records of that time. They count again, and the objects of later clusters do not.
-            RestorePlan? laterRestore = hasCutRanges ? replacement.Value : Before;
+            // A restore after asOf may have cut off records that existed at asOf. Include those records, and leave out the objects that
+            // were written after that restore: their epochs are above lastEpoch.
+            RestorePlan? laterRestore = hasCutRanges ? planAfterAsOf.Value : Before;
             int formerEpoch = laterRestore?.FormerEpochOf(partition) ?? 0;
-            int lastEpoch = successor <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
+            int lastEpoch = ownerAfterAsOf <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
             bool isBeforeRestore = lastEpoch < int.MaxValue;
             IEnumerable<RemoteRange> stored =
-                isBeforeRestore && hasCutRanges ? StoreKeys.RangesAmong(own, partition) : RangesOf(partition, own);
-            List<RangeList> lists = [.. RangeList.Among(own, partition).Where(list => list.Epoch <= lastEpoch)];
+                isBeforeRestore && hasCutRanges ? StoreKeys.RangesAmong(itsObjects, partition) : RangesOf(partition, itsObjects);
+            List<RangeList> lists = [.. RangeList.Among(itsObjects, partition).Where(list => list.Epoch <= lastEpoch)];
             List<RemoteRange> ranges = [.. stored.Where(range => range.Epoch.Value <= lastEpoch)];
 
-            IEnumerable<DeletionNote> expiredNotes = OwnNotes(partition, own).Where(note => note.Object.Written <= expiredUntil);
+            IEnumerable<DeletionNote> expiredNotes =
+                NotesOfOwner(partition, itsObjects).Where(note => note.Object.Written <= expiredUntil);
             long start = expiredNotes.Max(note => note.LogStart?.Value) ?? 0;
-            (string? key, List<RemoteRange> chosen) = ReachBack(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
+            (string? key, List<RemoteRange> chosen) = ExtendBackToStart(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
             chosen.RemoveAll(range => range.Next.Value <= start);
             RestoredPartition kept = latest.With(chosen) with
             {
@@ -76,6 +82,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
                 StableEnd = null,
                 OmitsCutRanges = hasCutRanges && !isBeforeRestore,
             };
+            // New records must not begin before latest.Resume. ResumingAfter adds one jump to its argument, so subtract that jump here.
             return kept.ResumingAfter(latest.Resume.Value - RecoveryGaps.Offsets);
         });
     }
@@ -85,7 +92,10 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>Null if the list is gone or damaged.</summary>
     public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
 
-    /// <summary>The first plan from an owner on. The first owner has no plan, nor has an object that only closes the store.</summary>
+    /// <summary>
+    /// The plan of the owner with this number, or else of the next owner that has a plan. The store's first owner has none. Nor has an
+    /// owner object that names no cluster (<c>StoredOwner.Closed</c>).
+    /// </summary>
     private RestorePlan? FirstPlanFrom(int number)
     {
         if (number >= owner) return Before;
@@ -94,7 +104,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
     private List<StoredObject> ListCopy(StoredTopic topic) => topic.IsCopyDeleted ? [] : List(topic);
 
-    private IEnumerable<DeletionNote> OwnNotes(PartitionId partition, IEnumerable<StoredObject> objects) =>
+    private IEnumerable<DeletionNote> NotesOfOwner(PartitionId partition, IEnumerable<StoredObject> objects) =>
         DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > FormerEpochOf(partition));
 
     private RestoredTopic PlanPartitions(
@@ -115,11 +125,14 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             folders[StoreKeys.Partition(partition)].Where(found => StoreKeys.RangeOf(partition, found.Key) is not null);
     }
 
-    /// <summary>A running cluster may publish the next point meanwhile, and then delete objects that this one needs.</summary>
+    /// <summary>
+    /// Plans the restore to the newest point. A running cluster may publish a newer point meanwhile, and then delete objects that the older
+    /// point needs. The planning then starts again with the newer point.
+    /// </summary>
     private RestorePlan? PlanAtPoint()
     {
         RestorePoint? point = RestorePoint.ReadLatest(store, owner, cancellation);
-        for (int tried = 0; tried < PointsTried; tried++)
+        for (int tried = 0; tried < MaxPointsTried; tried++)
         {
             RestorePlan? plan = Plan(point);
             if (plan is null || point is null || !plan.Topics.Any(topic => MayLackObjects(topic, point))) return plan;
@@ -164,7 +177,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         };
 
         RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
-            PlanPartitions(topic, objects, point is null ? Choose : (id, own) => new PointCut(this, point, id, own).Apply(topic));
+            PlanPartitions(
+                topic, objects, point is null ? Choose : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
     }
 
     /// <summary>
@@ -181,14 +195,15 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         (string? list, List<RemoteRange> kept) = ChooseWith(lists.LastOrDefault(), ranges);
         List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
 
-        List<DeletionNote> notes = [.. OwnNotes(partition, objects)];
+        List<DeletionNote> notes = [.. NotesOfOwner(partition, objects)];
         int epoch = chosen.Select(range => range.Epoch.Value).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
 
-        // A survivor may not have heard of the last deletion. Its own objects say where its log begins.
+        // The node that took the cluster over may have missed the former cluster's last deletion of records. Once the new cluster has
+        // written objects, only those say where the log begins.
         long? formerStart = Before is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
         long start = notes.Select(note => note.LogStart?.Value).Append(formerStart).Max() ?? 0;
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
-        (list, chosen) = ReachBack(new Choice(list, chosen), lists, ranges, begin);
+        (list, chosen) = ExtendBackToStart(new Choice(list, chosen), lists, ranges, begin);
 
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
         HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
@@ -201,13 +216,17 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             CutRanges = cutOff.Count > 0 ? cutOff : null,
         };
 
-        // The last restore has cut inside an object. Until its cluster has copied those records again, only its plan knows of them.
+        // The owner's own restore ended inside an object, which RangesOf leaves out. Until the owner has uploaded the restored part of that
+        // object again, only the former plan refers to those records.
         bool lacksCutPart = former.StableEnd is not null && cutOff.Count > 0 && planned.End <= former.End;
         if (lacksCutPart) planned = planned.WithRecordsOf(former).StartingAt(begin);
         return planned.ResumingAfter(Math.Max(former.Resume.Value, positions?.End ?? 0));
     }
 
-    /// <summary>Takes the list of that time. If the store has deleted objects since, it takes the first later one that is whole.</summary>
+    /// <summary>
+    /// Chooses the ranges by the list that was newest at <c>asOf</c>. If the store has deleted some of their objects since, takes the first
+    /// later list that is whole.
+    /// </summary>
     private Choice ChooseAsOf(List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
     {
         Choice choice = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
@@ -224,10 +243,10 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     }
 
     /// <summary>
-    /// A rewrite leaves out the records before the log's start. If they are wanted, the objects from before the rewrite serve instead, as a
-    /// whole: an old value must not meet a rewritten object that lacks its tombstone.
+    /// A rewrite leaves out the records that were deleted at its time, so the chosen ranges may begin after <c>start</c>. This method then
+    /// tries older lists. It replaces the whole choice, and never mixes two: a rewritten object may lack the tombstone of an old value.
     /// </summary>
-    private Choice ReachBack(Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
+    private Choice ExtendBackToStart(Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
     {
         // The index -1 stands for the time before the first rewrite.
         for (int older = lists.FindIndex(list => list.Object.Key == best.ListKey) - 1; older >= -1; older--)
@@ -247,13 +266,16 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         return new Choice(list!.Object.Key, RemoteRanges.ChooseKept(listed, ranges));
     }
 
-    /// <summary>The records of a replaced cluster count up to the point to which it was restored.</summary>
+    /// <summary>
+    /// The partition's usable ranges: those that the owner wrote, and those of the former cluster as far as the owner has restored them.
+    /// </summary>
     public IEnumerable<RemoteRange> RangesOf(PartitionId partition, IEnumerable<StoredObject> objects)
     {
         RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
         KafkaOffset end = former.End;
         List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition).Where(range => !former.HasCutOff(range))];
+        // If no object outside a rewrite ends where the former plan ends, a range that crosses that end is shortened to it.
         bool lacksEnd = former.Cut is null && !ranges.Exists(range => range.Next == end && !range.IsRewritten);
         foreach (RemoteRange range in ranges)
         {

@@ -4,8 +4,8 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Where all copied partitions ended at a moment when no transaction was half committed, and no position was ahead of its output. The store
-/// has the records before these ends. As JSON, since level 7.
+/// Where all copied partitions ended at one consistent moment: no transaction was half committed, and no position had passed a record whose
+/// delivery is missing. The store has the records before these ends. Stored as JSON, since level 7.
 /// </summary>
 internal sealed record RestorePoint
 {
@@ -22,7 +22,7 @@ internal sealed record RestorePoint
     /// <summary>The topics that had no copy. The point says nothing about them.</summary>
     public required HashSet<Guid> Uncopied { get; init; }
 
-    /// <summary>Deleted topics that the description may still have. Their deletion counts with this point.</summary>
+    /// <summary>Deleted topics that the description may still list. A restore to this point leaves them out.</summary>
     public required HashSet<Guid> Deleted { get; init; }
 
     public static string Prefix(int owner) => $"points/{StoreKeys.Format(owner)}/";
@@ -38,12 +38,13 @@ internal sealed record RestorePoint
     /// <summary>The newest object, unchecked. A running cluster may replace it between the listing and the read.</summary>
     public static (string Key, byte[] Bytes)? FindLatest(IObjectStore store, int owner, CancellationToken cancellation)
     {
-        string? gone = null;
+        string? lastMissingKey = null;
         while (store.List(Prefix(owner), cancellation).LastOrDefault().Key is { } key)
         {
             if (store.Read(key, cancellation) is { } bytes) return (key, bytes);
-            if (key == gone) throw new ObjectStoreException($"{store.Name} lists {key}, but does not have it") { IsTransient = true };
-            gone = key;
+            if (key == lastMissingKey)
+                throw new ObjectStoreException($"{store.Name} lists {key}, but does not have it") { IsTransient = true };
+            lastMissingKey = key;
         }
 
         return null;
@@ -58,7 +59,9 @@ internal sealed record RestorePoint
             throw new ObjectStoreException($"{store.Name}: {KeyFor(owner)} exists with other content");
     }
 
-    /// <summary>No restore can use an older point: deletions that it does not allow count now.</summary>
+    /// <summary>
+    /// Deletes the older points. No restore can use them: once this point is stored, the objects that only they need may be deleted.
+    /// </summary>
     public void DeleteOlder(IObjectStore store, int owner, CancellationToken cancellation)
     {
         IEnumerable<string> keys = store.List(Prefix(owner), cancellation).Select(found => found.Key);
@@ -85,6 +88,6 @@ internal sealed record PartitionPoint(long Start, long StableEnd, long End)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 
-    /// <summary>Null for those with which the partition began in this cluster.</summary>
+    /// <summary>Null if the positions are still those with which the partition began in this cluster.</summary>
     public StoredPositions? Positions { get; init; }
 }

@@ -76,7 +76,7 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal long? LocalStart { get; init; }
 
-    /// <summary>If set, it is <see cref="Begin"/>. For outlines, and for 'topic restore', which also restores deleted records.</summary>
+    /// <summary>If set, it is <c>Begin</c>. Set by <c>ToOutline</c>, and by 'topic restore', which also restores deleted records.</summary>
     [JsonInclude]
     internal long? From { get; init; }
 
@@ -121,6 +121,7 @@ public sealed record RestoredPartition
     /// <summary>The parsed <see cref="Ranges"/>.</summary>
     public IReadOnlyList<RemoteRange> Chosen() => _chosen ??= [.. Ranges.Select(text => StoreKeys.Parse(text)).OfType<RemoteRange>()];
 
+    /// <summary>Parses the result of <c>ToOutline</c>.</summary>
     internal static RestoredPartition ReadOutline(string outline) =>
         JsonSerializer.Deserialize(outline, StoredJsonContext.Default.RestoredPartition)!;
 
@@ -169,12 +170,17 @@ public sealed record RestoredPartition
         return this with { Skipped = (usedGaps + 1) * Gap };
     }
 
-    /// <summary>The plan with only its last range, so that it fits into the metadata. <see cref="FillIn"/> finds the others.</summary>
+    /// <summary>
+    /// Returns the "outline": the plan as JSON with only its last range, so that it fits into the metadata. <c>FillIn</c> finds the other
+    /// ranges again.
+    /// </summary>
     internal string ToOutline() => JsonSerializer.Serialize(
         With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
         StoredJsonContext.Default.RestoredPartition);
 
-    /// <summary>Completes an outline with the earlier ranges. They may be other objects than at first, but have the same records.</summary>
+    /// <summary>
+    /// Completes an outline with the earlier ranges. Their objects may differ from those of the original plan, but have the same records.
+    /// </summary>
     internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)
     {
         if (Chosen() is not [.., var last]) return this;
@@ -186,7 +192,8 @@ public sealed record RestoredPartition
 
         bool IsEarlier(RemoteRange range)
         {
-            // A rewrite mixes new objects with old ones that it keeps, so only their offsets have an order, not their epochs.
+            // A rewrite, which copies a compacted log again, mixes new objects with old ones that it keeps. So the offsets of its ranges
+            // are in order, but their epochs are not.
             bool belongsToRewrite = range.IsRewritten || inList.Contains(range);
             return belongsToRewrite ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
         }

@@ -13,7 +13,7 @@ internal sealed class S3Store : IVersionedStore
 {
     private const string ChecksumName = "chronik-crc32c";
     private const int MostDeletedAtOnce = 1000;
-    private const int SentAtOnce = 64 << 10; // With the SDK's 8 KiB, an upload spends its time in system calls.
+    private const int SendBufferBytes = 64 << 10; // With the SDK's 8 KiB, an upload spends its time in system calls.
 
     /// <summary>For one request and its response, without retries. An object has 16 MiB, or more if its batches are larger.</summary>
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
@@ -22,7 +22,7 @@ internal sealed class S3Store : IVersionedStore
     private readonly string _prefix;
     private readonly TimeSpan _timeout;
     private readonly AmazonS3Client _client;
-    private readonly bool _isEncrypted;
+    private readonly bool _usesTls;
 
     public S3Store(string bucket, string prefix, Uri? endpoint, TimeSpan? timeout = null)
     {
@@ -34,7 +34,7 @@ internal sealed class S3Store : IVersionedStore
         {
             Timeout = _timeout,
             HttpClientFactory = new BufferingHandler.Factory(_timeout),
-            BufferSize = SentAtOnce,
+            BufferSize = SendBufferBytes,
             MaxErrorRetry = 2,
             RetryMode = RequestRetryMode.Standard,
             // Servers other than Amazon's may only know the checksum of the request itself.
@@ -54,7 +54,7 @@ internal sealed class S3Store : IVersionedStore
 
         _client = new AmazonS3Client(config);
         // The environment may name the server, too. Amazon's own addresses all have TLS.
-        _isEncrypted = config.ServiceURL?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
+        _usesTls = config.ServiceURL?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
     }
 
     public string Name { get; }
@@ -78,7 +78,7 @@ internal sealed class S3Store : IVersionedStore
             MD5Digest = Convert.ToBase64String(MD5.HashData(content.Span)),
 #pragma warning restore CA5351
             DisableDefaultChecksumValidation = true, // The server compares the MD5, so the SDK need not compute it again.
-            DisablePayloadSigning = _isEncrypted, // TLS protects the body, which saves its SHA-256.
+            DisablePayloadSigning = _usesTls, // TLS protects the body, which saves its SHA-256.
         };
         request.Metadata[ChecksumName] = checksum;
         try
@@ -99,7 +99,7 @@ internal sealed class S3Store : IVersionedStore
     public byte[]? Read(string key, CancellationToken cancellation)
     {
         Download download = new();
-        return TryGet(key, null, download, cancellation) ? download.Content : null;
+        return TryGet(key, range: null, download, cancellation) ? download.Content : null;
     }
 
     public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
@@ -214,7 +214,10 @@ internal sealed class S3Store : IVersionedStore
         }
     }
 
-    /// <summary>A bucket whose versioning is suspended calls each new version "null", and replaces it.</summary>
+    /// <summary>
+    /// True if the id names a version that the bucket keeps. While versioning is suspended, each write gets the id "null", and replaces the
+    /// version with that id.
+    /// </summary>
     private static bool IsVersion(string? id) => id is not (null or "" or "null");
 
     private static HttpStatusCode? StatusOf(ObjectStoreException refused) => (refused.InnerException as AmazonS3Exception)?.StatusCode;
@@ -223,6 +226,7 @@ internal sealed class S3Store : IVersionedStore
     private static bool RefusesBatchDelete(ObjectStoreException refused) =>
         !refused.IsTransient && refused.InnerException is AmazonS3Exception and not DeleteObjectsException;
 
+    /// <summary>True if a retry may help. The status is 0 if the exception has none.</summary>
     private static bool IsTransient(AmazonS3Exception refused) =>
         (int)refused.StatusCode >= 500
         || refused.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.Conflict or HttpStatusCode.RequestTimeout or 0;

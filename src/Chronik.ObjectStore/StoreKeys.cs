@@ -73,6 +73,7 @@ public static class StoreKeys
     public static RemoteRange? Parse(string text)
     {
         string[] parts = text.Split('-');
+        // The parts are in the order that Text describes.
         if (parts.Length is not (8 or 7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
         long[] numbers = [.. parts.Select(Number)];
         bool isRange = numbers.All(number => number >= 0) && numbers[1] > numbers[0] && numbers[2] <= int.MaxValue;
@@ -105,6 +106,7 @@ public static class StoreKeys
 
     internal static string Format(long number) => number.ToString("D19", CultureInfo.InvariantCulture);
 
+    /// <summary>Parses a number in a key; -1 if the text is no number.</summary>
     internal static long Number(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1;
 }

@@ -12,7 +12,7 @@ internal static class StoreProbe
     private const string Prefix = "probe/";
 
     /// <summary>Writes a tiny object, tries to replace it, and deletes it with all that earlier probes left.</summary>
-    /// <param name="store">A wrapper around a bucket would hide its versions.</param>
+    /// <param name="store">The store itself: a wrapper would hide that it is an <c>IVersionedStore</c>.</param>
     /// <param name="name">The object's name. It may have been used before.</param>
     /// <exception cref="ObjectStoreException">A write failed.</exception>
     public static StoreTraits Run(IObjectStore store, string name, CancellationToken cancellation)
@@ -23,7 +23,7 @@ internal static class StoreProbe
             ? versioned.TryCreate(key, "1"u8.ToArray(), out hasVersion, cancellation)
             : store.TryCreate(key, "1"u8.ToArray(), cancellation);
 
-        // One more successful write proves nothing: another node's probe may just have deleted the object.
+        // Try to overwrite the object twice. One success proves nothing: another node's probe may just have deleted the object.
         bool replaces = isCreated
             && store.TryCreate(key, "2"u8.ToArray(), cancellation)
             && store.TryCreate(key, "3"u8.ToArray(), cancellation);

@@ -20,10 +20,10 @@ internal static class StoredChecksum
 
     public static bool MatchesKey(string key, byte[] content) => Crc32C.Compute(content) == InKey(key);
 
-    /// <summary>Adds the field to a JSON object. It covers all bytes before its comma.</summary>
+    /// <summary>Adds the checksum as the last field of a JSON object. The checksum covers all bytes before the field's comma.</summary>
     public static byte[] AddField(byte[] json)
     {
-        ReadOnlySpan<byte> covered = json.AsSpan(..^1);
+        ReadOnlySpan<byte> covered = json.AsSpan(..^1); // Without the closing brace, which FieldEnd adds again.
         return [.. covered, .. FieldFor(covered)];
     }
 

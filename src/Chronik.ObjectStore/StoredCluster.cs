@@ -73,7 +73,8 @@ public sealed record StoredOwner
     public RestorePlan? Restores { get; init; }
 
     /// <summary>
-    /// Not null if this object names no cluster, but ends the time of the previous owner: why that one must not change the store.
+    /// Usually null. Otherwise, this object stands for no cluster, and only takes the store away from the previous owner. The text says why
+    /// that owner must not change the store any more.
     /// </summary>
     [JsonInclude]
     internal string? Closed { get; init; }

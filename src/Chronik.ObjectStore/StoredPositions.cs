@@ -18,10 +18,16 @@ internal sealed record StoredPositions
     /// <summary>Null if the operator must say where a restored schedule continues.</summary>
     public StoredCursor? Schedule { get; init; }
 
-    /// <summary>The log's end, rounded down; null unless it is far beyond the copy. A restore continues after it.</summary>
+    /// <summary>
+    /// The log's end offset, rounded down in steps of a tenth of a restore's jump; null unless the log is far ahead of its copy. A restore
+    /// gives new records higher offsets.
+    /// </summary>
     public long? End { get; init; }
 
-    /// <summary>The leader's epoch, rounded down; null unless it is high. A restore continues after it.</summary>
+    /// <summary>
+    /// The leader's epoch, rounded down in steps of a tenth of a restore's jump; null until it has risen by one step in this cluster. A
+    /// restore gives its leaders higher epochs.
+    /// </summary>
     public int? Epoch { get; init; }
 
     public static string Prefix(int owner) => $"positions/{StoreKeys.Format(owner)}/";
@@ -68,7 +74,7 @@ internal sealed record StoredPositions
     public long Checksum() => Crc32C.Compute(ToBytes());
 
     /// <summary>Returns the object's key.</summary>
-    /// <param name="count">Above that of the leader's earlier objects.</param>
+    /// <param name="count">A sequence number, higher than in this leader's earlier objects.</param>
     public string Write(IObjectStore store, int owner, PartitionId partition, LeaderEpoch epoch, long count, CancellationToken cancellation)
     {
         string name = $"{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(count)}-{StoreKeys.Format(Checksum())}";
@@ -88,9 +94,12 @@ internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long
     /// <summary>No record is delivered.</summary>
     public static readonly StoredCursor Start = new(0, 0, 0, 0);
 
-    /// <summary>An earlier cursor with a later time. Its records are delivered too.</summary>
+    /// <summary>
+    /// A previous cursor that had reached a later due time than this one, as after a step of the clock. The records that it had passed
+    /// count as delivered, too.
+    /// </summary>
     public StoredCursor? Ahead { get; init; }
 
-    /// <summary>The end of the log at the last schedule.resume.at.</summary>
+    /// <summary>The log's end offset when an operator last used schedule.resume.at to deliver records again.</summary>
     public long? RepeatsTo { get; init; }
 }
