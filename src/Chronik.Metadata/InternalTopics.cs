@@ -28,7 +28,10 @@ public static class InternalTopics
     public static NewTopic TransactionState(MetadataImage image, NodeId node, BrokerSettings settings, int expected) =>
         Describe(TransactionsTopic, image, node, settings, expected);
 
-    /// <summary>Draining brokers, which include standbys, get no replicas.</summary>
+    /// <summary>
+    /// How many brokers can get a replica, counting expected ones that have not registered yet. Draining brokers, which include standbys,
+    /// get no replicas.
+    /// </summary>
     private static int MostReplicas(MetadataImage image, int expected)
     {
         int draining = image.Brokers.Values.Count(broker => broker.IsDraining);

@@ -39,18 +39,18 @@ public static class MetadataVoters
         if (chosen.Count == 0) return voters;
         int live = image.Brokers.Values.Count(broker => broker.IsLive);
         int wanted = formedOf >= LargeClusterVoters ? LargeClusterVoters : DefaultVoters;
-        int oddLive = live % 2 == 0 ? live - 1 : live;
-        int size = Math.Min(wanted, oddLive);
-        int added = Math.Min(size - chosen.Count, spare.Count);
-        if ((chosen.Count + added) % 2 == 0) added--; // An even number of voters tolerates no more failures than one voter fewer.
-        for (int i = 0; i < added; i++) chosen.Add(TakeSpare(null));
+        int liveRoundedDownToOdd = live % 2 == 0 ? live - 1 : live;
+        int targetCount = Math.Min(wanted, liveRoundedDownToOdd);
+        int toAdd = Math.Min(targetCount - chosen.Count, spare.Count);
+        if ((chosen.Count + toAdd) % 2 == 0) toAdd--; // An even number of voters tolerates no more failures than one voter fewer.
+        for (int i = 0; i < toAdd; i++) chosen.Add(TakeSpare(center: null));
         return [.. chosen];
 
         // Prefer a broker in the same data centre. The centre with the most voters can still change metadata when it is cut off from the
         // others.
         NodeId TakeSpare(string? center)
         {
-            int at = Math.Max(0, spare.FindIndex(broker => broker.DataCenter == center));
+            int at = Math.Max(0, spare.FindIndex(broker => broker.DataCenter == center)); // Without a match, the first spare broker.
             NodeId taken = spare[at].Id;
             spare.RemoveAt(at);
             return taken;

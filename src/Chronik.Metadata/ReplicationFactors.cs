@@ -3,13 +3,17 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>How many replicas a topic should have.</summary>
+/// <remarks>
+/// A topic's <c>WantedFactor</c> is the number of replicas up to which the balancer adds some; 0 means that none is recorded. With 0, the
+/// internal topics and _schemas still "grow": they get up to 3 replicas as brokers join.
+/// </remarks>
 internal static class ReplicationFactors
 {
     /// <summary>The smallest replication factor that survives the loss of one replica.</summary>
     public const int Safe = 3;
 
     /// <summary>
-    /// The replicas that the balancer gives a topic, as far as there are brokers. It never removes replicas. Zero if it adds none.
+    /// The number of replicas up to which the balancer extends a topic, if there are enough brokers; 0 to leave the topic as it is.
     /// </summary>
     /// <param name="settings">The controller's.</param>
     public static int Wanted(MetadataImage image, TopicImage topic, BrokerSettings settings)
@@ -24,7 +28,8 @@ internal static class ReplicationFactors
     {
         TopicImage topic = draft.Image.TopicsById[id];
 
-        // The balancer never removes replicas, so a wanted factor of 1 changes nothing. With 0, an internal topic would grow by default.
+        // A topic that grows by default would go on growing with 0. It gets the wanted factor 1, which every topic has reached already.
+        // That does not shrink the topic, because the balancer never removes replicas.
         int wanted = GrowsWithCluster(draft.Image, topic.Name) ? 1 : 0;
         if (topic.WantedFactor != wanted) draft.Add(new FactorWanted(id, wanted));
     }

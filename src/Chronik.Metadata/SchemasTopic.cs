@@ -47,14 +47,17 @@ internal static class SchemasTopic
     public static int SkippedIds(MetadataImage image) =>
         (int)Math.Min((long)RecoveryGaps.CountBefore(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
 
-    /// <summary>True if the registry needs a topic, so that commands must not harm it.</summary>
+    /// <summary>True for the registry's topic if its settings are safe. Commands must then neither delete it nor make it unsafe.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         IsOfRegistry(topic.Name, draft.Context.Settings) && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
-    /// <summary>True if too few brokers of the topic are left to elect a leader.</summary>
+    /// <summary>
+    /// True if this is _schemas, and too few of its brokers are live to elect a leader. Deleting the topic then counts as a recovery, so
+    /// that schema ids jump.
+    /// </summary>
     public static bool HasLostMajority(MetadataImage image, TopicImage topic)
     {
-        if (image.Level < FeatureLevel.Recoverable) return false; // The registry of an older version would give the ids again.
+        if (image.Level < FeatureLevel.Recoverable) return false; // An older registry would not skip the used schema ids.
         if (topic.Name != Name || topic.Partitions.Length != 1) return false;
         IReadOnlyList<NodeId> replicas = topic.Partitions[0].Origin;
         int live = replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true });

@@ -15,7 +15,7 @@ internal sealed record TopicRule(
 /// </summary>
 internal static class TopicRules
 {
-    // No rule is for a restore. A change of the brokers' defaults can make a topic break one, and the topic must still come back.
+    // No rule applies to a restore: a change of the brokers' defaults can make a topic break a rule, and it must still be restorable.
     private const TopicChangeKind SetConfigs = Create | Configure;
 
     /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>

@@ -60,6 +60,7 @@ public sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpo
     /// <summary>True if a draining broker is a standby. It has a replica of every partition as a learner, which never votes.</summary>
     public bool IsStandby { get; init; }
 
+    /// <summary>True if the broker is open for new replicas.</summary>
     public bool IsOpen => IsLive && !IsDraining;
 
     public BrokerRegistered ToRecord() => new(Id, Endpoints, Rack)
@@ -76,7 +77,7 @@ public sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpo
     /// <summary>Whether a client's rack setting names this broker's rack or data centre.</summary>
     public bool IsIn(string place) => place == Rack || place == DataCenter;
 
-    /// <summary>Whether two registrations have the same content. Ignores the process.</summary>
+    /// <summary>Whether two registrations have the same content. Ignores <see cref="Incarnation"/>.</summary>
     public bool IsAs(BrokerImage other) =>
         Rack == other.Rack
         && DataCenter == other.DataCenter

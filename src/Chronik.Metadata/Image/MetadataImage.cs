@@ -90,7 +90,8 @@ public sealed class MetadataImage : ITopicCatalogue
     public int LiveCount => Brokers.Values.Count(broker => broker.IsLive);
 
     /// <summary>
-    /// Topic names that contain '.' or '_', by their name with '_' in place of '.'. Two topics with the same key would share a metric name.
+    /// The topic names that contain '.' or '_', by their "shape": the name with '_' in place of '.'. Two topics with the same shape would
+    /// share a metric name.
     /// </summary>
     internal ImmutableDictionary<string, string> NamesByShape { get; private init; } =
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -99,8 +100,8 @@ public sealed class MetadataImage : ITopicCatalogue
     internal bool HasRestoreSources { get; private init; }
 
     /// <summary>
-    /// Grows with each change of configs, and is comparable between nodes. A standby's take-over may lose the end of the metadata log, so
-    /// that offsets go back. The next producer id is added because it jumps ahead then.
+    /// Grows with each change of configs, and is comparable between nodes. The offset alone could go back, because a standby's take-over
+    /// may lose the end of the metadata log. A take-over also makes the next producer id jump far ahead, so the sum still grows.
     /// </summary>
     internal long ConfigVersion => ConfigOffset + NextProducerId;
 
@@ -162,6 +163,10 @@ public sealed class MetadataImage : ITopicCatalogue
     {
     }
 
+    /// <summary>
+    /// Copies an image, and raises <c>Version</c> by 1. Code that makes several copies for one record sets <c>Version</c> itself, so that
+    /// the record counts once.
+    /// </summary>
     private MetadataImage(MetadataImage from)
     {
         Version = from.Version + 1;
@@ -216,8 +221,8 @@ public sealed class MetadataImage : ITopicCatalogue
         {
             Topics = Topics.Add(topic.Name, topic),
             TopicsById = TopicsById.Add(topic.Id, topic),
-            ReplicaCounts = Count(topic.Partitions, 1),
-            PreferredCounts = CountPreferred(topic.Partitions, 1),
+            ReplicaCounts = ReplicaCountsWith(topic.Partitions, by: 1),
+            PreferredCounts = PreferredCountsWith(topic.Partitions, by: 1),
             NamesByShape = ShapeOf(topic.Name) is { } shape ? NamesByShape.Add(shape, topic.Name) : NamesByShape,
         };
     }
@@ -244,8 +249,8 @@ public sealed class MetadataImage : ITopicCatalogue
         {
             Topics = Topics.Remove(topic.Name),
             TopicsById = TopicsById.Remove(topic.Id),
-            ReplicaCounts = Count(topic.Partitions, -1),
-            PreferredCounts = CountPreferred(topic.Partitions, -1),
+            ReplicaCounts = ReplicaCountsWith(topic.Partitions, by: -1),
+            PreferredCounts = PreferredCountsWith(topic.Partitions, by: -1),
             NamesByShape = ShapeOf(topic.Name) is { } shape ? NamesByShape.Remove(shape) : NamesByShape,
         };
     }
@@ -259,8 +264,8 @@ public sealed class MetadataImage : ITopicCatalogue
         {
             Topics = Topics.SetItem(topic.Name, topic),
             TopicsById = TopicsById.SetItem(topic.Id, topic),
-            ReplicaCounts = Count(added.Partitions, 1),
-            PreferredCounts = CountPreferred(added.Partitions, 1),
+            ReplicaCounts = ReplicaCountsWith(added.Partitions, by: 1),
+            PreferredCounts = PreferredCountsWith(added.Partitions, by: 1),
         };
     }
 
@@ -277,7 +282,7 @@ public sealed class MetadataImage : ITopicCatalogue
         TopicImage topic = TopicOf(changed.Id);
         Invariant.Require((uint)changed.Partition < (uint)topic.Partitions.Length && changed.Replicas.Length > 0);
         PartitionImage before = topic.Partitions[changed.Partition];
-        ImmutableArray<NodeId> inSync = [.. changed.Replicas.Where(before.Isr.Contains)]; // Without added ones.
+        ImmutableArray<NodeId> inSync = [.. changed.Replicas.Where(before.Isr.Contains)]; // Added replicas are not in sync yet.
         PartitionImage after = before with
         {
             Replicas = changed.Replicas,
@@ -287,12 +292,13 @@ public sealed class MetadataImage : ITopicCatalogue
             Isr = inSync.IsEmpty ? changed.Replicas : inSync,
             Move = changed.Adding.IsEmpty && changed.Removing.IsEmpty ? KafkaOffset.Unknown : at,
         };
-        MetadataImage without = new(this) { ReplicaCounts = Count([before], -1), PreferredCounts = CountPreferred([before], -1) };
+        MetadataImage withoutPartition =
+            new(this) { ReplicaCounts = ReplicaCountsWith([before], by: -1), PreferredCounts = PreferredCountsWith([before], by: -1) };
         return new MetadataImage(With(topic with { Partitions = topic.Partitions.SetItem(changed.Partition, after) }))
         {
             Version = Version + 1,
-            ReplicaCounts = without.Count([after], 1),
-            PreferredCounts = without.CountPreferred([after], 1),
+            ReplicaCounts = withoutPartition.ReplicaCountsWith([after], by: 1),
+            PreferredCounts = withoutPartition.PreferredCountsWith([after], by: 1),
         };
     }
 
@@ -356,7 +362,8 @@ public sealed class MetadataImage : ITopicCatalogue
         return topic;
     }
 
-    private ImmutableDictionary<NodeId, int> Count(ImmutableArray<PartitionImage> partitions, int by)
+    /// <summary>Returns the counts after these partitions are added (by 1) or removed (by -1).</summary>
+    private ImmutableDictionary<NodeId, int> ReplicaCountsWith(ImmutableArray<PartitionImage> partitions, int by)
     {
         ImmutableDictionary<NodeId, int>.Builder counts = ReplicaCounts.ToBuilder();
         foreach (PartitionImage partition in partitions)
@@ -365,7 +372,7 @@ public sealed class MetadataImage : ITopicCatalogue
         return counts.ToImmutable();
     }
 
-    private ImmutableDictionary<NodeId, int> CountPreferred(ImmutableArray<PartitionImage> partitions, int by)
+    private ImmutableDictionary<NodeId, int> PreferredCountsWith(ImmutableArray<PartitionImage> partitions, int by)
     {
         ImmutableDictionary<NodeId, int>.Builder counts = PreferredCounts.ToBuilder();
         foreach (PartitionImage partition in partitions)

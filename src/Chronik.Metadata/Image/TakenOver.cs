@@ -26,7 +26,7 @@ public static class TakenOver
             bool needsOldFactor = topic.FullFactor > 1 && !ReplicationFactors.GrowsBeyond(image, topic.Name, topic.FullFactor);
             if (image.Level >= FeatureLevel.Recoverable && needsOldFactor) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
             for (int i = 0; i < topic.Partitions.Length; i++)
-                records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], [], []));
+                records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], Adding: [], Removing: []));
         }
 
         if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true })

@@ -52,12 +52,12 @@ public static class MetadataRecordCodec
     /// </summary>
     private static byte VersionOf(RecordType type) => type switch
     {
-        // 1 adds the directories of replicas and brokers, and the brokers' protocol levels. 2 adds data centres.
+        // Version 1 adds the directories of replicas and brokers, and the brokers' protocol levels. Version 2 adds data centres.
         RecordType.BrokerRegistered => 2,
         RecordType.TopicCreated or RecordType.PartitionsAdded => 1,
-        // 1 adds standbys.
+        // Version 1 adds standbys.
         RecordType.BrokerDrainingChanged => 1,
-        // 1 adds the store of another cluster.
+        // Version 1 adds the store of another cluster.
         RecordType.TopicRestored => 1,
         _ => 0,
     };
@@ -152,7 +152,7 @@ public static class MetadataRecordCodec
                 writer.Number(changed.Id.Value);
                 writer.Number(changed.IsDraining ? 1 : 0);
                 writer.Number(changed.IsLeaving ? 1 : 0);
-                if (changed.IsStandby) writer.Number(1);
+                if (changed.IsStandby) writer.Number(1); // The field IsStandby, which only version 1 has.
                 break;
             case ReassignmentChanged changed:
                 writer.Header(RecordType.ReassignmentChanged);
@@ -256,7 +256,7 @@ public static class MetadataRecordCodec
             RecordType.AclAdded => new AclAdded(reader.Rule()),
             RecordType.AclRemoved => new AclRemoved(reader.Rule()),
             RecordType.ScramChanged => new ScramChanged(
-                new ScramUser(reader.String(), (ScramMechanism)reader.Small()), reader.Credential()),
+                new ScramUser(reader.String(), (ScramMechanism)reader.EnumValue()), reader.Credential()),
             RecordType.QuotaChanged => new QuotaChanged(
                 new QuotaEntity(reader.NullableString(), reader.NullableString(), reader.NullableString()),
                 reader.String(),
@@ -327,7 +327,7 @@ public static class MetadataRecordCodec
 
         public void Credential(ScramCredential? credential)
         {
-            Number(credential?.Iterations ?? 0);
+            Number(credential?.Iterations ?? 0); // 0 iterations stand for no credential.
             if (credential is null) return;
             Bytes(credential.Salt);
             Bytes(credential.StoredKey);
@@ -336,7 +336,7 @@ public static class MetadataRecordCodec
 
         public void Token(DelegationToken? token)
         {
-            String(token?.Owner);
+            String(token?.Owner); // A null owner stands for no token.
             if (token is null) return;
             String(token.Requester);
             Number(token.Renewers.Length);
@@ -418,7 +418,7 @@ public static class MetadataRecordCodec
         public double Double() => BinaryPrimitives.ReadDoubleBigEndian(Take(8));
 
         /// <summary>A value of one of Kafka's enumerations.</summary>
-        public byte Small()
+        public byte EnumValue()
         {
             long value = Number();
             return value is >= 0 and <= byte.MaxValue
@@ -427,7 +427,8 @@ public static class MetadataRecordCodec
         }
 
         public AclRule Rule() => new(
-            (AclResourceType)Small(), String(), (AclPatternType)Small(), String(), String(), (AclOperation)Small(), (AclPermission)Small());
+            (AclResourceType)EnumValue(), String(), (AclPatternType)EnumValue(), String(), String(),
+            (AclOperation)EnumValue(), (AclPermission)EnumValue());
 
         public ScramCredential? Credential()
         {
@@ -479,7 +480,7 @@ public static class MetadataRecordCodec
             TopicId id = new(Guid());
             int partition = Int();
             ImmutableArray<NodeId> replicas = Nodes();
-            return new ReassignmentChanged(id, partition, replicas, Guids(replicas.Length), Nodes(), Nodes());
+            return new ReassignmentChanged(id, partition, replicas, Guids(replicas.Length), Adding: Nodes(), Removing: Nodes());
         }
 
         public ImmutableSortedDictionary<string, string> Configs()

@@ -63,6 +63,7 @@ internal static class AclCommands
         if (rule.ResourceType == AclResourceType.Cluster && rule.ResourceName != AclRule.ClusterName)
             return $"The only valid name for the CLUSTER resource is {AclRule.ClusterName}";
         if (string.IsNullOrEmpty(rule.ResourceName)) return "Invalid empty resource name";
+        // In Kafka's enumerations, the values up to Any are Unknown and Any. A rule can have neither.
         if (rule.ResourceType <= AclResourceType.Any || !Enum.IsDefined(rule.ResourceType))
             return $"Invalid resourceType {rule.ResourceType.Text()}";
         if (rule.PatternType is not (AclPatternType.Literal or AclPatternType.Prefixed))

@@ -13,10 +13,10 @@ public sealed class AclTable
     /// <summary>No rule at all.</summary>
     public static readonly AclTable Empty = new();
 
-    private ImmutableDictionary<string, PatternMap<ImmutableArray<AclRule>>> _principals =
+    private ImmutableDictionary<string, PatternMap<ImmutableArray<AclRule>>> _byPrincipal =
         ImmutableDictionary.Create<string, PatternMap<ImmutableArray<AclRule>>>(StringComparer.Ordinal);
 
-    private PatternMap<int> _counts = PatternMap<int>.Empty;
+    private PatternMap<int> _ruleCounts = PatternMap<int>.Empty; // The number of rules for each pattern, of all principals.
 
     private AclTable()
     {
@@ -27,14 +27,14 @@ public sealed class AclTable
 
     /// <summary>The rules of one principal, <see cref="AclRule.AnyUser"/> not included, by resource.</summary>
     public PatternMap<ImmutableArray<AclRule>> Of(string principal) =>
-        _principals.GetValueOrDefault(principal, PatternMap<ImmutableArray<AclRule>>.Empty);
+        _byPrincipal.GetValueOrDefault(principal, PatternMap<ImmutableArray<AclRule>>.Empty);
 
     /// <summary>The rules of one principal that are about resources of a type.</summary>
     public IEnumerable<AclRule> Of(string principal, AclResourceType type) =>
         Of(principal).Values.SelectMany(rules => rules).Where(rule => rule.ResourceType == type);
 
     /// <summary>Whether a rule covers a resource, for any principal.</summary>
-    public bool Covers(AclResourceType type, string name) => _counts.For(type, name).MoveNext();
+    public bool Covers(AclResourceType type, string name) => _ruleCounts.For(type, name).MoveNext();
 
     public bool Contains(AclRule rule) =>
         Of(rule.Principal).Find(PatternKey.Of(rule)) is { IsDefault: false } rules && rules.Contains(rule);
@@ -42,7 +42,7 @@ public sealed class AclTable
     /// <summary>The rules that a filter selects, sorted.</summary>
     public IReadOnlyList<AclRule> Select(AclFilter filter)
     {
-        IEnumerable<PatternMap<ImmutableArray<AclRule>>> principals = filter.Principal is { } one ? [Of(one)] : _principals.Values;
+        IEnumerable<PatternMap<ImmutableArray<AclRule>>> principals = filter.Principal is { } one ? [Of(one)] : _byPrincipal.Values;
         IEnumerable<AclRule> candidates;
         if (filter is { ResourceName: { } name, PatternType: AclPatternType.Literal or AclPatternType.Prefixed }
             && filter.ResourceType != AclResourceType.Any)
@@ -70,8 +70,8 @@ public sealed class AclTable
         return new AclTable
         {
             Count = Count + 1,
-            _principals = _principals.SetItem(rule.Principal, patterns.Set(key, rules)),
-            _counts = _counts.Set(key, _counts.Find(key) + 1),
+            _byPrincipal = _byPrincipal.SetItem(rule.Principal, patterns.Set(key, rules)),
+            _ruleCounts = _ruleCounts.Set(key, _ruleCounts.Find(key) + 1),
         };
     }
 
@@ -83,12 +83,12 @@ public sealed class AclTable
         PatternMap<ImmutableArray<AclRule>> patterns = Of(rule.Principal);
         ImmutableArray<AclRule> rules = patterns.Find(key).Remove(rule);
         patterns = rules.IsEmpty ? patterns.Remove(key) : patterns.Set(key, rules);
-        int count = _counts.Find(key) - 1;
+        int count = _ruleCounts.Find(key) - 1;
         return new AclTable
         {
             Count = Count - 1,
-            _principals = patterns.IsEmpty ? _principals.Remove(rule.Principal) : _principals.SetItem(rule.Principal, patterns),
-            _counts = count == 0 ? _counts.Remove(key) : _counts.Set(key, count),
+            _byPrincipal = patterns.IsEmpty ? _byPrincipal.Remove(rule.Principal) : _byPrincipal.SetItem(rule.Principal, patterns),
+            _ruleCounts = count == 0 ? _ruleCounts.Remove(key) : _ruleCounts.Set(key, count),
         };
     }
 

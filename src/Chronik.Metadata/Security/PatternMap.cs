@@ -31,12 +31,13 @@ public sealed class PatternMap<T>
     internal T? Find(PatternKey key) => _values.GetValueOrDefault(key);
 
     internal PatternMap<T> Set(PatternKey key, T value) =>
-        new(_values.SetItem(key, value), key.IsPrefix && !_values.ContainsKey(key) ? Count(key.Name.Length, 1) : _prefixes);
+        new(_values.SetItem(key, value), key.IsPrefix && !_values.ContainsKey(key) ? PrefixesWith(key.Name.Length, by: 1) : _prefixes);
 
     internal PatternMap<T> Remove(PatternKey key) =>
-        new(_values.Remove(key), key.IsPrefix && _values.ContainsKey(key) ? Count(key.Name.Length, -1) : _prefixes);
+        new(_values.Remove(key), key.IsPrefix && _values.ContainsKey(key) ? PrefixesWith(key.Name.Length, by: -1) : _prefixes);
 
-    private ImmutableArray<(int Length, int Count)> Count(int length, int by)
+    /// <summary>Returns the counts of prefix lengths after one prefix is added (by 1) or removed (by -1).</summary>
+    private ImmutableArray<(int Length, int Count)> PrefixesWith(int length, int by)
     {
         int at = 0;
         while (at < _prefixes.Length && _prefixes[at].Length < length) at++;

@@ -5,6 +5,8 @@ namespace Chronik.Metadata;
 /// <summary>Creates, renews and deletes delegation tokens.</summary>
 internal static class TokenCommands
 {
+    private const long NoExpiry = -1; // In the result of a refused command.
+
     public static ItemResult Create(Draft draft, CreateToken create)
     {
         if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return tooLow.ToResult();
@@ -19,18 +21,20 @@ internal static class TokenCommands
 
     public static TokenResult Extend(Draft draft, ExtendToken extend)
     {
-        if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return new(tooLow.Error, tooLow.Message, -1);
+        if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return new(tooLow.Error, tooLow.Message, NoExpiry);
         if (!draft.Image.Security.Tokens.TryGetValue(extend.Id, out DelegationToken? token))
-            return new(KafkaError.DelegationTokenNotFound, "Delegation Token is not found on server.", -1);
+            return new(KafkaError.DelegationTokenNotFound, "Delegation Token is not found on server.", NoExpiry);
         if (!token.MayChange(extend.Principal))
-            return new(KafkaError.DelegationTokenOwnerMismatch, "Specified Principal is not valid Owner/Renewer.", -1);
+            return new(KafkaError.DelegationTokenOwnerMismatch, "Specified Principal is not valid Owner/Renewer.", NoExpiry);
+        // A negative period deletes the token. A record with a null token stands for a deletion.
         if (extend.ForMs < 0)
         {
             draft.Add(new TokenChanged(extend.Id, null));
             return new(KafkaError.None, null, extend.NowMs);
         }
 
-        if (token.ExpiresMs < extend.NowMs) return new(KafkaError.DelegationTokenExpired, "Delegation Token is expired.", -1);
+        if (token.ExpiresMs < extend.NowMs) return new(KafkaError.DelegationTokenExpired, "Delegation Token is expired.", NoExpiry);
+        // MaxMs is the latest time of expiry. The inner Min only keeps a huge period from overflowing the sum.
         long expires = Math.Min(token.MaxMs, extend.NowMs + Math.Min(extend.ForMs, token.MaxMs));
         if (expires != token.ExpiresMs) draft.Add(new TokenChanged(extend.Id, token with { ExpiresMs = expires }));
         return new(KafkaError.None, null, expires);

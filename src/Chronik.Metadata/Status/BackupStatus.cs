@@ -58,11 +58,11 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
         if (nodes.Count == 0) return null;
         List<string> names = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)];
         // The image of a node that starts or lags may lack topics, so the controller's count matters, too.
-        int ofController = nodes.Max(node => node.AllPartitions);
-        int partitions = Math.Max(CountPartitions(image), ofController);
+        int controllerCount = nodes.Max(node => node.AllPartitions);
+        int partitions = Math.Max(CountPartitions(image), controllerCount);
         int known = nodes.Sum(node => node.KnownPartitions);
         int unknown = nodes.Sum(node => node.UnknownPartitions);
-        int minUnknown = ofController == 0 ? 1 : 0; // Without the controller's answer, at least the state of the metadata is unknown.
+        int minUnknown = controllerCount == 0 ? 1 : 0; // Without the controller's answer, at least the state of the metadata is unknown.
         unknown = Math.Max(unknown, minUnknown);
         return new BackupStatus(
             nodes[0].Store, nodes.Max(node => node.SecondsBehind), nodes.Sum(node => node.PendingBytes),
@@ -72,9 +72,10 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
             Uncopied = [.. names.Take(NamesMax)],
             HasUnknownAge = nodes.Exists(node => node.HasUnknownAge),
             RestorableTo = nodes.Max(node => node.RestorableTo),
-            HeldBackBy = nodes.Find(node => node.AllPartitions > 0)?.HeldBackBy,
+            HeldBackBy = nodes.Find(node => node.AllPartitions > 0)?.HeldBackBy, // From the controller's answer.
             KnownPartitions = known,
-            // Too many partitions mean that the nodes disagree. That could hide one without a leader.
+            // If the nodes report more partitions than exist, they disagree, and the surplus could hide a partition without a leader.
+            // So a difference in either direction counts as unknown.
             UnknownPartitions = Math.Max(Math.Abs(partitions - known), unknown),
             Warnings = [.. nodes.SelectMany(node => node.Warnings ?? []).Distinct()],
         };

@@ -13,7 +13,7 @@ public sealed record ClusterStatus
 
     public required NodeId AnsweredBy { get; init; }
 
-    /// <see cref="NodeId.None"/> without a controller.
+    /// <summary><see cref="NodeId.None"/> without a controller.</summary>
     public required NodeId Controller { get; init; }
 
     /// <summary>The reason why nothing can be created or changed; null while there is a controller.</summary>
@@ -50,7 +50,9 @@ public sealed record ClusterStatus
     [JsonInclude]
     internal IReadOnlyList<TopicRisk>? AtRisk { get; init; }
 
-    /// <summary>True while the answering node's metadata may be older than its start. Nodes of older versions never say so.</summary>
+    /// <summary>
+    /// True while the answering node may still lack metadata that was committed before it started. Always false from older versions.
+    /// </summary>
     [JsonInclude]
     internal bool IsStarting { get; init; }
 }
@@ -122,7 +124,7 @@ public sealed record NodeStatus
     /// <summary>Null when the node did not answer.</summary>
     public DiskStatus? Disk { get; init; }
 
-    /// <summary>Says so while its disk is far slower than those of the other nodes; otherwise null.</summary>
+    /// <summary>A warning while the node's disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem { get; init; }
 
     /// <summary>How complete its replicas are; null when it is no standby, or did not answer.</summary>

@@ -14,7 +14,7 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
     /// <summary>The replicas that a partition needs to have a leader, and to accept writes with acks=all.</summary>
     public static int Needed(int replicas, int minInSync) => Math.Max(Majority(replicas), Math.Min(minInSync, replicas));
 
-    /// <summary>By name. Empty for a single broker, whose operator knows that nothing works without it.</summary>
+    /// <summary>The risks, sorted by topic. Empty for a single broker, whose operator knows that nothing works without it.</summary>
     public List<TopicRisk> All()
     {
         List<BrokerImage> brokers = [.. image.Brokers.Values.Where(broker => !broker.IsStandby)];
@@ -69,12 +69,13 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
         return null;
     }
 
+    /// <summary>Describes a risk, and chooses the command that cures it.</summary>
     /// <param name="places">The number of nodes or racks over which the replicas can be spread.</param>
     private TopicRisk Risk(TopicImage topic, string loss, string reason, int replicas, int places)
     {
         if (places < ReplicationFactors.Safe) return new(topic.Name, loss, $"{reason}; a third {loss} is missing", "chronik cluster add");
         int inFullestPlace = (replicas + places - 1) / places; // With the replicas spread evenly.
-        int leftAtBest = replicas - inFullestPlace;
+        int leftAtBest = replicas - inFullestPlace; // The replicas that survive the loss of that node or rack.
         if (leftAtBest < Majority(replicas)) return WithCure($"topic replicas {topic.Name} {ReplicationFactors.Safe}");
         if (leftAtBest < MinInSync(topic)) return WithCure($"topic config {topic.Name} {TopicConfigs.MinInsyncReplicas}={leftAtBest}");
         return WithCure("cluster balance");
