@@ -14,7 +14,7 @@ public sealed class CounterFamily
     private readonly string[] _labels;
 
     /// <param name="name">Without the unit and "total".</param>
-    /// <param name="unit">By, or a remark in braces.</param>
+    /// <param name="unit">As in OpenTelemetry: "By" for bytes, or the counted thing in braces, such as "{request}".</param>
     public CounterFamily(Meter meter, string name, string unit, string description, params string[] labels)
     {
         _labels = labels;

@@ -7,7 +7,7 @@ namespace Chronik.Model;
 internal static class DeliveryTime
 {
     private const string FormatError = "must be milliseconds since 1970, or a time with its zone, such as 2027-01-31T09:00:00+01:00";
-    private const long EarliestMs = 100_000_000_000; // In 1973. As seconds, it is beyond the year 5000.
+    private const long EarliestMs = 100_000_000_000; // In 1973. Any time in seconds before the year 5000 is a smaller number.
     private const int LongestText = 80;
     private const int UpToMinutes = 16; // The length of 2027-01-31T09:00.
 
@@ -20,7 +20,7 @@ internal static class DeliveryTime
         Span<char> chars = stackalloc char[LongestText];
         if (!Encoding.UTF8.TryGetChars(utf8, chars, out int length) || utf8.Contains((byte)0)) return FormatError;
         ReadOnlySpan<char> text = chars[..length].Trim();
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ms) || TryRoundUp(utf8, out ms))
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ms) || TryParseRoundedUp(utf8, out ms))
             return ms < EarliestMs ? "looks like seconds or a duration, but must be milliseconds since 1970" : null;
 
         // Java appends the name of the zone to its offset.
@@ -31,16 +31,16 @@ internal static class DeliveryTime
         bool hasIsoSeparators = text[4] == '-' && text[7] == '-' && text[13] == ':';
         if (!hasIsoSeparators) return FormatError;
         if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time)) return FormatError;
-        ms = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond); // Never early.
+        ms = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond); // Rounded up, so never early.
         return ms < EarliestMs ? "is so long ago that it looks like a time that was never set" : null;
     }
 
-    /// <summary>The part of a text that nodes below level 6 do not read; null for none.</summary>
+    /// <summary>Names the feature of a text that nodes below level 6 cannot parse; null if it has no such feature.</summary>
     public static string? NewerPart(ReadOnlySpan<byte> utf8) =>
-        utf8.ContainsAny(".,eE"u8) && TryRoundUp(utf8, out _) ? "a number of milliseconds with a fraction" : null;
+        utf8.ContainsAny(".,eE"u8) && TryParseRoundedUp(utf8, out _) ? "a number of milliseconds with a fraction" : null;
 
     /// <summary>A floating-point number. .NET prints it with the culture's point or comma, and Java with an exponent.</summary>
-    private static bool TryRoundUp(ReadOnlySpan<byte> utf8, out long ms)
+    private static bool TryParseRoundedUp(ReadOnlySpan<byte> utf8, out long ms)
     {
         const NumberStyles Unsigned = NumberStyles.Float & ~NumberStyles.AllowLeadingSign;
         NumberFormatInfo format = utf8.Contains((byte)',') ? WithComma : NumberFormatInfo.InvariantInfo;

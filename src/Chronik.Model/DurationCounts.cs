@@ -10,10 +10,10 @@ namespace Chronik.Model;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DurationCounts
 {
-    private const int PerDoubling = 4;
+    private const int BucketsPerDoubling = 4;
     private const int Doublings = 32; // Microseconds, up to about 1 hour.
 
-    private readonly long[] _counts = new long[PerDoubling * Doublings];
+    private readonly long[] _counts = new long[BucketsPerDoubling * Doublings];
 
     public void Add(TimeSpan duration) => Interlocked.Increment(ref _counts[BucketOf((long)duration.TotalMicroseconds)]);
 
@@ -46,15 +46,22 @@ public sealed class DurationCounts
         return TimeSpan.FromMicroseconds(UpperBound(bucket));
     }
 
+    /// <summary>
+    /// Buckets 0 to 3 hold 0 to 3 microseconds. From there on, the span between two powers of two is split into quarters: buckets 4 to 7
+    /// hold 4 to 7 microseconds, buckets 8 to 11 hold 8 to 15, and so on. The last bucket also holds all longer durations.
+    /// </summary>
     private static int BucketOf(long microseconds)
     {
-        if (microseconds < PerDoubling) return (int)Math.Max(0, microseconds);
-        int log = BitOperations.Log2((ulong)microseconds);
-        int within = (int)(microseconds >> (log - 2)) & (PerDoubling - 1);
-        return Math.Min(((log - 1) * PerDoubling) + within, (PerDoubling * Doublings) - 1);
+        if (microseconds < BucketsPerDoubling) return (int)Math.Max(0, microseconds);
+        int highestBit = BitOperations.Log2((ulong)microseconds);
+        int quarter = (int)(microseconds >> (highestBit - 2)) & (BucketsPerDoubling - 1); // The 2 bits after the highest bit.
+        return Math.Min(((highestBit - 1) * BucketsPerDoubling) + quarter, (BucketsPerDoubling * Doublings) - 1);
     }
 
-    private static long UpperBound(int bucket) => bucket < PerDoubling
+    /// <summary>
+    /// Where the next bucket begins, in microseconds. For example, bucket 9 holds 10 and 11, and ends at (4 + 1 + 1) * 2 = 12.
+    /// </summary>
+    private static long UpperBound(int bucket) => bucket < BucketsPerDoubling
         ? bucket + 1
-        : (long)(PerDoubling + (bucket % PerDoubling) + 1) << ((bucket / PerDoubling) - 1);
+        : (long)(BucketsPerDoubling + (bucket % BucketsPerDoubling) + 1) << ((bucket / BucketsPerDoubling) - 1);
 }

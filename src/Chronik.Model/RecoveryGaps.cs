@@ -12,13 +12,17 @@ internal static class RecoveryGaps
     /// <summary>Clients ignore a leader whose epoch is lower than one that they have seen.</summary>
     public const int Epochs = 1_000;
 
-    /// <summary>For a partition that the surviving node lacks: more offsets than it uses between two recoveries.</summary>
+    /// <summary>
+    /// The jump for a partition of which the surviving node has no log: more offsets than a partition uses between two recoveries.
+    /// </summary>
     public const long OffsetsOfLostLog = 1_000L * Offsets;
 
     /// <summary>The same for its epochs.</summary>
     public const int EpochsOfLostLog = 1_000 * Epochs;
 
-    /// <summary>More than a cluster ever hands out, so that the next producer id also gives <see cref="CountBefore"/>.</summary>
+    /// <summary>
+    /// More producer ids than a cluster ever hands out. So the next producer id, divided by this jump, counts the recoveries.
+    /// </summary>
     public const long ProducerIds = 1_000_000_000_000;
 
     /// <summary>Records name their schema by its id, and producers cache it.</summary>

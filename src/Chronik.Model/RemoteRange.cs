@@ -14,8 +14,8 @@ public readonly record struct RemoteRange(
     KafkaOffset First, KafkaOffset Next, LeaderEpoch Epoch, KafkaOffset LogStart, long Bytes = 0, long MaxTimestamp = long.MaxValue)
 {
     /// <summary>
-    /// 0, unless the object is a part of a compacted log that was copied again. It may then lack tombstones for the records in other
-    /// objects. The leader counts such objects, so that each has its own name.
+    /// 0 for the first upload of these records. Above 0 if the leader has copied a compacted log again: it numbers those objects, so that
+    /// each has its own name. Such an object may lack the tombstones for records in older objects.
     /// </summary>
     internal long Rewrite { get; init; }
 

@@ -11,12 +11,12 @@ public sealed class TimerQueue<TKey> where TKey : notnull
 {
     private readonly Dictionary<TKey, Deadline> _deadlines = [];
     private readonly SortedSet<Deadline> _queue = new(Comparer<Deadline>.Create((left, right) =>
-        left.QueuedAtMs == right.QueuedAtMs ? left.Number.CompareTo(right.Number) : left.QueuedAtMs.CompareTo(right.QueuedAtMs)));
+        left.QueuedForMs == right.QueuedForMs ? left.Number.CompareTo(right.Number) : left.QueuedForMs.CompareTo(right.QueuedForMs)));
     private long _lastNumber;
 
     public int Count => _queue.Count;
 
-    public long? NextDueMs => _queue.Min?.QueuedAtMs;
+    public long? NextDueMs => _queue.Min?.QueuedForMs;
 
     public bool Contains(TKey key) => _deadlines.ContainsKey(key);
 
@@ -31,7 +31,7 @@ public sealed class TimerQueue<TKey> where TKey : notnull
         }
 
         deadline.DueMs = dueMs;
-        if (deadline.QueuedAtMs > dueMs) Queue(deadline);
+        if (deadline.QueuedForMs > dueMs) Requeue(deadline);
     }
 
     public void Cancel(TKey key)
@@ -42,11 +42,11 @@ public sealed class TimerQueue<TKey> where TKey : notnull
     /// <summary>Returns a due timer and removes it. Returns false if no timer is due.</summary>
     public bool TryTakeDue(long nowMs, [MaybeNullWhen(false)] out TKey key)
     {
-        while (_queue.Min is { } first && first.QueuedAtMs <= nowMs)
+        while (_queue.Min is { } first && first.QueuedForMs <= nowMs)
         {
             if (first.DueMs > nowMs)
             {
-                Queue(first);
+                Requeue(first);
                 continue;
             }
 
@@ -59,10 +59,10 @@ public sealed class TimerQueue<TKey> where TKey : notnull
         return false;
     }
 
-    private void Queue(Deadline deadline)
+    private void Requeue(Deadline deadline)
     {
         _queue.Remove(deadline);
-        deadline.QueuedAtMs = deadline.DueMs;
+        deadline.QueuedForMs = deadline.DueMs;
         _queue.Add(deadline);
     }
 
@@ -70,13 +70,15 @@ public sealed class TimerQueue<TKey> where TKey : notnull
     {
         public TKey Key { get; } = key;
 
+        /// <summary>Orders the timers that are queued for the same time.</summary>
         public long Number { get; } = number;
 
         public long DueMs { get; set; }
 
         /// <summary>
-        /// The timer's position in the queue, never later than <see cref="DueMs"/>. The largest number before it is queued.
+        /// The time by which the queue sorts the timer. It is earlier than <c>DueMs</c> if the timer was postponed since. A new timer has
+        /// the largest value, so that <c>Set</c> queues it.
         /// </summary>
-        public long QueuedAtMs { get; set; } = long.MaxValue;
+        public long QueuedForMs { get; set; } = long.MaxValue;
     }
 }
