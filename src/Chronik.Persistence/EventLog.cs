@@ -9,7 +9,8 @@ namespace Chronik.Persistence;
 /// </summary>
 /// <remarks>
 /// Invariant: deleted &lt;= written &lt;= submitted and checkpointed &lt;= written. Everything up to written is durable and survives a
-/// restart; a deletion does once its task has completed. Writes go straight to the WAL. Operations that read or move events take turns.
+/// restart; a deletion is durable once its task has completed. Writes go straight to the WAL. Replays, deletions and checkpoints
+/// run one at a time.
 /// </remarks>
 internal sealed class EventLog
 {
@@ -22,12 +23,12 @@ internal sealed class EventLog
     private readonly BufferPool _pool;
     private readonly PartitionId _partitionId;
     private readonly Lock _lock = new();
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _exclusiveAccess = new(1);
     private byte[][] _checkpointEvents = []; // Events after _deleted, up to _checkpointed; empty for a number without an event.
-    private long _deleted;
-    private long _checkpointed;
-    private long _written;
-    private long _submitted;
+    private long _deleted; // The last deleted sequence number.
+    private long _checkpointed; // The last sequence number that the checkpoint covers.
+    private long _written; // The last durable sequence number.
+    private long _submitted; // The last sequence number that was handed to the WAL.
     private Task _lastWrite = Task.CompletedTask;
 
     public EventLog(NodeStorage storage, BufferPool pool, PartitionId partitionId, RecoveredGroup? recovered)
@@ -61,6 +62,7 @@ internal sealed class EventLog
                 throw new InvalidOperationException($"event {first} does not follow {_submitted}, the last one: events are lost");
 
             List<LogEntry> entries = [];
+            // The WAL's indexes have no gaps, so each skipped sequence number gets an empty entry.
             for (long number = _submitted + 1; number < first; number++) entries.Add(EntryOf(number, BufferSlice.Empty));
             PooledBuffer buffer = _pool.Rent(events.Sum(bytes => bytes?.Length ?? 0));
             int at = 0;
@@ -91,7 +93,7 @@ internal sealed class EventLog
     }
 
     /// <summary>Passes on the events that are not deleted, in order, on another thread.</summary>
-    public Task ReplayAsync(long from, long to, long max, Action<long, byte[]> each) => InTurn(() =>
+    public Task ReplayAsync(long from, long to, long max, Action<long, byte[]> each) => RunExclusively(() =>
     {
         long last = Math.Min(to, Written);
         for (long number = Math.Max(from, _deleted + 1); number <= last && max > 0; number++)
@@ -106,30 +108,30 @@ internal sealed class EventLog
     });
 
     /// <summary>Deletes events permanently. Their sequence numbers are not used again.</summary>
-    public Task DeleteToAsync(long to) => InTurn(() =>
+    public Task DeleteToAsync(long to) => RunExclusively(() =>
     {
         long deleted = Math.Min(to, Written);
         return deleted <= _deleted ? Task.CompletedTask : WriteCheckpoint(deleted);
     });
 
     /// <summary>Moves all events from the WAL to the checkpoint.</summary>
-    public Task CheckpointAsync() => InTurn(() => Written == _checkpointed ? Task.CompletedTask : WriteCheckpoint(_deleted));
+    public Task CheckpointAsync() => RunExclusively(() => Written == _checkpointed ? Task.CompletedTask : WriteCheckpoint(_deleted));
 
     private long Written
     {
         get { lock (_lock) return _written; }
     }
 
-    private async Task InTurn(Func<Task> action)
+    private async Task RunExclusively(Func<Task> action)
     {
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _exclusiveAccess.WaitAsync().ConfigureAwait(false);
         try
         {
             await Task.Run(action).ConfigureAwait(false);
         }
         finally
         {
-            _turn.Release();
+            _exclusiveAccess.Release();
         }
     }
 

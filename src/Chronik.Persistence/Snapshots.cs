@@ -47,7 +47,7 @@ internal sealed class Snapshots
     {
         PartitionId partitionId = PersistenceGroup.Of(persistenceId, PersistenceGroup.SnapshotsPartition);
         SnapshotSet set = _sets.GetOrAdd(partitionId, static _ => new SnapshotSet());
-        await set.Turn.WaitAsync().ConfigureAwait(false);
+        await set.ChangeLock.WaitAsync().ConfigureAwait(false);
         try
         {
             StoredSnapshot[] changed = change(set.Stored);
@@ -57,7 +57,7 @@ internal sealed class Snapshots
         }
         finally
         {
-            set.Turn.Release();
+            set.ChangeLock.Release();
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed class Snapshots
 
     private sealed class SnapshotSet
     {
-        public SemaphoreSlim Turn { get; } = new(1);
+        public SemaphoreSlim ChangeLock { get; } = new(1);
 
         public volatile StoredSnapshot[] Stored = [];
     }
