@@ -11,24 +11,25 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     /// <summary>Bytes of all schemas that one schema refers to, directly or not.</summary>
     public const int ReferencedBytes = 4 << 20;
 
-    /// <summary>A parsed schema takes up to this many times the weight of its text.</summary>
+    /// <summary>A parsed schema takes up to this many times the <see cref="WeightOf"/> its text.</summary>
     private const int Expansion = 10;
 
-    private const int EntryBytes = 2_000;
-    private const int ItemBytes = 32;
+    private const int EntryBytes = 2_000; // The fixed cost of a cache entry.
+    private const int ItemBytes = 32; // An item is an object that parsing creates.
+    private const int BytesPerReference = 4 * ItemBytes;
 
     private readonly ConcurrentDictionary<SchemaContent, Entry> _entries = new(ReferenceEqualityComparer.Instance);
     private readonly ConditionalWeakTable<SchemaContent, StrongBox<int>> _hashes = [];
-    private readonly Lock _adding = new();
-    private readonly HashSet<ParsedSchema?> _kept = [];
-    private long _added; // Counts the entries, and so serves as a clock.
+    private readonly Lock _writeLock = new();
+    private readonly HashSet<ParsedSchema?> _cachedSchemas = [];
+    private long _clock; // Advances by 1 for each added entry.
 
     public long Bytes { get; private set; }
 
     /// <exception cref="SchemaException">The schema is invalid, or a reference is missing or beyond a limit.</exception>
     public ParsedSchema Parse(RegistryImage image, StoredSchema stored)
     {
-        if (stored.References.Count == 0 && _entries.TryGetValue(stored.Content, out Entry? entry)) return entry.Use(_added);
+        if (stored.References.Count == 0 && _entries.TryGetValue(stored.Content, out Entry? entry)) return entry.Use(_clock);
         return ParseStored(stored.Content, new Walk(this, image).Resolve(stored.Context, stored.Content, depth: 1).References);
     }
 
@@ -36,7 +37,10 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     public ParsedSchema Parse(RegistryImage image, string context, SchemaContent content) =>
         parse(content.Type, content.Text, new Walk(this, image).Resolve(context, content, depth: 1).References);
 
-    /// <summary>False if two schemas differ in every spelling. A hash outlives the cache, so a search parses no version twice.</summary>
+    /// <summary>
+    /// False if the stored schema cannot be the one with this hash, however the two are written. The stored schema's hash is remembered
+    /// even after its entry is evicted, so a search parses no version twice.
+    /// </summary>
     public bool MayEqual(RegistryImage image, StoredSchema stored, int lookUpHash)
     {
         if (_hashes.TryGetValue(stored.Content, out StrongBox<int>? known)) return known.Value == lookUpHash;
@@ -50,9 +54,9 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     private ParsedSchema ParseStored(SchemaContent content, ResolvedReference[] references)
     {
         // After a hard delete, the same reference may mean another schema.
-        if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Use(_added);
-        Checkpoint.Pass();
-        long bytes = EntryBytes + ((long)Expansion * WeightOf(content.Text)) + (4 * ItemBytes * references.Length);
+        if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Use(_clock);
+        Checkpoint.Pass(); // The caller may pause or cancel the work here.
+        long bytes = EntryBytes + ((long)Expansion * WeightOf(content.Text)) + (BytesPerReference * references.Length);
         try
         {
             entry = new Entry(references, parse(content.Type, content.Text, references), null, bytes);
@@ -62,20 +66,23 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
             entry = new Entry(references, null, error.Message, EntryBytes + SchemaMemory.Of(content));
         }
 
-        lock (_adding) return Keep(content, entry).Use(_added);
+        lock (_writeLock) return Keep(content, entry).Use(_clock);
     }
 
+    /// <summary>Caches the entry if it fits and its references are cached. Returns it, or an equal one that is already cached.</summary>
     private Entry Keep(SchemaContent content, Entry entry)
     {
         if (_entries.TryGetValue(content, out Entry? old) && old.References.SequenceEqual(entry.References)) return old;
         if (entry.Bytes > capacity) return entry;
         if (old is not null) Remove(content);
+
+        // Makes room for the entry, and leaves at least a quarter of the cache free. This also evicts entries that refer to the old one.
         if (old is not null || Bytes + entry.Bytes > capacity) Shrink(Math.Min(capacity - entry.Bytes, capacity - (capacity / 4)));
         if (!AreReferencesCached(entry)) return entry;
-        _added++;
-        entry.AddedAt = _added;
+        _clock++;
+        entry.AddedAt = _clock;
         _entries[content] = entry;
-        _kept.Add(entry.Schema);
+        _cachedSchemas.Add(entry.Schema);
         Bytes += entry.Bytes;
         return entry;
     }
@@ -84,7 +91,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     private void Shrink(long bytes)
     {
         KeyValuePair<SchemaContent, Entry>[] all = _entries.ToArray();
-        foreach ((SchemaContent content, _) in all.OrderByDescending(pair => pair.Value.Bytes * (1 + _added - pair.Value.UsedAt)))
+        foreach ((SchemaContent content, _) in all.OrderByDescending(pair => pair.Value.Bytes * (1 + _clock - pair.Value.UsedAt)))
             if (Bytes > bytes) Remove(content);
 
         // An entry would keep its removed references in memory, uncounted. References are older than their users, so one pass finds all.
@@ -92,12 +99,12 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
             if (!AreReferencesCached(entry)) Remove(content);
     }
 
-    private bool AreReferencesCached(Entry entry) => entry.References.All(reference => _kept.Contains(reference.Schema));
+    private bool AreReferencesCached(Entry entry) => entry.References.All(reference => _cachedSchemas.Contains(reference.Schema));
 
     private void Remove(SchemaContent content)
     {
         if (!_entries.TryRemove(content, out Entry? entry)) return;
-        _kept.Remove(entry.Schema);
+        _cachedSchemas.Remove(entry.Schema);
         Bytes -= entry.Bytes;
     }
 
@@ -115,6 +122,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     }
 
     /// <summary>Visits each schema that one schema refers to once.</summary>
+    /// <remarks>A schema's height is the length of its longest chain of references. Depth counts from where the walk began.</remarks>
     private sealed class Walk(SchemaCache cache, RegistryImage image)
     {
         // The parsed schema is null while its own references are being visited.

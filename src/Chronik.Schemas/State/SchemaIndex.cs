@@ -3,15 +3,18 @@ using System.Collections.Immutable;
 namespace Chronik.Schemas;
 
 /// <summary>
-/// Versions, sorted by a scope and a key, then by subject, live ones first, newest first. So each question of the registry is one binary
-/// search. An index changes only while its image is built.
+/// Versions of schemas, sorted by key, scope and subject; within a subject, undeleted versions first, then newest first. So each query of
+/// the registry is one binary search. An index changes only while its image is built.
 /// </summary>
+/// <remarks>
+/// The scope is the namespace of a key. For example, the index by id has the context as its scope, and the id as its key.
+/// </remarks>
 internal sealed class SchemaIndex<TKey>
     where TKey : struct, IComparable<TKey>
 {
     private readonly ImmutableSortedSet<Entry>.Builder _entries;
 
-    /// <param name="source">The copy shares its memory.</param>
+    /// <param name="source">The index to copy; null for an empty index. The two share their unchanged entries.</param>
     public SchemaIndex(SchemaIndex<TKey>? source) => _entries = (source?._entries.ToImmutable() ?? []).ToBuilder();
 
     public int Count => _entries.Count;
@@ -33,7 +36,7 @@ internal sealed class SchemaIndex<TKey>
     /// <summary>The versions with a key, from a subject on.</summary>
     public IEnumerable<StoredSchema> From(string scope, TKey key, string subject = "")
     {
-        int index = Seek(new Entry(scope, key, subject, false, int.MaxValue, null));
+        int index = Seek(new Entry(scope, key, subject, IsDeleted: false, int.MaxValue, null));
         while (At(index++, scope, key) is { } schema) yield return schema;
     }
 

@@ -2,8 +2,8 @@ namespace Chronik.Schemas;
 
 /// <summary>Decides whether the registry may grow. Thread-safe.</summary>
 /// <remarks>
-/// The last fifth of the limit is a reserve, of which each user gets only a share. The records do not say who wrote them, so each node
-/// counts the shares by itself.
+/// The last fifth of the limit is a reserve, of which each user may fill a tenth: the user's share. The registry's records do not say who
+/// wrote them, so each node counts the shares by itself. Sizes are estimates; a string takes 2 bytes for each character.
 /// </remarks>
 internal sealed class SchemaMemory(long limit)
 {
@@ -14,15 +14,18 @@ internal sealed class SchemaMemory(long limit)
 
     private const int ReferenceBytes = 200;
     private const int SmallConfigBytes = 1_000;
+    private const long NameBytesPerChar = 4;
+    private const long ConfigBytesPerChar = 3;
+    private const long ConfigBytesPerItem = 24;
 
-    private readonly Dictionary<string, long> _shares = [];
+    private readonly Dictionary<string, long> _reserveUsedBy = [];
 
     private long ReserveFrom => limit - (limit / 5);
 
     private long Share => limit / 50;
 
     /// <summary>Estimates the bytes of an entry in memory, as the other overloads do.</summary>
-    public static long Of(string name) => EntryBytes + (4L * name.Length);
+    public static long Of(string name) => EntryBytes + (NameBytesPerChar * name.Length);
 
     public static long Of(StoredSchema version) => Of(version.Subject) + version.References.Sum(reference =>
         ReferenceBytes + (2L * (reference.Name.Length + reference.Subject.Length + version.Subject.Length)));
@@ -35,7 +38,7 @@ internal sealed class SchemaMemory(long limit)
     {
         if (config is null) return 0;
         string text = config.Fields.GetRawText();
-        long parsedBytes = (3L * text.Length) + (24L * SchemaLimits.ItemsOf(text));
+        long parsedBytes = (ConfigBytesPerChar * text.Length) + (ConfigBytesPerItem * SchemaLimits.ItemsOf(text));
         return Of(scope) + Math.Max(SmallConfigBytes, parsedBytes);
     }
 
@@ -45,10 +48,10 @@ internal sealed class SchemaMemory(long limit)
     {
         long after = image.Apply(records, warn: _ => { }).Bytes;
         long fromReserve = Math.Max(0, after - Math.Max(image.Bytes, ReserveFrom));
-        lock (_shares)
+        lock (_reserveUsedBy)
         {
-            if (image.Bytes <= ReserveFrom) _shares.Clear();
-            if (fromReserve == 0 || (after <= limit && _shares.GetValueOrDefault(user) + fromReserve <= Share)) return fromReserve;
+            if (image.Bytes <= ReserveFrom) _reserveUsedBy.Clear();
+            if (fromReserve == 0 || (after <= limit && _reserveUsedBy.GetValueOrDefault(user) + fromReserve <= Share)) return fromReserve;
         }
 
         throw new RegistryException(
@@ -60,6 +63,6 @@ internal sealed class SchemaMemory(long limit)
     public void Count(string user, long fromReserve)
     {
         if (fromReserve == 0) return;
-        lock (_shares) _shares[user] = _shares.GetValueOrDefault(user) + fromReserve;
+        lock (_reserveUsedBy) _reserveUsedBy[user] = _reserveUsedBy.GetValueOrDefault(user) + fromReserve;
     }
 }

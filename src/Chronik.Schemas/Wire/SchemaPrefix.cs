@@ -12,6 +12,10 @@ internal readonly record struct SchemaId(int Number, Guid? Guid = null)
 /// Confluent's bytes before a key or a value: 0 and an id of 4 bytes, or 1 and a GUID. For Protobuf, the message path follows. A header may
 /// hold these bytes instead. Reading them allocates nothing.
 /// </summary>
+/// <remarks>
+/// The message path selects a message type of a Protobuf schema: [1, 0] is the first type nested in the second one. It is written as a
+/// count and the indexes, all as zigzag varints. The path [0] is shortened to an empty one.
+/// </remarks>
 internal readonly ref struct SchemaPrefix
 {
     private const byte IdMagic = 0;
@@ -21,21 +25,21 @@ internal readonly ref struct SchemaPrefix
     private const int GuidLength = 1 + 16;
 
     private readonly ReadOnlySpan<byte> _afterId;
-    private readonly ReadOnlySpan<byte> _bytes;
+    private readonly ReadOnlySpan<byte> _keyOrValue;
     private readonly bool _isInHeader;
 
     private SchemaPrefix(SchemaId id, ReadOnlySpan<byte> afterId, ReadOnlySpan<byte> bytes, bool isInHeader)
     {
         Id = id;
         _afterId = afterId;
-        _bytes = bytes;
+        _keyOrValue = bytes;
         _isInHeader = isInHeader;
     }
 
     public SchemaId Id { get; }
 
     /// <summary>True if the bytes could as well be a number of 64 bits, whose first byte is usually 0, too.</summary>
-    public bool MayBeNumber => !_isInHeader && _bytes.Length == sizeof(long);
+    public bool MayBeNumber => !_isInHeader && _keyOrValue.Length == sizeof(long);
 
     public static ReadOnlySpan<byte> HeaderName(bool isKey) => isKey ? "__key_schema_id"u8 : "__value_schema_id"u8;
 
@@ -64,6 +68,8 @@ internal readonly ref struct SchemaPrefix
         if (type == SchemaType.Protobuf)
         {
             if (message is [0]) message = [];
+
+            // Zigzag encoding doubles a number that is not negative.
             writer.Write7BitEncodedInt(message.Length << 1);
             foreach (int index in message) writer.Write7BitEncodedInt(index << 1);
         }
@@ -76,12 +82,14 @@ internal readonly ref struct SchemaPrefix
     /// <param name="message">Gets the path. It has room for <see cref="SchemaLimits.Depth"/> numbers.</param>
     public bool TryOpen(ParsedSchema schema, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
     {
-        bool isOpen = TryReadPath(schema.Type, message, out messageLength, out data);
-        bool cannotStartMessage = _afterId is [< LowestProtobufTag, ..];
-        if (_isInHeader || cannotStartMessage) return isOpen;
-        if (isOpen && schema.HasMessage(message[..messageLength])) return true;
+        bool isPathValid = TryReadPath(schema.Type, message, out messageLength, out data);
 
-        // KafkaJS writes the first message without a path.
+        // Protobuf data starts with a tag, so a lower first byte can only belong to a path.
+        bool mustBePath = _afterId is [< LowestProtobufTag, ..];
+        if (_isInHeader || mustBePath) return isPathValid;
+        if (isPathValid && schema.HasMessage(message[..messageLength])) return true;
+
+        // The bytes are no path of this schema, so they are data: KafkaJS writes the first message type without a path.
         messageLength = 0;
         data = _afterId;
         return true;
@@ -94,7 +102,7 @@ internal readonly ref struct SchemaPrefix
         messageLength = type == SchemaType.Protobuf ? ReadIndex(ref rest) : 0;
         if (messageLength < 0 || messageLength > message.Length) return false;
         for (int i = 0; i < messageLength; i++) message[i] = ReadIndex(ref rest);
-        data = _isInHeader ? _bytes : rest;
+        data = _isInHeader ? _keyOrValue : rest;
         return !message[..messageLength].Contains(-1);
     }
 
