@@ -6,17 +6,23 @@ namespace Chronik.Security;
 /// Says what brokers would answer a client, for the commands and the console. Where the handler of a request accepts one permission
 /// instead of another, this check must know it.
 /// </summary>
+/// <remarks>
+/// A need is one operation on one resource. A substitute is another permission that brokers accept in its place, such as Create on the
+/// cluster for Create on a topic. The client's host may be a whole network, such as 10.0.0.0/8.
+/// </remarks>
 internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Client)
 {
-    private IEnumerable<string> Hosts =>
+    private bool IsForNetwork => AclNetwork.IsMeant(Client.Host);
+
+    private IEnumerable<string> HostsInRules =>
         RulesOf(Client.Principal.Text).Concat(RulesOf(AclRule.AnyUser)).Select(rule => rule.Host).Distinct();
 
-    /// <summary>A network is allowed only if each of its parts is.</summary>
+    /// <summary>A network is allowed only if every address and smaller network that a rule names within it is allowed, too.</summary>
     public AclDecision Decide(AclNeed need)
     {
         AclDecision whole = DecideForHost(need);
-        if (!whole.IsAllowed || !AclNetwork.IsMeant(Client.Host)) return whole;
-        return Hosts.Where(host => AclNetwork.Covers(Client.Host, host)).Select(host => From(host).DecideForHost(need))
+        if (!whole.IsAllowed || !IsForNetwork) return whole;
+        return HostsInRules.Where(host => AclNetwork.Covers(Client.Host, host)).Select(host => WithHost(host).DecideForHost(need))
             .FirstOrDefault(part => !part.IsAllowed, whole);
     }
 
@@ -25,12 +31,13 @@ internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Cli
         needs.Select(need => Decide(need).IsAllowed ? StillRefused(need) : StillAllowed(need)).OfType<string>().Distinct();
 
     /// <summary>The addresses from which the client would get another answer.</summary>
-    public IEnumerable<string> HostsThatDiffer(IReadOnlyList<AclNeed> needs) => Hosts.Where(host => DiffersFrom(From(host), needs));
+    public IEnumerable<string> HostsThatDiffer(IReadOnlyList<AclNeed> needs) =>
+        HostsInRules.Where(host => DiffersFrom(WithHost(host), needs));
 
     public bool DiffersFrom(AclCheck other, IEnumerable<AclNeed> needs) =>
         needs.Any(need => other.DecideForHost(need).IsAllowed != DecideForHost(need).IsAllowed);
 
-    private AclCheck From(string host) => this with { Client = Client with { Host = host } };
+    private AclCheck WithHost(string host) => this with { Client = Client with { Host = host } };
 
     private AclDecision DecideForHost(AclNeed need)
     {
@@ -48,6 +55,7 @@ internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Cli
         _ => null,
     };
 
+    /// <summary>Names a request that is refused although the need is allowed; null if there is none.</summary>
     private string? StillRefused(AclNeed need)
     {
         if (need is not { Operation: AclOperation.Delete, Type: AclResourceType.Topic }) return null;
@@ -56,7 +64,7 @@ internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Cli
         return mayDeleteTopic ? null : $"Describe on topic {need.Name} is denied, and deleting the topic by its name needs that too";
     }
 
-    /// <summary>Each of these substitutes counts for one request only, so the need stays refused.</summary>
+    /// <summary>Names a request that is allowed although the need is refused, because that request alone accepts a substitute.</summary>
     private string? StillAllowed(AclNeed need) => (need.Operation, need.Type) switch
     {
         (AclOperation.Describe, AclResourceType.Group) when HasOnCluster(AclOperation.Describe) =>

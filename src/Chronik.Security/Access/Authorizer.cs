@@ -6,7 +6,7 @@ namespace Chronik.Security;
 
 /// <summary>
 /// Decides by the access control list, as Kafka's StandardAuthorizer does: any rule that denies wins, however specific the others are. It
-/// keeps no decision, so the rules of the table that it is given always hold.
+/// caches no decisions, so a changed table takes effect at once.
 /// </summary>
 /// <param name="superUsers">The principals that may do everything. No rule limits them.</param>
 /// <param name="allowsUnprotected">Whether everybody may use a resource that no rule covers.</param>
@@ -36,14 +36,15 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
             ? new AclDecision(IsAllowed: true, AclReason.Unprotected)
             : new AclDecision(IsAllowed: false, AclReason.NoRule);
 
+        // Returns the first rule that denies. On the way, stores the first rule that allows in the ref parameter.
         AclRule? FindDeny(PatternMap<ImmutableArray<AclRule>> patterns, ref AclRule? allow)
         {
             foreach (ImmutableArray<AclRule> rules in patterns.For(type, name))
             {
                 foreach (AclRule rule in rules)
                 {
-                    if (!IsFrom(rule, client)) continue;
-                    if (rule.Permission == AclPermission.Deny && Names(rule, operation)) return rule;
+                    if (!MatchesHost(rule, client)) continue;
+                    if (rule.Permission == AclPermission.Deny && MatchesOperation(rule, operation)) return rule;
                     if (rule.Permission == AclPermission.Allow && allow is null && Allows(rule.Operation, operation)) allow = rule;
                 }
             }
@@ -61,17 +62,19 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
     /// <summary><see cref="IsAllowedOnAny"/>, with the rule that allows it.</summary>
     internal AclDecision DecideOnAny(AclTable acls, Client client, AclOperation operation, AclResourceType type)
     {
-        // Kafka decides about this name first, which covers super users and unprotected resources.
-        AclDecision first = Decide(acls, client, operation, type, "hardcode");
-        if (first.IsAllowed) return first;
+        // Like Kafka, first tries an arbitrary resource name. That settles the cases of super users and unprotected resources.
+        AclDecision forSampleName = Decide(acls, client, operation, type, "hardcode");
+        if (forSampleName.IsAllowed) return forSampleName;
+
+        // Otherwise, looks for an Allow rule whose resources no Deny rule covers completely.
         ILookup<AclPermission, AclRule> rules = acls.Of(client.Principal.Text, type).Concat(acls.Of(AclRule.AnyUser, type))
-            .Where(rule => IsFrom(rule, client) && Names(rule, operation))
+            .Where(rule => MatchesHost(rule, client) && MatchesOperation(rule, operation))
             .ToLookup(rule => rule.Permission);
         HashSet<(AclPatternType, string)> denied =
             [.. rules[AclPermission.Deny].Select(rule => (rule.PatternType, rule.ResourceName))];
-        if (denied.Contains((AclPatternType.Literal, AclRule.AnyName))) return first;
-        AclRule? allows = rules[AclPermission.Allow].FirstOrDefault(rule => IsForAll(rule) || !IsDenied(rule));
-        return allows is null ? first : new AclDecision(IsAllowed: true, AclReason.Rule, allows);
+        if (denied.Contains((AclPatternType.Literal, AclRule.AnyName))) return forSampleName;
+        AclRule? allows = rules[AclPermission.Allow].FirstOrDefault(rule => IsForAllNames(rule) || !IsDenied(rule));
+        return allows is null ? forSampleName : new AclDecision(IsAllowed: true, AclReason.Rule, allows);
 
         bool IsDenied(AclRule rule)
         {
@@ -114,13 +117,14 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
         _ => [],
     };
 
-    private static bool IsFrom(AclRule rule, Client client) => AclNetwork.Covers(rule.Host, client.Host);
+    private static bool MatchesHost(AclRule rule, Client client) => AclNetwork.Covers(rule.Host, client.Host);
 
-    private static bool IsForAll(AclRule rule) => rule is { PatternType: AclPatternType.Literal, ResourceName: AclRule.AnyName };
+    private static bool IsForAllNames(AclRule rule) => rule is { PatternType: AclPatternType.Literal, ResourceName: AclRule.AnyName };
 
-    private static bool Names(AclRule rule, AclOperation operation) => rule.Operation == operation || rule.Operation == AclOperation.All;
+    private static bool MatchesOperation(AclRule rule, AclOperation operation) =>
+        rule.Operation == operation || rule.Operation == AclOperation.All;
 
-    /// <summary>Whether a rule that allows one operation allows another: who may use a resource may also see it.</summary>
+    /// <summary>Whether the granted operation implies the wanted one. A client that may use a resource may also describe it.</summary>
     private static bool Allows(AclOperation granted, AclOperation wanted)
     {
         if (granted == wanted || granted == AclOperation.All) return true;

@@ -3,6 +3,10 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>Adds to an <see cref="AclCheck"/> what brokers demand because of schedules and dead letters.</summary>
+/// <remarks>
+/// A source is a schedule (a topic of records that wait for their time) or a group with dead letters. Its target is the topic that receives
+/// these records. A need is one operation on one resource, and a note is a hint for the person who runs the check.
+/// </remarks>
 /// <param name="targets">The topic to which each schedule or group sends its records.</param>
 internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigResource, string> targets)
 {
@@ -16,7 +20,10 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
     public AclNeed[] Complete(AclNeed[] needs) =>
         [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).Select(WriteOnTarget).OfType<AclNeed>())];
 
-    /// <summary>Most settings of a group need nothing on its topic for letters, so that permission gets only a note.</summary>
+    /// <summary>
+    /// Explains which needs also require Write on a target. <see cref="Complete"/> does not add that permission for a group, because most
+    /// settings of a group can be changed without it.
+    /// </summary>
     public IEnumerable<string> Notes(AclNeed[] needs) => needs.Select(NoteOn).OfType<string>().Distinct();
 
     /// <summary>Why brokers refuse a need although the ACLs allow it; null if they do not.</summary>

@@ -3,9 +3,9 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>
-/// The client that has configured a share group's dead letters, stored as "PRINCIPAL from HOST". The group may read any topic later, so a
-/// check at that time is not enough: a dead letter includes the original record only while this client may read it.
-/// See docs/decisions/delivery-permissions.md.
+/// The client that has configured a share group's dead letters, stored as "PRINCIPAL from HOST". The group may subscribe to any topic
+/// later, so a check at configuration time is not enough. A dead letter includes the original record only while this client may read the
+/// record's topic. See docs/decisions/delivery-permissions.md.
 /// </summary>
 internal static class LetterAuthor
 {

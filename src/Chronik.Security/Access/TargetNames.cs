@@ -6,6 +6,11 @@ namespace Chronik.Security;
 /// Decides whether a topic may be created while a schedule or a group still names it. Their records would enter the new topic, which may
 /// belong to another team. See docs/decisions/delivery-permissions.md.
 /// </summary>
+/// <remarks>
+/// Such a schedule or group is a source. Its owners are the clients that an ACL lets control it: with Write on the schedule, or
+/// AlterConfigs on the group. The topic may be created if an owner may write to it. If the source has no owner, the creator must be allowed
+/// to read the source.
+/// </remarks>
 /// <param name="allows">Whether a client has a permission.</param>
 internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> allows)
 {

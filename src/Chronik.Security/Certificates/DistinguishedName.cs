@@ -17,11 +17,11 @@ public static class DistinguishedName
         List<string> parts = [];
         while (names.HasData)
         {
-            AsnReader together = names.ReadSetOf(skipSortOrderValidation: true);
+            AsnReader attributes = names.ReadSetOf(skipSortOrderValidation: true);
             List<string> values = [];
-            while (together.HasData)
+            while (attributes.HasData)
             {
-                AsnReader value = together.ReadSequence();
+                AsnReader value = attributes.ReadSequence();
                 values.Add(TextOf(value.ReadObjectIdentifier(), value));
             }
 
@@ -61,8 +61,8 @@ public static class DistinguishedName
 
     private static string Escape(string text)
     {
-        int first = text.Length - text.TrimStart(' ', '\r').Length;
-        int last = text.TrimEnd(' ', '\r').Length;
+        int leadingSpaceEnd = text.Length - text.TrimStart(' ', '\r').Length;
+        int trailingSpaceStart = text.TrimEnd(' ', '\r').Length;
         StringBuilder escaped = new(text.Length);
         for (int i = 0; i < text.Length; i++)
         {
@@ -72,7 +72,7 @@ public static class DistinguishedName
                 continue;
             }
 
-            if (i < first || i >= last || ",=+<>#;\"\\".Contains(text[i])) escaped.Append('\\');
+            if (i < leadingSpaceEnd || i >= trailingSpaceStart || ",=+<>#;\"\\".Contains(text[i])) escaped.Append('\\');
             escaped.Append(text[i]);
         }
 

@@ -42,7 +42,7 @@ internal sealed partial class PemFile
     {
         if (Certificates.Count == 0) throw new CryptographicException("it has no certificate");
         if (_keys.Count == 0) throw new CryptographicException("it has no private key; add the key to the file");
-        X509Certificate2[] candidates = [.. Certificates.OrderBy(IsIssuer)];
+        X509Certificate2[] candidates = [.. Certificates.OrderBy(IsIssuer)]; // Issuers come last.
         foreach (X509Certificate2 certificate in candidates)
         {
             foreach (string key in _keys)
@@ -68,7 +68,9 @@ internal sealed partial class PemFile
         }
     }
 
-    /// <summary>A whole block, or a line that is left of one.</summary>
+    /// <summary>
+    /// Matches, line by line: a whole block; a BEGIN without its proper END; an END without a BEGIN. Only a whole block has a label.
+    /// </summary>
     [GeneratedRegex("""
         (?<![^\s-])-----BEGIN\ (?<label>[A-Z0-9\ ]+)-----(?<body>(?>(?:[^-]|-(?!-))*))-----END\ \k<label>-----
         | --\ ?BEGIN\ (?>(?:(?!-----BEGIN\ |-END\ ).)*)(?:-END\ )?
@@ -83,7 +85,7 @@ internal sealed partial class PemFile
     private bool IsIssuer(X509Certificate2 certificate) =>
         Certificates.Any(other => other.Issuer == certificate.Subject && other.Subject != certificate.Subject);
 
-    /// <summary>Returns why the block cannot be used; null if it can, or if TLS has no use for it.</summary>
+    /// <summary>Adds the block's certificate or key. Returns why the block is skipped; null if it is added, or irrelevant to TLS.</summary>
     private SkippedBlock? Add(Match block)
     {
         if (!block.Groups["label"].Success) return Damaged("is incomplete");

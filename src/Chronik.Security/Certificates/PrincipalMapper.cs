@@ -8,6 +8,10 @@ namespace Chronik.Security;
 /// Makes names of users out of the names of certificates, by the rules in <c>ssl.principal.mapping.rules</c>. The first rule that matches
 /// the whole name wins.
 /// </summary>
+/// <remarks>
+/// A rule is <c>DEFAULT</c>, which keeps the name, or <c>RULE:pattern/replacement/</c>, optionally followed by L or U for lower or upper
+/// case. For example, <c>RULE:^CN=(.*?),.*$/$1/L</c> maps <c>CN=Alice,O=Shop</c> to <c>alice</c>.
+/// </remarks>
 public sealed partial class PrincipalMapper
 {
     private readonly List<Rule> _rules = [];
@@ -104,6 +108,9 @@ public sealed partial class PrincipalMapper
             return text.ToString();
         }
 
+        /// <summary>
+        /// The text of the regex group named after a $, or null. The length is that of its number or {name} in the replacement.
+        /// </summary>
         private string? GroupAt(Match match, int start, out int length)
         {
             length = 0;

@@ -34,7 +34,7 @@ public sealed class TrustStore
         string.Join("; ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim()).Distinct());
 
     /// <summary>Whether a chain's first certificate is for a host. A client must ask this after <see cref="TrustsBelowRoot"/>.</summary>
-    /// <remarks>Windows reports only the first error of a chain, so one above the trusted authority hides a wrong name.</remarks>
+    /// <remarks>Windows reports only the first error of a chain, so an untrusted root can hide a wrong host name.</remarks>
     public static bool IsForHost(X509Chain? chain, string host)
     {
         try
@@ -63,7 +63,10 @@ public sealed class TrustStore
     /// <summary>Whether a refused chain is valid up to a certificate of the file that is not a root.</summary>
     public bool TrustsBelowRoot(X509Chain? refused) => refused is not null && Array.Exists(_anchors, anchor => IsValid(refused, anchor));
 
-    /// <summary>The certificate of the file on which an accepted chain depends. Of several for one key, it is the last to expire.</summary>
+    /// <summary>
+    /// The certificate of the file on which an accepted chain depends. If several have the same subject and key, returns the one that
+    /// expires last.
+    /// </summary>
     public X509Certificate2? AnchorOf(X509Chain accepted) => accepted.ChainElements
         .Select(element => Certificates.Where(listed => HaveSameIdentity(listed, element.Certificate)).MaxBy(listed => listed.NotAfter))
         .FirstOrDefault(anchor => anchor is not null);
@@ -74,7 +77,7 @@ public sealed class TrustStore
         int anchorIndex = Array.FindIndex(presented, certificate => certificate.Subject == anchor.Listed.Subject);
         if (anchorIndex < 0) return false;
 
-        // The clone has the purpose: client or server.
+        // Cloning the policy keeps the purpose that it demands: client or server authentication.
         using X509Chain chain = new() { ChainPolicy = refused.ChainPolicy.Clone() };
         chain.ChainPolicy.CustomTrustStore.Clear();
         chain.ChainPolicy.CustomTrustStore.Add(anchor.Root);
@@ -110,5 +113,6 @@ public sealed class TrustStore
             request.Create(listed.IssuerName, signer, listed.NotBefore.ToUniversalTime(), listed.NotAfter.ToUniversalTime(), serial.Span);
     }
 
+    /// <summary>A certificate of the file, the root generated for it, and the same certificate reissued under that root.</summary>
     private sealed record Anchor(X509Certificate2 Listed, X509Certificate2 Root, X509Certificate2 Reissued);
 }

@@ -39,7 +39,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
     private const long ReauthIntervalMs = 1000;
 
     private State _state = State.Handshake;
-    private bool _hasVersions;
+    private bool _hasAnsweredApiVersions;
     private ISaslExchange? _exchange;
     private long? _reauthenticatedMs;
 
@@ -77,7 +77,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
         switch (_state)
         {
             case State.Handshake when apiKey == ApiVersionsKey:
-                return _hasVersions ? RequestVerdict.Close : RequestVerdict.Serve;
+                return _hasAnsweredApiVersions ? RequestVerdict.Close : RequestVerdict.Serve;
             case State.Handshake:
                 return apiKey == HandshakeKey ? RequestVerdict.Serve : RequestVerdict.Close;
             case State.Tokens:
@@ -96,7 +96,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
     /// <summary>
     /// ApiVersions was answered without an error. Before the login a client may ask again only after UNSUPPORTED_VERSION.
     /// </summary>
-    public void VersionsAnswered() => _hasVersions = true;
+    public void VersionsAnswered() => _hasAnsweredApiVersions = true;
 
     /// <summary>Answers SaslHandshake. The response lists <see cref="SaslOptions.Mechanisms"/> in any case.</summary>
     public KafkaError Handshake(string mechanism, short version, long nowMs)
@@ -110,8 +110,8 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
         }
 
         if (_state == State.LoggedIn) _reauthenticatedMs = nowMs;
-        // Kafka refuses another mechanism only with the first token, so that the client gets a text.
-        if (Mechanism is not null && Mechanism != mechanism) _exchange = new OtherMechanism(mechanism, Mechanism);
+        // As in Kafka, a change of mechanism fails only at the first token, because that response can carry an error message.
+        if (Mechanism is not null && Mechanism != mechanism) _exchange = new RefusedMechanismChange(mechanism, Mechanism);
         Mechanism ??= mechanism;
         ExpectsBareToken = version == 0;
         _state = State.Tokens;
@@ -132,13 +132,13 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
         if (step.Failure is not null)
         {
             _state = State.Failed;
-            string again = Identity is null ? "authentication" : "re-authentication";
+            string phase = Identity is null ? "authentication" : "re-authentication";
             string text = step.TextForClient
-                ?? $"Authentication failed during {again} due to invalid credentials with SASL mechanism {Mechanism}";
+                ?? $"Authentication failed during {phase} due to invalid credentials with SASL mechanism {Mechanism}";
             return new(KafkaError.SaslAuthenticationFailed, text, [], 0) { Failure = step.Failure, IsUndecided = step.IsUndecided };
         }
 
-        if (step.Identity is not { } identity) return new SaslAnswer(KafkaError.None, null, step.Answer, 0);
+        if (step.Identity is not { } identity) return new SaslAnswer(KafkaError.None, null, step.Answer, LifetimeMs: 0);
         long? lifetime = identity.ExpiresMs is { } expires ? Math.Max(0, expires - users.NowMs) : null;
         long limit = options.MaxReauthMsOf(Mechanism!);
         if (limit > 0) lifetime = Math.Min(lifetime ?? long.MaxValue, limit);
@@ -153,7 +153,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 
     private bool MayReauthenticate(long nowMs) => _reauthenticatedMs is null || nowMs - _reauthenticatedMs >= ReauthIntervalMs;
 
-    private sealed class OtherMechanism(string wanted, string before) : ISaslExchange
+    private sealed class RefusedMechanismChange(string wanted, string before) : ISaslExchange
     {
         public SaslStep Next(ReadOnlySpan<byte> token, Users users)
         {

@@ -13,11 +13,11 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private ClientFirst? _first;
+    private ClientFirst? _clientFirst;
     private string _serverFirst = "";
-    private string _nonce = "";
+    private string _combinedNonce = "";
     private ScramCredential? _credential;
-    private DelegationToken? _token;
+    private DelegationToken? _delegationToken;
 
     /// <inheritdoc/>
     public SaslStep Next(ReadOnlySpan<byte> token, Users users)
@@ -32,7 +32,7 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
             return SaslStep.Fail("the SCRAM message is not UTF-8");
         }
 
-        return _first is null ? Begin(message, users) : End(message, _first);
+        return _clientFirst is null ? Begin(message, users) : End(message, _clientFirst);
     }
 
     private SaslStep Begin(string message, Users users)
@@ -44,12 +44,12 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
             return SaslStep.Fail($"user {SaslStep.Shown(first.User)} wants to act as {SaslStep.Shown(other)}", text);
         }
 
-        if (first.IsToken) (_credential, _token) = users.FindToken(first.User, mechanism);
+        if (first.IsToken) (_credential, _delegationToken) = users.FindToken(first.User, mechanism);
         else _credential = users.Find(first.User, mechanism);
-        _first = first;
-        _nonce = first.Nonce + nonce;
+        _clientFirst = first;
+        _combinedNonce = first.Nonce + nonce;
         string salt = Convert.ToBase64String(_credential.Salt.Span);
-        _serverFirst = $"r={_nonce},s={salt},i={_credential.Iterations.ToString(CultureInfo.InvariantCulture)}";
+        _serverFirst = $"r={_combinedNonce},s={salt},i={_credential.Iterations.ToString(CultureInfo.InvariantCulture)}";
         return SaslStep.Continue(Utf8.GetBytes(_serverFirst));
     }
 
@@ -60,7 +60,7 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
         string[] parts = end < 0 ? [] : message[..end].Split(',');
         if (parts.Length < 2 || ValueOf("c=", parts[0]) is not { } header || ValueOf("r=", parts[1]) is not { } received)
             return SaslStep.Fail("the last SCRAM message is invalid");
-        if (received != _nonce) return SaslStep.Fail(ExplainNonce(received));
+        if (received != _combinedNonce) return SaslStep.Fail(ExplainNonce(received));
         if (header != Convert.ToBase64String(Utf8.GetBytes(first.Header)))
             return SaslStep.Fail("the client repeats another SCRAM header than it began with");
 
@@ -69,21 +69,23 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
         byte[] proof = new byte[Scram.SizeOf(mechanism)];
         if (!Convert.TryFromBase64String(message[(end + proofBegins.Length)..], proof, out int length) || length != proof.Length)
             return SaslStep.Fail("the proof in the last SCRAM message is invalid");
+
+        // The proof is ClientKey XOR HMAC(StoredKey, AuthMessage), so another XOR recovers ClientKey. Its hash must be StoredKey.
         byte[] clientKey = Scram.Hmac(mechanism, credential.StoredKey.Span, authMessage);
         for (int i = 0; i < clientKey.Length; i++) clientKey[i] ^= proof[i];
         bool isProved = CryptographicOperations.FixedTimeEquals(Scram.Hash(mechanism, clientKey), credential.StoredKey.Span);
-        if (!isProved || (first.IsToken && _token is null))
+        if (!isProved || (first.IsToken && _delegationToken is null))
             return SaslStep.Fail($"{(first.IsToken ? "token" : "user")} {SaslStep.Shown(first.User)} is unknown, or the password is wrong");
 
         string signature = Convert.ToBase64String(Scram.Hmac(mechanism, credential.ServerKey.Span, authMessage));
-        SaslIdentity identity = _token is null
+        SaslIdentity identity = _delegationToken is null
             ? new SaslIdentity(Principal.OfUser(first.User))
-            : new SaslIdentity(Principal.Parse(_token.Owner), _token.ExpiresMs, IsByToken: true);
+            : new SaslIdentity(Principal.Parse(_delegationToken.Owner), _delegationToken.ExpiresMs, IsByToken: true);
         return SaslStep.Complete(Utf8.GetBytes($"v={signature}"), identity);
     }
 
     /// <summary>Checking only the end of the nonce, as some servers did, would accept a nonce that another server chose.</summary>
-    private string ExplainNonce(string received) => received.EndsWith(_nonce, StringComparison.Ordinal)
+    private string ExplainNonce(string received) => received.EndsWith(_combinedNonce, StringComparison.Ordinal)
         ? "the client repeats its nonce twice, as librdkafka before 2.6.1 does: update the client"
         : "the client repeats another nonce than the server's";
 
@@ -112,7 +114,7 @@ public sealed class ScramExchange(ScramMechanism mechanism, string nonce) : ISas
             return new ClientFirst(header, authorizationId, message[header.Length..], user, nonce, isToken);
         }
 
-        /// <summary>Names have =2C for a comma and =3D for an equals sign. Null when there is another one.</summary>
+        /// <summary>Names have =2C for a comma and =3D for an equals sign. Returns null if a name has any other equals sign.</summary>
         private static string? Unescape(string? name)
         {
             if (name is null) return null;

@@ -6,18 +6,19 @@ namespace Chronik.Security;
 
 /// <summary>Keys that every node of the cluster must have alike.</summary>
 /// <param name="Invention">
-/// Makes the salts that unknown users are answered with. Clients must not know it before they log in; the cluster id will do.
+/// The secret from which credentials for unknown users are invented. Clients must not know it before they log in; the cluster id will do.
 /// </param>
 /// <param name="Tokens">The value of <c>delegation.token.secret.key</c>; null: there are no delegation tokens.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoginKeys(string Invention, string? Tokens = null)
 {
-    /// <summary>Shows no key, so that a log cannot.</summary>
+    /// <summary>Omits the keys, so that they cannot get into a log.</summary>
     public override string ToString() => nameof(LoginKeys);
 }
 
 /// <summary>
-/// Finds the credentials that logins are checked against. An unknown user gets an invented one, so that the answer does not reveal it.
+/// Finds the credentials that logins are checked against. An unknown user gets an invented credential, so that the answer does not reveal
+/// whether the user exists.
 /// </summary>
 /// <param name="image">The users and tokens.</param>
 /// <param name="keys">The keys of the cluster.</param>

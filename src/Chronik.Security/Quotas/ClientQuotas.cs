@@ -4,8 +4,8 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>
-/// Measures what clients use of this node, and says how long each has to pause. The answer leaves at once with that time, and the node then
-/// reads nothing from the connection for as long (KIP-219). Thread-safe.
+/// Measures what clients use of this node, and computes their throttle times. A response is sent at once with the throttle time, and the
+/// node then stops reading from the connection for that time (KIP-219). Thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientQuotas
@@ -48,14 +48,14 @@ public sealed class ClientQuotas
                 delay = meter.Bytes.DelayMs(quota.Limit, nowMs);
             }
 
-            if (delay > 0) meter.Pause(delay, nowMs);
+            if (delay > 0) meter.RecordPause(delay, nowMs);
             return delay;
         }
     }
 
     /// <summary>
-    /// Counts the records of a fetch, and says how long the client has to pause. Records that are above the quota are not sent, and not
-    /// counted. They are sent and counted when the client has used nothing lately: one batch may be larger than the quota ever allows.
+    /// Counts the bytes of a fetch, and says how long the client has to pause. Records that exceed the quota are neither sent nor counted.
+    /// A client whose token bucket is full gets them anyway, because one batch may be larger than the whole bucket.
     /// </summary>
     public (long DelayMs, bool IsSent) RecordFetch(SecurityImage image, string user, string clientId, long bytes, long nowMs)
     {
@@ -72,14 +72,15 @@ public sealed class ClientQuotas
                 delay = meter.Bytes.DelayMs(quota.Limit, nowMs);
             }
 
-            if (delay > 0) meter.Pause(delay, nowMs);
+            if (delay > 0) meter.RecordPause(delay, nowMs);
             return (delay, isSent);
         }
     }
 
     /// <summary>
-    /// Counts partitions that a client wants to create or delete, unless it has to wait. A strict request is refused with
-    /// THROTTLING_QUOTA_EXCEEDED when the answer is above 0; an older version is carried out, and pauses for that time.
+    /// Counts partitions that a client wants to create or delete, and returns the throttle time. A request is strict if its version knows
+    /// THROTTLING_QUOTA_EXCEEDED: with a time above 0, it is not counted and must be refused. Other requests are carried out, and the
+    /// client pauses afterwards.
     /// </summary>
     public long RecordMutations(SecurityImage image, string user, string clientId, int partitions, bool isStrict, long nowMs)
     {
@@ -102,7 +103,7 @@ public sealed class ClientQuotas
     public long RecordConnection(SecurityImage image, string address, long nowMs)
     {
         if (QuotaRules.FindForAddress(image, address) is not { } limit) return 0;
-        ClientMeter meter = MeterOf(QuotaKeys.ConnectionCreationRate, new(null, null, address), nowMs);
+        ClientMeter meter = MeterOf(QuotaKeys.ConnectionCreationRate, new(User: null, Address: address), nowMs);
         lock (meter)
         {
             meter.Used.Record(1, nowMs);
@@ -131,7 +132,9 @@ public sealed class ClientQuotas
         return _meters.GetOrAdd((key, clients), _ => new ClientMeter());
     }
 
-    /// <summary>Forgets clients that have used nothing for a while. Client ids and addresses are chosen by clients.</summary>
+    /// <summary>
+    /// Forgets idle clients. Clients choose their own ids and addresses, so the meters would otherwise grow without limit.
+    /// </summary>
     private void Sweep(long nowMs)
     {
         long swept = Interlocked.Read(ref _sweptMs);
@@ -155,12 +158,12 @@ public sealed class ClientQuotas
         public RateMeter Used { get; } = new();
 
         /// <summary>
-        /// Limits bytes exactly. Kafka makes the pause from the rate of the last seconds, with which several connections with large
-        /// requests get more than the quota.
+        /// Limits bytes exactly. Kafka computes the pause from the recent rate instead, which lets several connections with large requests
+        /// exceed the quota.
         /// </summary>
         public TokenBucket Bytes { get; } = new(BurstSeconds);
 
-        public void Pause(long ms, long nowMs)
+        public void RecordPause(long ms, long nowMs)
         {
             _pauseMs.Record(ms, nowMs);
             _pauses.Record(1, nowMs);

@@ -33,6 +33,8 @@ public sealed class RateMeter(int samples = 11, long windowMs = 1000)
     public long DelayMs(double limit, long nowMs)
     {
         double rate = Rate(nowMs);
+
+        // Solves rate * measured / (measured + delay) = limit for the delay.
         return rate > limit ? (long)Math.Round(Math.Min((rate - limit) / limit * MeasuredMs(nowMs), int.MaxValue)) : 0;
     }
 
@@ -44,12 +46,14 @@ public sealed class RateMeter(int samples = 11, long windowMs = 1000)
     }
 
     /// <summary>
-    /// The time since the oldest window began, and at least all windows but one: otherwise the first request would have an endless rate.
+    /// The time since the oldest window began, padded with whole windows until it spans at least <c>samples - 1</c> of them. Without the
+    /// padding, the first request would have an infinite rate.
     /// </summary>
     private double MeasuredMs(long nowMs)
     {
         long elapsed = _windows.Count == 0 ? 0 : nowMs - _windows[0].StartMs;
-        return elapsed + Math.Max(0, samples - 1 - elapsed / windowMs) * windowMs;
+        long missingWindows = Math.Max(0, samples - 1 - elapsed / windowMs);
+        return elapsed + missingWindows * windowMs;
     }
 
     private void DropOld(long nowMs)

@@ -4,6 +4,7 @@ namespace Chronik.Security;
 /// Limits the partitions that a client creates and deletes, and its bytes: a full bucket allows a burst, and the next request has to wait
 /// until the bucket is no longer overdrawn. Not thread-safe.
 /// </summary>
+/// <remarks>A token stands for one partition or byte. The limit is the number of tokens that are added each second.</remarks>
 /// <param name="seconds">How many seconds of the limit the bucket holds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TokenBucket(int seconds = 11)
@@ -26,7 +27,8 @@ public sealed class TokenBucket(int seconds = 11)
     {
         Refill(limit, nowMs);
         _tokens = (_tokens ?? limit * seconds) - amount;
-        _fullAtMs = nowMs + 1000 * (seconds - _tokens.Value / limit);
+        double secondsUntilFull = seconds - _tokens.Value / limit;
+        _fullAtMs = nowMs + 1000 * secondsUntilFull;
     }
 
     /// <summary>Whether the bucket is full again, so that it is as good as new.</summary>
