@@ -38,9 +38,9 @@ namespace Chronik.Server;
 /// </remarks>
 public sealed class ChronikHost : IAsyncDisposable
 {
-    private const int BallastBytes = 16 << 20; // Enough for elections of some thousand partitions on a full disk.
+    private const int BallastBytes = 16 << 20; // Disk space held back, so that some thousand partitions can elect on a full disk.
 
-    private const string Removed = "this node was removed from its cluster";
+    private const string RemovedText = "this node was removed from its cluster";
 
     /// <summary>Only for tests of upgrades: with the value 1, the process speaks, writes and reads like the first version.</summary>
     private const string NewestLevelVariable = "CHRONIK_TEST_MAX_LEVEL";
@@ -142,22 +142,24 @@ public sealed class ChronikHost : IAsyncDisposable
         OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
         DataFolder.RequireReadable(options.Storage.DataDirectory);
         files.Require(options.Storage.DataDirectory);
-        ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
+        ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? memoryWarning);
+
+        // A frame between nodes must hold the largest request or the largest delivery, with 1 MiB to spare.
         int deliveryBytes = Math.Min(options.Gateway.Limits.MaxRequestBytes, DeliveryRouter.BatchBytesMax);
         int frameBytes = Math.Max(options.Gateway.Limits.MaxRequestBytes, DeliveryRouter.CallBytes(deliveryBytes)) + (1 << 20);
         fitting = fitting with { Partitions = fitting.Partitions with { DeliveryBytes = deliveryBytes } };
         ChronikHost host = new(fitting, progress, parts, files, frameBytes);
-        if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
+        if (memoryWarning is not null) host._log.Say(LogLevel.Warning, memoryWarning);
         foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
         foreach (BearerKeys keys in options.BearerKeys)
             _ = keys.RefreshAsync((level, line) => host._log.Say(level, line), host._backgroundWork.Token);
         try
         {
             await host._ports.BindAsync().ConfigureAwait(false);
-            host.Open();
+            host.OpenStorage();
             foreach (string row in host._endpoints.Table) host._log.Say(LogLevel.Information, row);
             foreach (string warning in host._endpoints.Warnings) host._log.Say(LogLevel.Warning, warning);
-            host.Serve();
+            host.StartNode();
             return host;
         }
         catch
@@ -188,8 +190,8 @@ public sealed class ChronikHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Serves a Kafka connection that did not come through a port, until it ends. Its client may do everything, and finds other brokers as
-    /// these find each other.
+    /// Serves an in-process Kafka connection until it ends. Its client may do everything, and is told the addresses of the inter-broker
+    /// listener.
     /// </summary>
     internal Task ServeAsync(ConnectionContext connection)
     {
@@ -201,13 +203,16 @@ public sealed class ChronikHost : IAsyncDisposable
         return _clients.ServeAsync(connection);
     }
 
-    /// <summary>Serves such a connection with the permissions of a user of the console. Its metadata names all brokers.</summary>
+    /// <summary>
+    /// Serves an in-process connection with the permissions of a user of the console. Prefers a listener that all brokers have, so that the
+    /// metadata names them all.
+    /// </summary>
     internal Task ServeAsync(ConnectionContext connection, Client caller)
     {
         string[] names = [.. _options.Kafka.Select(listener => listener.Info.Name)];
-        string? shared = Array.Find(names, name => _node!.Metadata.Brokers.Values.All(broker => broker.EndpointOf(name) is not null));
+        string? onAllBrokers = Array.Find(names, name => _node!.Metadata.Brokers.Values.All(broker => broker.EndpointOf(name) is not null));
         connection.Features.Set(InProcess.For(caller));
-        connection.Features.Set(new ListenerInfo(shared ?? names[0], ListenerProtocol.Plaintext));
+        connection.Features.Set(new ListenerInfo(onAllBrokers ?? names[0], ListenerProtocol.Plaintext));
         return _clients.ServeAsync(connection);
     }
 
@@ -221,7 +226,7 @@ public sealed class ChronikHost : IAsyncDisposable
         }
     }
 
-    /// <summary>How this node logs in there; null: it does not.</summary>
+    /// <summary>How this node logs in on other brokers; null: it does not.</summary>
     internal SaslCredentials? InterBrokerLogin => _options.Gateway.InterBrokerLogin;
 
     /// <summary>The nodes that a test has cut off from this one.</summary>
@@ -280,7 +285,7 @@ public sealed class ChronikHost : IAsyncDisposable
     {
         get
         {
-            if (_node is { Left.IsCompleted: true }) return new(Removed);
+            if (_node is { Left.IsCompleted: true }) return new(RemovedText);
             if (_stopping is not null) return new("the node is stopping");
             if (_node is not { } node || _storage is not { } storage) return new("the storage is being opened");
             if (storage.Failure is { } failure) return new($"the storage failed: {failure.Message}");
@@ -301,7 +306,7 @@ public sealed class ChronikHost : IAsyncDisposable
             ? level
             : FeatureLevel.Newest;
 
-    private void Open()
+    private void OpenStorage()
     {
         StorageOptions options = _options.Storage with
         {
@@ -318,10 +323,11 @@ public sealed class ChronikHost : IAsyncDisposable
     /// </summary>
     private string HostFor(IPAddress bound, ActorSystem system)
     {
-        string? akka = _options.Cluster is null ? null : ((ExtendedActorSystem)system).Provider.DefaultAddress.Host;
-        if (akka is null) return bound.ToString();
-        if (bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any)) return akka;
-        bool isAkkaLoopback = akka == "localhost" || (IPAddress.TryParse(akka, out IPAddress? address) && IPAddress.IsLoopback(address));
+        string? akkaHost = _options.Cluster is null ? null : ((ExtendedActorSystem)system).Provider.DefaultAddress.Host;
+        if (akkaHost is null) return bound.ToString();
+        if (bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any)) return akkaHost;
+        bool isAkkaLoopback =
+            akkaHost == "localhost" || (IPAddress.TryParse(akkaHost, out IPAddress? address) && IPAddress.IsLoopback(address));
         if (IPAddress.IsLoopback(bound) && !isAkkaLoopback)
             _log.Say(
                 LogLevel.Warning,
@@ -329,13 +335,13 @@ public sealed class ChronikHost : IAsyncDisposable
         return bound.ToString();
     }
 
-    private void Serve()
+    private void StartNode()
     {
         ActorSystem system = Actors;
-        IEnumerable<BrokerEndpoint> endpoints = _options.Kafka.Zip(KafkaEndpoints, (listener, taken) =>
+        IEnumerable<BrokerEndpoint> endpoints = _options.Kafka.Zip(KafkaEndpoints, (listener, boundEndpoint) =>
         {
             (string? host, int? port) = _options.Gateway.AdvertisedBy(listener.Info);
-            return new BrokerEndpoint(listener.Info.Name, host ?? HostFor(taken.Address, system), port ?? taken.Port);
+            return new BrokerEndpoint(listener.Info.Name, host ?? HostFor(boundEndpoint.Address, system), port ?? boundEndpoint.Port);
         });
         _node = ChronikNode.Start(system, _storage!, _buffers, _parts.Time, _options.Storage.DataDirectory, new ChronikNodeOptions
         {
@@ -441,7 +447,7 @@ public sealed class ChronikHost : IAsyncDisposable
             _ready.TrySetResult();
             _log.Say(LogLevel.Information, $"ready: version {typeof(ChronikHost).Assembly.GetName().Version?.ToString(3)}");
 
-            // Last, because building it takes 0.1 s. Requests for /metrics wait for that, and Kafka clients do not.
+            // The metrics come last, because building them takes 0.1 s. Requests for /metrics wait for that, and Kafka clients do not.
             lock (_stoppingLock)
             {
                 // A host that is stopping would never dispose the metrics.
@@ -471,7 +477,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private async Task StopWhenLeftAsync(ChronikNode node)
     {
         await node.Left.ConfigureAwait(false);
-        _log.Say(LogLevel.Warning, $"{Removed}, and stops");
+        _log.Say(LogLevel.Warning, $"{RemovedText}, and stops");
         await StopAsync().ConfigureAwait(false);
     }
 
@@ -494,6 +500,8 @@ public sealed class ChronikHost : IAsyncDisposable
         if (_node is not null) _log.Say(LogLevel.Information, "stopped");
         _metrics?.Dispose();
         _gatewayMetrics.Dispose();
+
+        // For a node that the cluster has refused, StopWhenRefusedAsync fails Ended with the reason.
         if (_node?.Refused.IsCompleted != true) _ended.TrySetResult();
     }
 }

@@ -6,7 +6,7 @@ using Chronik.WebConsole;
 
 namespace Chronik.Server;
 
-/// <summary>Writes the metrics that have a series for each group and topic. <see cref="PartitionSeries"/> says why no meter does.</summary>
+/// <summary>Writes the metrics that have a series for each group and topic. They use no meter, as a meter never forgets a series.</summary>
 internal static class GroupSeries
 {
     /// <summary>How many pairs of a group and a topic have series on one node.</summary>

@@ -117,9 +117,11 @@ internal sealed class NodeMetrics : IDisposable
         // Always the same plain format. The exporter would otherwise compress its part, or choose a format with other names and values.
         context.Request.Headers.Accept = "text/plain; version=0.0.4";
         context.Request.Headers.AcceptEncoding = default;
+
+        // Captures the exporter's output, so that the series above can be sent before it.
         Stream body = context.Response.Body;
-        using MemoryStream measured = new();
-        context.Response.Body = measured;
+        using MemoryStream exporterOutput = new();
+        context.Response.Body = exporterOutput;
         try
         {
             await _scrape(context).ConfigureAwait(false);
@@ -130,9 +132,10 @@ internal sealed class NodeMetrics : IDisposable
         }
 
         if (context.Response.StatusCode != StatusCodes.Status200OK) return;
-        context.Response.ContentLength = series.WrittenCount + measured.Length;
+        context.Response.ContentLength = series.WrittenCount + exporterOutput.Length;
         await body.WriteAsync(series.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
-        await body.WriteAsync(measured.GetBuffer().AsMemory(0, (int)measured.Length), context.RequestAborted).ConfigureAwait(false);
+        await body.WriteAsync(exporterOutput.GetBuffer().AsMemory(0, (int)exporterOutput.Length), context.RequestAborted)
+            .ConfigureAwait(false);
     }
 
     public void Dispose()

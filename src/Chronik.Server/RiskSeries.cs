@@ -3,7 +3,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Server;
 
-/// <summary>Writes the metrics of the topics at risk. <see cref="PartitionSeries"/> says why no meter does.</summary>
+/// <summary>Writes the metrics of the topics at risk. They use no meter, as a meter never forgets a series.</summary>
 internal static class RiskSeries
 {
     private const int TopicsMax = 100;
@@ -19,7 +19,7 @@ internal static class RiskSeries
 
     public static IReadOnlyList<GaugeFamily> All { get; } = [Count, Each];
 
-    // Needs no escaping: names of topics consist of letters, digits, dots, dashes and underscores, and a cure has no other user's text.
+    // Needs no escaping: names of topics consist of letters, digits, dots, dashes and underscores, and a cure has no other user input.
     public static void Write(IBufferWriter<byte> target, IReadOnlyList<TopicRisk> risks)
     {
         Count.Write(target, Losses.Select(loss => ($"loss=\"{loss}\"", (long?)risks.Count(risk => risk.Loss == loss))));

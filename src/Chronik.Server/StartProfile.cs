@@ -14,17 +14,17 @@ internal sealed class StartProfile : IDisposable
 {
     private const string Name = "start.profile";
 
-    private readonly string _kept;
-    private readonly string _own;
+    private readonly string _cachedFile;
+    private readonly string _ownFile;
 
     private StartProfile(string folder)
     {
-        _kept = Path.Combine(folder, Name);
-        _own = Path.Combine(folder, Path.GetRandomFileName());
-        if (File.Exists(_kept)) Try(() => File.Move(_kept, _own));
+        _cachedFile = Path.Combine(folder, Name);
+        _ownFile = Path.Combine(folder, Path.GetRandomFileName());
+        if (File.Exists(_cachedFile)) Try(() => File.Move(_cachedFile, _ownFile));
         ProfileOptimization.SetProfileRoot(folder);
-        ProfileOptimization.StartProfile(Path.GetFileName(_own));
-        if (File.Exists(_own)) Try(() => File.Delete(_own)); // .NET has read the file.
+        ProfileOptimization.StartProfile(Path.GetFileName(_ownFile));
+        if (File.Exists(_ownFile)) Try(() => File.Delete(_ownFile)); // .NET has read the file.
     }
 
     /// <summary>Null for a user without a cache folder.</summary>
@@ -39,15 +39,15 @@ internal sealed class StartProfile : IDisposable
     /// <summary>Ends the recording of a start that has succeeded, and keeps it for the next one.</summary>
     public void Keep() => Try(() =>
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(_own)!);
-        ProfileOptimization.StartProfile(null);
-        File.Move(_own, _kept, overwrite: true);
+        Directory.CreateDirectory(Path.GetDirectoryName(_ownFile)!);
+        ProfileOptimization.StartProfile(null); // Ends the recording.
+        File.Move(_ownFile, _cachedFile, overwrite: true);
     });
 
     public void Dispose()
     {
-        ProfileOptimization.StartProfile(null);
-        Try(() => File.Delete(_own));
+        ProfileOptimization.StartProfile(null); // Ends the recording.
+        Try(() => File.Delete(_ownFile));
     }
 
     private static void Try(Action step)

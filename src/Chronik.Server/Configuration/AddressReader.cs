@@ -22,7 +22,7 @@ internal sealed class AddressReader(ConfigurationLayers layers)
     /// <exception cref="ChronikStartException">The text is not an address, or the host name cannot be resolved.</exception>
     public Listener Listener(string key, string text)
     {
-        (string host, int port) = HostAndPort(key, text, 0);
+        (string host, int port) = HostAndPort(key, text, portMin: 0);
         return new Listener(new IPEndPoint(AddressOf(key, text, host), port), key, WithoutScheme(text));
     }
 

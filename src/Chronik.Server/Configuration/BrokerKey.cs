@@ -50,13 +50,16 @@ internal sealed partial record BrokerKey(string Full, string Name, string Text)
         return Nearest.Question(before + name, prefixes.SelectMany(prefix => Names.Select(known => prefix + known)));
     }
 
-    /// <summary>The value may be a password.</summary>
+    /// <summary>Omits the value, because it may be a password.</summary>
     public override string ToString() => Full;
 
     private static bool IsKnown(string name) =>
         BrokerConfigs.Find(name) is not null || UnusedKafkaKeys.Has(name) || MissingProtections.Names.Contains(name);
 
-    /// <summary>Where the setting's name may begin. A listener's name may have dots, or be the first word of a setting (SSL).</summary>
+    /// <summary>
+    /// The indexes at which the setting's name may begin. In a listener's key, that is after any dot behind the prefix: the listener's name
+    /// may have dots, or look like the first word of a setting (SSL).
+    /// </summary>
     private static IEnumerable<int> StartsOfName(string name) => name.StartsWith(ListenerPrefix, StringComparison.Ordinal)
         ? Enumerable.Range(1, name.Length).Where(at => at > ListenerPrefix.Length + 1 && name[at - 1] == '.')
         : [0];

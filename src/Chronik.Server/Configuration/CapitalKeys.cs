@@ -13,14 +13,14 @@ internal static class CapitalKeys
 
     /// <param name="configured">The keys below chronik.broker.</param>
     /// <param name="warnings">Told of each key that is left out.</param>
-    /// <param name="read">Makes the options of some of the keys.</param>
+    /// <param name="read">Builds the options from the given keys. Called again with fewer keys if it fails.</param>
     /// <exception cref="ChronikStartException">The configuration is wrong, also without these keys.</exception>
     public static ChronikOptions Read(
         List<BrokerKey> configured, ConfigurationWarnings warnings, Func<List<BrokerKey>, ChronikOptions> read)
     {
         int brokerWide = StrictnessOf(configured.Find(key => key is { Listener: null, Name: TlsReader.ClientsName }));
         bool LowersClientAuth(BrokerKey key) => key.HasCapitals && StrictnessOf(key) >= 0 && StrictnessOf(key) < brokerWide;
-        List<BrokerKey> keys = Without(
+        List<BrokerKey> keys = WarnAndDrop(
             configured, LowersClientAuth,
             $"a key with capitals cannot lower {TlsReader.ClientsName}. Write it in lower case if you mean it");
         try
@@ -29,7 +29,7 @@ internal static class CapitalKeys
         }
         catch (ChronikStartException failure) when (keys.Exists(IsDispensable))
         {
-            keys = Without(keys, IsDispensable, $"with the keys that have capitals, the start would fail ({failure.Message})");
+            keys = WarnAndDrop(keys, IsDispensable, $"with the keys that have capitals, the start would fail ({failure.Message})");
             if (ReadOrNull(keys) is { } options) return options;
             throw;
         }
@@ -42,11 +42,11 @@ internal static class CapitalKeys
             }
             catch (ChronikStartException)
             {
-                return null; // The first failure is about what the user wrote.
+                return null; // The caller rethrows the first failure, which describes the configuration as the user wrote it.
             }
         }
 
-        List<BrokerKey> Without(List<BrokerKey> all, Predicate<BrokerKey> isLeftOut, string reason)
+        List<BrokerKey> WarnAndDrop(List<BrokerKey> all, Predicate<BrokerKey> isLeftOut, string reason)
         {
             foreach (BrokerKey key in all.FindAll(isLeftOut)) warnings.NoEffect(key.Full, reason);
             return all.FindAll(key => !isLeftOut(key));

@@ -7,7 +7,7 @@ using Chronik.Gateway.Telemetry;
 namespace Chronik.Server.Configuration;
 
 /// <summary>Reads where the metrics of clients go: a key of the broker, and variables of OpenTelemetry for the rest.</summary>
-/// <remarks>The variables may be meant for other programs, so a wrong one turns these metrics off, and ends no start.</remarks>
+/// <remarks>The variables may be meant for other programs, so a wrong one turns these metrics off, but the node starts.</remarks>
 internal sealed class ClientMetricsReader(ConfigurationLayers layers)
 {
     public const string EndpointKey = "chronik.client-metrics";
@@ -28,6 +28,8 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
         if (endpoint.Text.Length == 0) return null;
         const string Form = "must be http://HOST:PORT or https://HOST:PORT";
         Uri? address = AddressOf(endpoint.Text);
+
+        // Place names the value's source. Only a wrong value that comes from no OTEL variable fails the start.
         if (address is null && !endpoint.Place.StartsWith(Prefix, StringComparison.Ordinal)) throw layers.Wrong(EndpointKey, Form);
         try
         {
@@ -68,7 +70,7 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
         if (Variable("ENDPOINT") is not { } named || IsSameServer(AddressOf(named.Text)))
             return settings with { Headers = Headers(), Authorities = Authorities(), Certificate = Certificate() };
 
-        // Headers are the password for one collector, and another must not get it.
+        // The credentials in the variables belong to the collector that the variables name. Another collector must not get them.
         foreach (string name in Credentials.Select(suffix => Variable(suffix)?.Name).OfType<string>())
             layers.Warnings.Add($"{name} is not used for {EndpointKey}, which names another server than {named.Name}");
         return settings;

@@ -58,6 +58,7 @@ internal sealed class ConfigurationLayers
         _known = [.. _values.Keys];
     }
 
+    /// <summary>A value and its source, such as FILE:LINE, an option or an environment variable.</summary>
     public readonly record struct Entry(HoconValue Value, string Place)
     {
         public bool IsDefault => Place == ReferenceName;
@@ -162,6 +163,7 @@ internal sealed class ConfigurationLayers
 
     private void Add(string option, string key, HoconValue value)
     {
+        // Turns a.b = value into { a { b = value } }, from the inside out.
         foreach (string name in HoconParser.ParsePath(key).Reverse<string>())
         {
             HoconObject parent = new();
@@ -192,6 +194,7 @@ internal sealed class ConfigurationLayers
         }
     }
 
+    /// <summary>Stores a value. If the key is Kafka's alias for one of this broker's keys, stores the value under the latter.</summary>
     private void Set(string key, Entry entry)
     {
         if (KafkaAliases.Find(key) is not { } alias)
@@ -205,9 +208,11 @@ internal sealed class ConfigurationLayers
         _values[alias.Key] = new Entry(value, $"{entry.Place}: {key}") { IsByAlias = true };
     }
 
+    /// <summary>Stores each leaf of a HOCON tree under its dotted key. Skips the section akka.</summary>
     private void Flatten(HoconValue value, string path, string place)
     {
-        // HOCON keeps either a.b or a.b.c. These are two keys of Kafka's, so both count. A null clears what is above it.
+        // In HOCON, a.b = 1 and a.b.c = 2 replace each other, but Kafka has such pairs of keys. So the replaced value (Lost) is stored too,
+        // unless it is the literal null.
         if (value.Lost is { } lost && (lost.Object is not null || lost.Text is not null || lost.List is not null))
             Flatten(lost, path, place);
         if (value.Object is not { } node)

@@ -4,9 +4,9 @@ namespace Chronik.Server.Configuration;
 internal static class DataFolder
 {
     // Every data folder has this file from the beginning.
-    private const string Identity = "chronik.properties";
-    private const string KafkasIdentity = "meta.properties";
-    private const string Project = "Chronik.Server.csproj";
+    private const string IdentityFile = "chronik.properties";
+    private const string KafkaIdentityFile = "meta.properties";
+    private const string ProjectFile = "Chronik.Server.csproj";
 
     /// <summary>The folder as the user named it. Kafka's log.dirs may name several.</summary>
     /// <exception cref="ChronikStartException">None is named, or log.dirs still names the folder of a Kafka broker.</exception>
@@ -18,8 +18,8 @@ internal static class DataFolder
         if (folders is not [{ } folder, ..] || string.IsNullOrWhiteSpace(folder)) throw layers.Wrong(Key, "must be a folder");
         if (folders.Length > 1) layers.Warnings.Add("log.dirs names several folders, of which this broker uses only the first");
 
-        // Kafka does not start beside folders that it does not know, so there would be no way back.
-        if (entry.IsByAlias && File.Exists(Path.Combine(folder, KafkasIdentity)) && !HasData(folder))
+        // Kafka refuses a log directory with unknown folders in it, so the user could not return to Kafka after this start.
+        if (entry.IsByAlias && File.Exists(Path.Combine(folder, KafkaIdentityFile)) && !HasData(folder))
             throw layers.Wrong(Key, "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
         return folder;
     }
@@ -33,7 +33,7 @@ internal static class DataFolder
     {
         if (Path.IsPathRooted(options.Data)) return null;
         DirectoryInfo? project = new(program);
-        while (project is not null && !File.Exists(Path.Combine(project.FullName, Project))) project = project.Parent;
+        while (project is not null && !File.Exists(Path.Combine(project.FullName, ProjectFile))) project = project.Parent;
         string?[] formers = [Path.GetFullPath(options.Data), project is null ? null : Path.GetFullPath(options.Data, project.FullName)];
         return Array.Find(formers, former => former is not null && former != options.Storage.DataDirectory && HasData(former));
     }
@@ -49,7 +49,10 @@ internal static class DataFolder
             + $"or begin without it (--data {Quoted(folder)})");
     }
 
-    /// <summary>Actors open the partitions later, and could only log a stack trace for each one that belongs to another user.</summary>
+    /// <summary>
+    /// Checks that the folders of all partitions can be listed. Otherwise, each actor that opens another user's folder later would only log
+    /// a stack trace.
+    /// </summary>
     /// <exception cref="ChronikStartException">A partition's folder cannot be read.</exception>
     public static void RequireReadable(string folder)
     {
@@ -69,7 +72,7 @@ internal static class DataFolder
         }
     }
 
-    public static bool HasData(string folder) => File.Exists(Path.Combine(folder, Identity));
+    public static bool HasData(string folder) => File.Exists(Path.Combine(folder, IdentityFile));
 
     private static string Quoted(string path) => $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

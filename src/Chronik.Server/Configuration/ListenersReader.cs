@@ -11,7 +11,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     private const string MapName = "listener.security.protocol.map";
     private const string InterBrokerKey = $"{ConfigurationLayers.BrokerSection}.inter.broker.listener.name";
 
-    /// <summary>The listener's name where none is given. http:// is what people copy from a browser.</summary>
+    /// <summary>The prefixes before :// that count as no listener name. People copy http:// from a browser.</summary>
     private static readonly string[] Unnamed = ["", "HTTP"];
 
     private static readonly Dictionary<string, ListenerProtocol> Protocols = new(StringComparer.OrdinalIgnoreCase)
@@ -86,8 +86,9 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     }
 
     /// <summary>
-    /// Demands certificates on a listener that is for nodes alone, where it would be a way around the clients' logins or certificates. A
-    /// trust store of its own marks it as such: a listener that shares the clients' settings may well have clients without a certificate.
+    /// Makes the inter-broker listener require certificates if clients could use it to avoid the authentication of other listeners. Does so
+    /// only if that listener has its own trust store and no ssl.client.auth of its own. The trust store shows that it is for nodes alone; a
+    /// listener that shares the clients' settings may have clients without a certificate.
     /// </summary>
     private void ReserveForNodes(List<Listener> listeners)
     {
@@ -138,9 +139,9 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         {
             (string name, string address) = Split(text);
             if (ControllerNames(layers).Contains(name)) continue;
-            (string host, int port) = addresses.HostAndPort(AdvertiseKey, address, 1);
+            (string host, int port) = addresses.HostAndPort(AdvertiseKey, address, portMin: 1);
 
-            // Kafka's way to say "this machine". Here each client is then told the address that it used.
+            // In Kafka, an empty host means "this machine". Here, each client is then told the address that it used.
             if (host.Length == 0 && listeners.Exists(listener => listener.Info.Name == name && listener.Endpoint.Port == port)) continue;
             if (host.Length == 0) throw layers.Wrong(AdvertiseKey, "must be HOST:PORT");
             if (AddressReader.IsAny(host))

@@ -9,6 +9,9 @@ using Chronik.Security;
 namespace Chronik.Server.Configuration;
 
 /// <summary>Reads how the clients of a listener prove their identity.</summary>
+/// <remarks>
+/// <c>keys.Find</c> and <c>keys.Number</c> mark a key as used, and <c>keys.Peek</c> does not. The start warns about unused keys.
+/// </remarks>
 internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, ConfigurationWarnings warnings)
 {
     public const string MechanismsName = "sasl.enabled.mechanisms";
@@ -18,7 +21,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
     public const string RulesName = "ssl.principal.mapping.rules";
     public const string TokenSecretName = "delegation.token.secret.key";
 
-    /// <summary>The listener with its logins and names.</summary>
+    /// <summary>The listener with its SASL settings, or with its rules that map certificates to user names.</summary>
     /// <exception cref="ChronikStartException">A value is wrong, or would send passwords in plain text.</exception>
     public Listener Read(Listener listener) => listener with
     {
@@ -62,7 +65,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
         try
         {
             SaslCredentials login = ClientProperties.ReadLogin(mechanism, jaas.Text);
-            _ = keys.Find(name, NodesMechanismName);
+            _ = keys.Find(name, NodesMechanismName); // Marks the key as used.
             if (!needsPermissions || access.SuperUsers.Contains(Principal.OfUser(login.User))) return login;
             throw new ChronikStartException(
                 $"chronik.gateway.forward: add the user in {jaas.Full}, User:{login.User}, to "
@@ -92,6 +95,8 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
             [Scram.NameOf(ScramMechanism.Sha512), Scram.NameOf(ScramMechanism.Sha256), PlainExchange.Name, BearerExchange.Name];
         if (mechanisms.Length == 0 || mechanisms.Except(known).Any())
             throw new ChronikStartException($"{configured?.Full} = {text}: must be a list of {string.Join(", ", known)}");
+
+        // A mechanism that sends secrets in clear text over the network must be enabled by the listener's own key.
         bool isExposed = !listener.Info.HasTls && !IPAddress.IsLoopback(listener.Endpoint.Address);
         string? clearText = mechanisms.Intersect([PlainExchange.Name, BearerExchange.Name]).FirstOrDefault();
         if (clearText is not null && isExposed && configured?.Listener is null)

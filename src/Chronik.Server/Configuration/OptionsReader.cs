@@ -21,17 +21,22 @@ using Chronik.WebConsole;
 namespace Chronik.Server.Configuration;
 
 /// <summary>Reads and checks the value of every key of reference.conf.</summary>
+/// <remarks>
+/// The methods that read one value, such as <c>Int</c> and <c>Size</c>, take its key and its allowed range. They also keep the value under
+/// Kafka's name for the key, so that DescribeConfigs can show it.
+/// </remarks>
 internal sealed class OptionsReader(ConfigurationLayers layers)
 {
     private const int KiB = 1 << 10;
     private const int MiB = 1 << 20;
     private const int ClusterRebalanceDelayMs = 3_000;
+    private const string DefaultAkkaPort = "2552";
     private const string RegistryKey = "chronik.registry";
 
     private readonly AddressReader _addresses = new(layers);
 
     // Kafka's names for settings that have their own key here. DescribeConfigs shows them with that key's value.
-    private readonly Dictionary<string, string> _kafkaNames = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _kafkaValues = new(StringComparer.Ordinal);
 
     private bool HasRegistry => Text(RegistryKey).Length > 0;
 
@@ -39,6 +44,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         BrokerKeysReader broker = new(layers);
         List<BrokerKey> all = broker.Read();
+
+        // If reading fails, CapitalKeys may try again without keys that have capital letters. Each attempt gets a fresh reader.
         return CapitalKeys.Read(all, layers.Warnings, configured => new OptionsReader(layers).Read(broker, all, configured));
     }
 
@@ -48,7 +55,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private ChronikOptions Read(BrokerKeysReader broker, List<BrokerKey> all, List<BrokerKey> configured)
     {
         int node = Int("chronik.node-id", 0, int.MaxValue);
-        string data = NoteForKafka("chronik.data", DataFolder.Read(layers));
+        string data = KeepForKafka("chronik.data", DataFolder.Read(layers));
         string rack = Text("chronik.rack");
         string dataCenter = Text("chronik.datacenter");
         ListenerKeys keys = new(configured);
@@ -195,7 +202,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 + $"but not where they reach this one: --akka HOST:PORT, or {ClusterSettings.HostKey} and .port, is needed too");
         }
 
-        string port = akka.HasPath(ClusterSettings.PortKey) ? akka.GetString(ClusterSettings.PortKey) : "2552";
+        string port = akka.HasPath(ClusterSettings.PortKey) ? akka.GetString(ClusterSettings.PortKey) : DefaultAkkaPort;
         const string Key = "akka.remote.dot-netty.tcp";
         if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number))
         {
@@ -250,7 +257,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         IPEndPoint? server = null;
         if (text.Length > 0)
         {
-            (string host, int port) = _addresses.HostAndPort(DiscoverySettings.ServerKey, text, 1);
+            (string host, int port) = _addresses.HostAndPort(DiscoverySettings.ServerKey, text, portMin: 1);
             if (host == "localhost") server = new IPEndPoint(IPAddress.Loopback, port);
             else if (IPAddress.TryParse(host, out IPAddress? address)) server = new IPEndPoint(address, port);
             else throw Wrong(DiscoverySettings.ServerKey, "must be the IP address and port of a DNS server, such as 127.0.0.1:53");
@@ -308,7 +315,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Memory = new GroupMemory(Size(GroupMemory.Key, MiB)),
             OffsetsRetentionMs = (long)Duration(RetentionKey, TimeSpan.FromDays(36_500)).TotalMilliseconds,
         };
-        _ = NoteForKafka(RetentionKey, Math.Max(1, limits.OffsetsRetentionMs / 60_000)); // Kafka counts this one in minutes.
+        _ = KeepForKafka(RetentionKey, Math.Max(1, limits.OffsetsRetentionMs / 60_000)); // Kafka counts this one in minutes.
         return limits.SessionTimeoutMinMs <= limits.SessionTimeoutMaxMs
             ? limits
             : throw Wrong("chronik.groups.session-timeout-min", "must not be above chronik.groups.session-timeout-max");
@@ -317,7 +324,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private int InitialRebalanceDelay(bool isAlone)
     {
         const string Key = "chronik.groups.initial-rebalance-delay";
-        return layers.Get(Key).Text == "auto" ? NoteForKafka(Key, isAlone ? 0 : ClusterRebalanceDelayMs) : Milliseconds(Key);
+        return layers.Get(Key).Text == "auto" ? KeepForKafka(Key, isAlone ? 0 : ClusterRebalanceDelayMs) : Milliseconds(Key);
     }
 
     private ObjectStoreSettings? ObjectStore()
@@ -335,7 +342,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         return store.Length > 0 ? settings : null;
     }
 
-    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> configured) => new(_kafkaNames.Concat(configured))
+    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> configured) => new(_kafkaValues.Concat(configured))
     {
         HasObjectStore = hasObjectStore,
         HasRegistry = HasRegistry,
@@ -346,10 +353,10 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private IReadOnlyList<Listener> Listeners(ListenersReader reader)
     {
         IReadOnlyList<Listener> listeners = reader.Read(ClusterTls() == PeerTlsMode.Require);
-        _kafkaNames["listeners"] = string.Join(',', listeners.Select(listener => $"{listener.Info.Name}://{listener.Text}"));
+        _kafkaValues["listeners"] = string.Join(',', listeners.Select(listener => $"{listener.Info.Name}://{listener.Text}"));
         IEnumerable<string> advertised = listeners.Select(listener => listener.Info).Where(info => info.AdvertisedHost is not null)
             .Select(info => $"{info.Name}://{HostPortOf(info)}").Distinct();
-        if (advertised.Any()) _kafkaNames["advertised.listeners"] = string.Join(',', advertised);
+        if (advertised.Any()) _kafkaValues["advertised.listeners"] = string.Join(',', advertised);
         return listeners;
     }
 
@@ -403,7 +410,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         };
     }
 
-    private string Text(string key) => NoteForKafka(key, layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text"));
+    private string Text(string key) => KeepForKafka(key, layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text"));
 
     private bool Switch(string key) => layers.Get(key).Text.ToLowerInvariant() switch
     {
@@ -420,7 +427,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             throw Wrong(key, max == int.MaxValue ? $"must be a whole number from {min}" : $"must be a whole number from {min} to {max}");
         }
 
-        return NoteForKafka(key, value);
+        return KeepForKafka(key, value);
     }
 
     private long Size(string key, long min, long max = long.MaxValue)
@@ -428,7 +435,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         long? value = HoconUnits.Size(layers.Get(key).Text);
         string most = max == long.MaxValue ? string.Empty : $" and at most {max}";
         return value >= min && value <= max
-            ? NoteForKafka(key, value.Value)
+            ? KeepForKafka(key, value.Value)
             : throw Wrong(key, $"must be a size such as 64 MiB, at least {min}{most} bytes");
     }
 
@@ -438,7 +445,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         if (HoconUnits.Duration(layers.Get(key).Text) is not { } value || value <= TimeSpan.Zero || value > most)
             throw Wrong(key, $"must be a duration such as 500 ms, 10 s or 5 m, longer than nothing and at most {most.TotalDays:0} days");
-        _ = NoteForKafka(key, (long)value.TotalMilliseconds);
+        _ = KeepForKafka(key, (long)value.TotalMilliseconds);
         return value;
     }
 
@@ -448,12 +455,12 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             : throw Wrong(key, $"must be a duration such as 0, 10 s or 7 d, and at most {most.TotalDays:0} days");
 
     private int Milliseconds(string key) =>
-        layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? NoteForKafka(key, 0) : (int)Duration(key).TotalMilliseconds;
+        layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? KeepForKafka(key, 0) : (int)Duration(key).TotalMilliseconds;
 
     /// <summary>Keeps a value under Kafka's names for its key, for DescribeConfigs. Returns the value.</summary>
-    private T NoteForKafka<T>(string key, T value)
+    private T KeepForKafka<T>(string key, T value)
     {
-        foreach (string name in KafkaAliases.NamesOf(key)) _kafkaNames[name] = string.Create(CultureInfo.InvariantCulture, $"{value}");
+        foreach (string name in KafkaAliases.NamesOf(key)) _kafkaValues[name] = string.Create(CultureInfo.InvariantCulture, $"{value}");
         return value;
     }
 

@@ -8,7 +8,7 @@ internal static class ServerProperties
 {
     private const char NotUtf8 = '\uFFFD';
 
-    /// <summary>Whether a file has Java's format. Its name says so, but HOCON files with this broker's keys may have any name.</summary>
+    /// <summary>True for a file named *.properties, unless it is valid HOCON with only this broker's and Akka's keys.</summary>
     public static bool HasJavaFormat(string path, Func<string, string?> environment)
     {
         if (!HasName(path)) return false;

@@ -4,6 +4,7 @@ using Chronik.Broker.Tls;
 namespace Chronik.Server.Configuration;
 
 /// <summary>Reads Kafka's ssl.* keys. A key below listener.name.NAME takes precedence for the port of that name.</summary>
+/// <remarks><c>keys.Find</c> marks a key as used, and <c>keys.Peek</c> does not. The start warns about unused keys.</remarks>
 internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warnings)
 {
     /// <summary>The HTTP port's name in such keys.</summary>
@@ -17,13 +18,13 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
 
     /// <summary>The settings of a port that uses TLS. Its files are read, to find mistakes before the node starts.</summary>
     /// <param name="port">The port's name.</param>
-    /// <param name="reason">The setting that needs them, for messages.</param>
+    /// <param name="reason">The setting that turns TLS on, for messages.</param>
     /// <param name="isBetweenBrokers">True if this node connects to that port of other brokers, and checks their certificates.</param>
-    /// <exception cref="ChronikStartException">One is missing, or wrong.</exception>
+    /// <exception cref="ChronikStartException">A setting is missing or wrong.</exception>
     public TlsSettings Read(string port, string reason, bool isBetweenBrokers = false)
     {
         TlsSettings settings = ReadCommon(port, reason) with { Clients = Clients(port) };
-        if (isBetweenBrokers || settings.Clients != ClientCertificates.None) UseTrustStore(port);
+        if (isBetweenBrokers || settings.Clients != ClientCertificates.None) MarkTrustStoreUsed(port);
         if (settings.Clients != ClientCertificates.None && settings.Files.TrustStore is null)
             throw new ChronikStartException(
                 $"{keys.Find(port, ClientsName)!.Full} = {settings.Clients.ToString().ToLowerInvariant()} needs the authorities of "
@@ -32,21 +33,20 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
     }
 
     /// <summary>
-    /// The settings of connections between nodes, which both ends need a certificate for: those of the listener on which brokers forward
-    /// requests.
+    /// The settings of connections between nodes. They come from the inter-broker listener, and both ends need a certificate.
     /// </summary>
-    /// <exception cref="ChronikStartException">One is missing, or wrong.</exception>
+    /// <exception cref="ChronikStartException">A setting is missing or wrong.</exception>
     public TlsSettings ReadForNodes(string port, string reason)
     {
         TlsSettings settings = Checked(ReadCommon(port, reason));
-        UseTrustStore(port);
+        MarkTrustStoreUsed(port);
         return settings.Files.TrustStore is not null
             ? settings with { Clients = ClientCertificates.Required }
             : throw new ChronikStartException(
                 $"{reason} needs the authority of the nodes' certificates: {ConfigurationLayers.BrokerSection}.{TrustStoreName}");
     }
 
-    /// <summary>Whether a port trusts authorities of its own, and has no key of its own that says whether clients need them.</summary>
+    /// <summary>Whether a port has its own trust store, but no ssl.client.auth of its own.</summary>
     public bool HasOnlyOwnAuthorities(string port) =>
         keys.Peek(port, TrustStoreName)?.Listener is not null && keys.Peek(port, ClientsName)?.Listener is null;
 
@@ -79,7 +79,7 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
     {
         if (keys.Find(port, KeyStoreName) is not { } keyStore)
             throw new ChronikStartException($"{reason} needs a certificate: {ConfigurationLayers.BrokerSection}.{KeyStoreName}");
-        _ = keys.Find(port, "ssl.keystore.type"); // The file's content tells the same.
+        _ = keys.Find(port, "ssl.keystore.type"); // Only marks the key as used: the file's content shows its type.
         return new TlsSettings
         {
             Key = keyStore.Full,
@@ -96,7 +96,7 @@ internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warning
     }
 
     /// <summary>A trust store has an effect only where certificates of the other end are checked.</summary>
-    private void UseTrustStore(string port)
+    private void MarkTrustStoreUsed(string port)
     {
         foreach (string name in (string[])[TrustStoreName, TrustPasswordName, "ssl.truststore.type"]) _ = keys.Find(port, name);
     }

@@ -8,7 +8,8 @@ namespace Chronik.Server.Endpoints;
 
 /// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, the schema registry, and the port for nodes.</summary>
 /// <remarks>
-/// The Kafka listeners are the measure. An endpoint that other machines reach gets a warning if it asks for less than one of them.
+/// An endpoint that other machines reach gets a warning if it is less protected than one of the Kafka listeners; its weakness is the text
+/// that says how. A proof is the login or certificate that a caller must show. A local endpoint serves only this machine.
 /// </remarks>
 internal sealed class NodeEndpoints
 {
@@ -17,7 +18,7 @@ internal sealed class NodeEndpoints
 
     private const string ListenersKey = "chronik.kafka.listeners";
 
-    private readonly NodeEndpoint? _guarded; // The first Kafka listener that authenticates its clients.
+    private readonly NodeEndpoint? _authenticating; // The first Kafka listener that authenticates its clients.
     private readonly NodeEndpoint? _encrypted; // The first Kafka listener with TLS.
     private readonly bool _isKafkaLocal;
     private readonly bool _checksAcls;
@@ -26,7 +27,7 @@ internal sealed class NodeEndpoints
     public NodeEndpoints(ChronikOptions options)
     {
         NodeEndpoint[] kafka = [.. options.Kafka.Select(OfKafka)];
-        _guarded = Array.Find(kafka, endpoint => endpoint.NeedsProof);
+        _authenticating = Array.Find(kafka, endpoint => endpoint.NeedsProof);
         _encrypted = Array.Find(kafka, endpoint => endpoint.IsEncrypted);
         _isKafkaLocal = Array.TrueForAll(kafka, endpoint => endpoint.IsLocal);
         _checksAcls = options.Gateway.Access.Mode == AccessMode.On;
@@ -95,23 +96,25 @@ internal sealed class NodeEndpoints
     private NodeEndpoint OfHttp(Listener port)
     {
         string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
-        string? proof = CertificateFor(port) ?? (_checksAcls && _guarded is not null ? login : null);
+        string? proof = CertificateFor(port) ?? (_checksAcls && _authenticating is not null ? login : null);
         NodeEndpoint http = new(TlsReader.HttpName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+
+        // With ACLs and without TLS, the port counts as local, whatever address it listens on.
         return _checksAcls && !http.IsEncrypted ? http with { IsLocal = true } : http;
     }
 
     /// <summary>The registry serves only callers that a Kafka listener would serve, so it never asks for less.</summary>
     private NodeEndpoint OfRegistry(Listener port)
     {
-        string? proof = _guarded is null ? CertificateFor(port) : "the login or certificate of a Kafka client";
+        string? proof = _authenticating is null ? CertificateFor(port) : "the login or certificate of a Kafka client";
         NodeEndpoint registry = new("registry", port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
-        bool needsTls = _checksAcls || _guarded is not null || Kafka.All(kafka => kafka.IsEncrypted);
+        bool needsTls = _checksAcls || _authenticating is not null || Kafka.All(kafka => kafka.IsEncrypted);
         return _isKafkaLocal || (needsTls && !registry.IsEncrypted) ? registry with { IsLocal = true } : registry;
     }
 
     private string? KafkaWeakness(NodeEndpoint kafka)
     {
-        if (!kafka.NeedsProof && _guarded is { } guarded)
+        if (!kafka.NeedsProof && _authenticating is { } guarded)
         {
             string advice = kafka.IsEncrypted
                 ? $"set {ListenerKeys.OwnKey(kafka.Name, "ssl.client.auth")} = required"
@@ -129,11 +132,11 @@ internal sealed class NodeEndpoints
         // With ACLs, the port serves a caller without an identity only where a Kafka listener would.
         bool obeysAnybody = !_checksAcls && !http.NeedsProof;
         string advice = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
-        if (obeysAnybody && _guarded is { } guarded)
+        if (obeysAnybody && _authenticating is { } guarded)
             return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {advice}";
-        if (!_checksAcls && _guarded is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
+        if (!_checksAcls && _authenticating is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
         {
-            return $"lets anybody with {CertificateFor(http.Port)} remove nodes, although that is not enough for {_guarded.Name}: "
+            return $"lets anybody with {CertificateFor(http.Port)} remove nodes, although that is not enough for {_authenticating.Name}: "
                 + $"set chronik.kafka.acls = on, or {advice}";
         }
 
@@ -148,17 +151,17 @@ internal sealed class NodeEndpoints
 
     private string? NodesWeakness(NodeEndpoint nodes)
     {
-        if (nodes.NeedsProof) return SharedAuthority(nodes);
-        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _isKafkaLocal || _checksAcls;
+        if (nodes.NeedsProof) return SharedAuthorityWeakness(nodes);
+        bool isKafkaProtected = _authenticating is not null || _encrypted is not null || _isKafkaLocal || _checksAcls;
         return isKafkaProtected
             ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice} "
                 + "(in a running cluster first accept, then send)"
             : null;
     }
 
-    private string? SharedAuthority(NodeEndpoint nodes)
+    private string? SharedAuthorityWeakness(NodeEndpoint nodes)
     {
-        // The listener between brokers is that of clients, too, unless they can reach another one.
+        // Clients are assumed to use the inter-broker listener, too, unless other machines can reach another listener.
         NodeEndpoint[] others = [.. Kafka.Where(kafka => kafka.Name != _interBroker)];
         IEnumerable<NodeEndpoint> forClients = others.All(kafka => kafka.IsLocal) ? Kafka : others;
         return forClients.FirstOrDefault(kafka => SharesAuthority(kafka, nodes)) is { } shared

@@ -16,20 +16,22 @@ internal sealed class StopFlush(ChronikNode? node, ObjectStoreSettings? store, I
 
     private readonly Stopwatch _spent = new();
 
-    /// <summary>A restore point needs the clients, which must end their open transactions.</summary>
-    public Task BeginAsync() => RunAsync(needsPoint: true);
+    /// <summary>
+    /// The first flush also asks for a restore point, because clients are still connected and can end their transactions.
+    /// </summary>
+    public Task BeginAsync() => RunAsync(needsRestorePoint: true);
 
-    public Task FinishAsync() => RunAsync(needsPoint: false);
+    public Task FinishAsync() => RunAsync(needsRestorePoint: false);
 
-    private async Task RunAsync(bool needsPoint)
+    private async Task RunAsync(bool needsRestorePoint)
     {
         if (store is null || node is not { IsAbandoned: false, Refused.IsCompleted: false }) return;
         _spent.Start();
-        Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed, needsPoint);
+        Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed, needsRestorePoint);
         if (await Task.WhenAny(flush, Task.Delay(SilentWait)).ConfigureAwait(false) != flush)
             log.Say(LogLevel.Information, "stopping: copying the last records to the object store");
-        string? left = await flush.ConfigureAwait(false);
+        string? whyIncomplete = await flush.ConfigureAwait(false);
         _spent.Stop();
-        if (left is not null) log.Say(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {left}");
+        if (whyIncomplete is not null) log.Say(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {whyIncomplete}");
     }
 }

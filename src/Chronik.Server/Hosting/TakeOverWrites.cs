@@ -7,14 +7,15 @@ using Chronik.Storage;
 namespace Chronik.Server.Hosting;
 
 /// <summary>
-/// Writes to the logs of all partitions that this node took over its cluster (<see cref="TakeOver"/>), before the node starts.
+/// Records in the logs of all partitions that this node has taken over its cluster (<see cref="TakeOver"/>). The three steps run before the
+/// node starts. An instance waits for the writes of one step.
 /// </summary>
 internal sealed class TakeOverWrites : IWalCompletion
 {
-    private readonly CountdownEvent _left;
+    private readonly CountdownEvent _pendingWrites;
     private Exception? _failure;
 
-    private TakeOverWrites(int count) => _left = new CountdownEvent(count);
+    private TakeOverWrites(int count) => _pendingWrites = new CountdownEvent(count);
 
     /// <summary>
     /// Step 1: keeps the records of partitions that were still being copied to this node. The storage must be opened again afterwards.
@@ -42,14 +43,14 @@ internal sealed class TakeOverWrites : IWalCompletion
         CopiedTransactions transactions = TransactionVerdicts.Find(storage, IsPartition, plan.Image);
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         IReadOnlyList<WalWrite> writes = TakeOver.Writes(storage, IsPartition, transactions, nowMs, plan.GapsOf);
-        TakeOverWrites all = new(writes.Count);
+        TakeOverWrites completion = new(writes.Count);
         foreach (WalWrite write in writes)
         {
-            write.Completion = all;
+            write.Completion = completion;
             storage.Wal.Append(write);
         }
 
-        all.Wait();
+        completion.Wait();
     }
 
     void IWalCompletion.Completed(WalWrite write, Exception? failure) => Done(failure);
@@ -58,21 +59,22 @@ internal sealed class TakeOverWrites : IWalCompletion
 
     private static void WriteCheckpoints(NodeStorage storage, IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> checkpoints)
     {
-        TakeOverWrites all = new(checkpoints.Count);
-        foreach ((PartitionId partitionId, Checkpoint checkpoint) in checkpoints) storage.Checkpoint(partitionId, checkpoint, all.Done);
-        all.Wait();
+        TakeOverWrites completion = new(checkpoints.Count);
+        foreach ((PartitionId partitionId, Checkpoint checkpoint) in checkpoints)
+            storage.Checkpoint(partitionId, checkpoint, completion.Done);
+        completion.Wait();
     }
 
     private void Wait()
     {
-        _left.Wait();
-        _left.Dispose();
+        _pendingWrites.Wait();
+        _pendingWrites.Dispose();
         if (_failure is { } failure) throw new StorageException($"the take-over cannot be written: {failure.Message}", failure);
     }
 
     private void Done(Exception? failure)
     {
         if (failure is not null) _failure = failure;
-        _left.Signal();
+        _pendingWrites.Signal();
     }
 }

@@ -16,7 +16,7 @@ internal sealed class WaitingClients(ChronikOptions options, OpenFiles files, IL
 
     private readonly TaskCompletionSource<KafkaConnectionHandler> _handler = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _waiting;
-    private bool _isFull; // True from the warning until there is room again.
+    private bool _hasWarned; // The warning about too many waiting clients is logged only once.
 
     /// <summary>The node is ready: serves the waiting clients, and all later ones at once.</summary>
     public void Admit(KafkaConnectionHandler handler) => _handler.SetResult(handler);
@@ -40,7 +40,7 @@ internal sealed class WaitingClients(ChronikOptions options, OpenFiles files, IL
             int most = Math.Min(files.ForClients, options.Gateway.Limits.MaxConnections);
             if (Interlocked.Increment(ref _waiting) <= most)
                 return await _handler.Task.WaitAsync(MaxWait, connection.ConnectionClosed).ConfigureAwait(false);
-            if (!Interlocked.Exchange(ref _isFull, true))
+            if (!Interlocked.Exchange(ref _hasWarned, true))
             {
                 log.Say(
                     LogLevel.Warning,

@@ -38,6 +38,8 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
             case LogEvent logged:
                 Write(logged);
                 return true;
+
+            // Gather sends the template to this actor when the time for gathering its events is over.
             case string template when _waiting.Remove(template, out List<LogEvent>? events):
                 Write(events);
                 return true;
@@ -85,6 +87,7 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
             return;
         }
 
+        // Skips the first partition, because the event that is written names it.
         string names = string.Join(", ", events.Select(PartitionOf).Distinct().Skip(1).Take(MaxNamedPartitions));
         Write(events[0], $" (and {events.Count - 1} more like this: {names}, ...)");
     }

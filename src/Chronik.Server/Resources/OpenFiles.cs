@@ -10,10 +10,10 @@ namespace Chronik.Server.Resources;
 /// <param name="limit">How many files the process may open (ulimit -n).</param>
 internal sealed class OpenFiles(int limit, IDisk disk)
 {
-    private const int Program = 288; // Mostly libraries; also the write-ahead log, and connections to other nodes.
+    private const int ForProgram = 288; // Mostly libraries; also the write-ahead log, and connections to other nodes.
     private const int PerPartition = 2; // The active segment and its index.
     private const int Closing = 16; // Refused connections that are being closed.
-    private const int ClientReserve = 64; // Always reserved for clients.
+    private const int ClientReserve = 64; // Reserved for clients, up to a quarter of the shared files.
 
     public int Limit => limit;
 
@@ -33,7 +33,8 @@ internal sealed class OpenFiles(int limit, IDisk disk)
     /// <summary>How many connections are allowed now on all ports together, including those that are being refused.</summary>
     public int ForPorts => ForClients + HttpConnections + Closing;
 
-    private int Shared => Math.Max(4, limit - Program - HttpConnections);
+    /// <summary>The files that the storage and clients share. At least 4, so that a quarter is at least 1.</summary>
+    private int Shared => Math.Max(4, limit - ForProgram - HttpConnections);
 
     /// <summary>Refuses to start if the process cannot open the files of all its partitions. Changes nothing on disk.</summary>
     /// <exception cref="ChronikStartException">The limit of open files is too low.</exception>
@@ -42,6 +43,8 @@ internal sealed class OpenFiles(int limit, IDisk disk)
         DirectoryInfo logs = new(Path.Combine(data, "logs"));
         if (!logs.Exists) return;
         if (Needed(logs.EnumerateDirectories().Count()) <= limit) return;
+
+        // Empty folders need no files. Finding them is slower, so it is done only if the count of all folders is too high.
         int partitions = logs.EnumerateDirectories().Count(log => log.EnumerateFiles().Any());
         if (Needed(partitions) <= limit) return;
         throw new ChronikStartException(
@@ -49,5 +52,5 @@ internal sealed class OpenFiles(int limit, IDisk disk)
             + $"{limit}. Raise it: ulimit -n, LimitNOFILE of a systemd unit, or --ulimit nofile of docker");
     }
 
-    private static int Needed(int partitions) => Program + (PerPartition * partitions);
+    private static int Needed(int partitions) => ForProgram + (PerPartition * partitions);
 }

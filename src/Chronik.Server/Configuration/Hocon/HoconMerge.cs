@@ -31,7 +31,10 @@ internal static class HoconMerge
         }
     }
 
-    /// <summary>Remembers the old value if only one of the two is an object.</summary>
+    /// <summary>
+    /// Sets <see cref="HoconValue.Lost"/> of a value that replaces an old one: to the old value if exactly one of the two is an object, and
+    /// otherwise to the value that the old one remembered.
+    /// </summary>
     public static void Replace(HoconValue old, HoconValue value) =>
         value.Lost = (old.Object is null) != (value.Object is null) ? old : old.Lost;
 

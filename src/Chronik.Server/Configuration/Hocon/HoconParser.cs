@@ -46,7 +46,7 @@ internal sealed partial class HoconParser
     {
         HoconParser parser = new(source);
         HoconValue value = parser.ParseValue("a value");
-        parser.SkipBlank();
+        parser.SkipBlanksAndComments();
         if (!parser.AtEnd) throw parser.Error(parser._position, $"expected the end of the value, found {parser.Found()}");
         parser.Resolve(value);
         return value;
@@ -70,11 +70,11 @@ internal sealed partial class HoconParser
     private HoconObject ParseRoot()
     {
         HoconObject root = new();
-        SkipBlank();
+        SkipBlanksAndComments();
         if (Current == '{')
         {
             ParseBraces(root);
-            SkipBlank();
+            SkipBlanksAndComments();
             if (!AtEnd) throw Error(_position, $"expected the end of the text after the closing brace, found {Found()}");
         }
         else
@@ -88,7 +88,7 @@ internal sealed partial class HoconParser
     private void ParseBraces(HoconObject target)
     {
         int openedAt = _position++;
-        Enter();
+        EnterNesting();
         ParseMembers(target, openedAt);
         _depth--;
     }
@@ -100,7 +100,7 @@ internal sealed partial class HoconParser
     {
         while (true)
         {
-            SkipBlank();
+            SkipBlanksAndComments();
             if (AtEnd)
             {
                 if (openedAt < 0) return;
@@ -123,11 +123,11 @@ internal sealed partial class HoconParser
     private void EndMember(char close, string expected)
     {
         SkipSpaces();
-        if (AtEnd || Current == close || AtLineEnd()) SkipBlank();
+        if (AtEnd || Current == close || AtLineEnd()) SkipBlanksAndComments();
         else if (Current != ',') throw Error(_position, $"expected {expected} after the value, found {Found()}{QuoteHint()}");
         if (Current != ',') return;
         _position++;
-        SkipBlank();
+        SkipBlanksAndComments();
         if (Current == ',') throw Error(_position, "expected a value after the comma, found another comma");
     }
 
@@ -169,24 +169,27 @@ internal sealed partial class HoconParser
         int start = _position;
         List<string> path = ParsePath("a key", start);
         int keyEnd = _position;
-        SkipBlank();
+        SkipBlanksAndComments();
         bool appends = AtAppend();
         if (appends) _position += 2;
         else if (Current is '=' or ':') _position++;
         else if (Current != '{')
             throw Error(keyEnd, $"expected '=', ':', '+=' or '{{' after the key {string.Join('.', path)}, found {FoundAfter(keyEnd)}");
 
-        SkipBlank();
+        SkipBlanksAndComments();
         HoconValue value = ParseValue($"a value for {string.Join('.', path)}", start);
         if (appends)
         {
             HoconList list = new();
             list.Items.Add(value);
+
+            // a += x is short for a = ${?a} [x].
             HoconSubstitution before = new(path, isOptional: true, start) { Appends = true };
             value = new HoconValue([before, list], value.Place) { State = HoconState.Deferred };
             _hasSubstitution = true;
         }
 
+        // For a.b.c, descends to the object a.b, and creates the objects that are missing.
         foreach (string name in path.SkipLast(1))
         {
             if (target.Members.GetValueOrDefault(name) is { State: HoconState.Plain, Object: { } child })
@@ -226,6 +229,7 @@ internal sealed partial class HoconParser
             else if (!IsReserved(Current)) piece = new HoconText(ParseUnquoted(isFirst: value.Pieces.Count == 0), isQuoted: false);
             else break;
 
+            // The spaces between two pieces belong to the value.
             if (space.End > space.Start && value.Pieces.Count > 0)
                 value.Pieces.Add(new HoconText(_text[space.Start..space.End], isQuoted: false));
             value.Pieces.Add(piece);
@@ -242,11 +246,11 @@ internal sealed partial class HoconParser
     private HoconList ParseList()
     {
         int openedAt = _position++;
-        Enter();
+        EnterNesting();
         HoconList list = new();
         while (true)
         {
-            SkipBlank();
+            SkipBlanksAndComments();
             if (AtEnd) throw Error(_position, $"expected ']' to close the bracket of {_source.Where(openedAt)}, found the end of the text");
             if (Current == ']')
             {
@@ -304,7 +308,7 @@ internal sealed partial class HoconParser
         RefuseForeignQuote();
         while (!AtEnd && Current != '.' && !AtLineEnd() && !IsReserved(Current) && !AtAppend()) _position++;
         while (_position > start && HoconCharacters.IsSpace(_text[_position - 1])) _position--;
-        if (_position > start) return Checked(start, isQuoted: false);
+        if (_position > start) return CheckedTextFrom(start, isQuoted: false);
         bool isHeading = Current == '[' && start == pathStart;
         throw Error(start, $"expected {expected}, found {Found()}{(isHeading ? "; a section is written NAME { ... }" : string.Empty)}");
     }
@@ -319,7 +323,7 @@ internal sealed partial class HoconParser
         if (_text[end - 1] == ';' && AtLineEnd())
             throw Error(end - 1, "expected the end of the line, found ';'; leave it out, or quote the value if it belongs to it");
         _position = end;
-        return Checked(start, isQuoted: false);
+        return CheckedTextFrom(start, isQuoted: false);
     }
 
     private string ParseQuoted()
@@ -336,7 +340,7 @@ internal sealed partial class HoconParser
             content.Append(c == '\\' ? ParseEscape() : c);
         }
 
-        _ = Checked(start, isQuoted: true);
+        _ = CheckedTextFrom(start, isQuoted: true);
         return content.ToString();
     }
 
@@ -349,7 +353,7 @@ internal sealed partial class HoconParser
         // Further quotes directly before the closing three belong to the content.
         while (end + 3 < _text.Length && _text[end + 3] == '"') end++;
         _position = end;
-        string content = Checked(start, isQuoted: true);
+        string content = CheckedTextFrom(start, isQuoted: true);
         _position = end + 3;
         return content;
     }
@@ -383,7 +387,7 @@ internal sealed partial class HoconParser
     }
 
     /// <summary>The text from a position to here. Throws if it contains characters that must be mistakes.</summary>
-    private string Checked(int start, bool isQuoted)
+    private string CheckedTextFrom(int start, bool isQuoted)
     {
         for (int i = start; i < _position; i++)
         {
@@ -408,7 +412,7 @@ internal sealed partial class HoconParser
         while (!AtEnd && HoconCharacters.IsSpace(Current)) _position++;
     }
 
-    private void SkipBlank()
+    private void SkipBlanksAndComments()
     {
         while (!AtEnd)
         {
@@ -424,17 +428,19 @@ internal sealed partial class HoconParser
         }
     }
 
-    private void Enter()
+    private void EnterNesting()
     {
         if (++_depth > MaxDepth) throw Error(_position - 1, $"more than {MaxDepth} levels of braces and brackets");
     }
 
+    /// <summary>Describes the text at the current position, for an error message.</summary>
     private string Found()
     {
         if (AtEnd) return "the end of the text";
         return AtLineEnd() ? "the end of the line" : $"'{Current}'";
     }
 
+    /// <summary>Moves the parser back to a position, and describes the text that follows.</summary>
     private string FoundAfter(int position)
     {
         _position = position;

@@ -6,11 +6,11 @@ namespace Chronik.Server.Configuration.Hocon;
 /// </summary>
 internal sealed class HoconResolver(HoconValue root, Func<string, string?> environment, Func<int, string, Exception> error)
 {
-    private readonly HashSet<object> _open = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> _inProgress = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _done = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The last substitution that was replaced, for errors that appear only in the result.</summary>
-    private HoconSubstitution? _last;
+    private HoconSubstitution? _lastSubstitution;
 
     /// <summary>True if the last look-up found a value that is still being resolved and has no previous value.</summary>
     private bool _isCircular;
@@ -23,10 +23,10 @@ internal sealed class HoconResolver(HoconValue root, Func<string, string?> envir
         foreach (HoconPiece piece in value.Pieces)
         {
             if (piece is not (HoconObject or HoconList) || _done.Contains(piece)) continue;
-            if (!_open.Add(piece)) throw error(_last!.Position, $"${{{_last.Name}}} contains itself");
+            if (!_inProgress.Add(piece)) throw error(_lastSubstitution!.Position, $"${{{_lastSubstitution.Name}}} contains itself");
             if (piece is HoconObject child) ResolveMembers(child);
             else ResolveElements((HoconList)piece);
-            _open.Remove(piece);
+            _inProgress.Remove(piece);
             _done.Add(piece);
         }
     }
@@ -64,7 +64,7 @@ internal sealed class HoconResolver(HoconValue root, Func<string, string?> envir
             if (Find(substitution) is not { } found) continue;
             if (substitution.Appends && found.List is null) throw error(position, $"{substitution.Name} is not a list, += is not possible");
             pieces.AddRange(found.Pieces);
-            _last = substitution;
+            _lastSubstitution = substitution;
         }
 
         // The previous value stays if the new one is empty. If both are objects, the new one is merged over it.
@@ -88,7 +88,7 @@ internal sealed class HoconResolver(HoconValue root, Func<string, string?> envir
     {
         _isCircular = false;
         if (Follow(substitution.Path, 0, root) is { } found) return found;
-        bool isCircular = _isCircular;
+        bool isCircular = _isCircular; // Set by Follow.
         if (environment(substitution.Name) is { } variable) return HoconValue.Of(variable);
         if (substitution.IsOptional) return null;
         throw error(substitution.Position, isCircular
@@ -96,6 +96,7 @@ internal sealed class HoconResolver(HoconValue root, Func<string, string?> envir
             : $"${{{substitution.Name}}} is neither a path of this file nor an environment variable");
     }
 
+    /// <summary>The value at the rest of a path, or null. Resolves the values on the way, and sets <c>_isCircular</c> at a cycle.</summary>
     private HoconValue? Follow(List<string> path, int index, HoconValue value)
     {
         if (value.State == HoconState.Resolving)

@@ -22,7 +22,10 @@ internal sealed class HoconValue(List<HoconPiece> pieces, string? place = null)
     /// <summary>The value that the key had before this assignment. Kept until all substitutions are resolved.</summary>
     public HoconValue? Previous { get; set; }
 
-    /// <summary>The lost value: an object that this text or list has replaced, or the other way round.</summary>
+    /// <summary>
+    /// The object that this text or list has replaced, or the other way round. HOCON discards it, but Kafka has pairs of keys such as a.b
+    /// and a.b.c, and needs both values.
+    /// </summary>
     public HoconValue? Lost { get; set; }
 
     public HoconState State { get; set; }
