@@ -12,7 +12,7 @@ public static class CleanableLog
     /// </summary>
     public static CleaningPass Clean(this PartitionLog log, CleaningTerms terms) => log.Compaction.Begin(terms);
 
-    /// <summary>How much a pass could clean now, if a checkpoint already held it. Thread-safe.</summary>
+    /// <summary>How much a pass could clean now. Also counts segments that still have to wait for a checkpoint. Thread-safe.</summary>
     public static CleaningNeed NeedForCleaning(this PartitionLog log, CleaningTerms terms)
     {
         long cleanedTo = Math.Max(log.Cleaning.CleanedTo.Value, log.LogStartOffset.Value);
@@ -55,6 +55,7 @@ public static class CleanableLog
         int count = 0;
         while (count < segments.Length - 1 && segments[count + 1].BaseOffset <= limit)
         {
+            // If a segment has no timestamps, its records are at least as old as the next segment.
             long youngestMs = segments[count].MaxTimestamp >= 0 ? segments[count].MaxTimestamp : segments[count + 1].CreatedMs;
             if (terms.MinLagMs > 0 && youngestMs > terms.NowMs - terms.MinLagMs) break;
             count++;

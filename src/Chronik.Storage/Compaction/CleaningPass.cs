@@ -4,9 +4,10 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Storage;
 
 /// <summary>
-/// One compaction pass over a log. It first notes the last offset of each key in the new part. Then it rewrites all segments up to there,
-/// without superseded records and those of aborted transactions. With <see cref="CleaningTerms.FollowsMarks"/>, it notes
-/// deletion marks instead, and rewrites the segments that have erased records. One thread.
+/// One compaction pass over a log. It first maps each key to its last offset in the dirty part, which no pass has cleaned yet. Then it
+/// rewrites all segments up to the end of the mapped records, without superseded records and those of aborted transactions. With <see
+/// cref="CleaningTerms.FollowsMarks"/>, it collects deletion marks instead, and rewrites the segments that have erased records. Not
+/// thread-safe.
 /// </summary>
 /// <remarks>
 /// Each batch keeps its offsets, so the log has no gaps: neighbouring empty batches become one hole. A hole never spans two leader epochs,
@@ -17,7 +18,7 @@ namespace Chronik.Storage;
 public sealed class CleaningPass : IDisposable
 {
     private const int PieceBytes = 1 << 20;
-    private const int SmallPart = 64; // A segment below this part of segment.bytes is merged, even if it loses nothing.
+    private const int SmallSegmentDivisor = 64; // A segment below segment.bytes / 64 is merged, even if it loses no record.
 
     private readonly PartitionLog _log;
     private readonly IDisk _disk;
@@ -25,11 +26,11 @@ public sealed class CleaningPass : IDisposable
     private readonly CleaningTerms _terms;
     private readonly RecordBatchFilter _filter = new();
     private readonly KafkaOffset _tombstonesTo; // The pass removes tombstones and markers below this offset.
-    private readonly MarkedKeys? _marks; // In place of _keys.
-    private readonly HashSet<Segment> _untouched = [];
+    private readonly MarkedKeys? _marks; // Set only in a pass that follows deletion marks; _keys is then null.
+    private readonly HashSet<Segment> _unchangedSegments = [];
     private KeyMap? _keys;
     private bool _hasTombstones;
-    private bool _isAborted; // A segment could not be read completely, so the pass has no result.
+    private bool _hasLostSegment; // A segment could not be read completely, so the pass has no result.
     private KafkaOffset _end; // The end of the segments that may be cleaned.
     private KafkaOffset _mappedTo; // The keys or marks before this offset are noted.
 
@@ -72,7 +73,7 @@ public sealed class CleaningPass : IDisposable
         Map(segments);
         if (_marks is not null)
         {
-            if (_marks.End == KafkaOffset.Zero) yield break;
+            if (_marks.End == KafkaOffset.Zero) yield break; // No deletion mark was found.
             _mappedTo = _marks.End;
             Survey(segments, _marks);
         }
@@ -80,11 +81,11 @@ public sealed class CleaningPass : IDisposable
         int at = 0;
         while (at < segments.Length && segments[at].BaseOffset < _mappedTo.Value)
         {
-            if (_untouched.Contains(segments[at])) at++;
+            if (_unchangedSegments.Contains(segments[at])) at++;
             else if (Rewrite(segments, ref at) is { } rewritten) yield return rewritten;
         }
 
-        if (_isAborted) yield break;
+        if (_hasLostSegment) yield break;
         Result = new CleaningResult(_mappedTo, _terms.NowMs, _terms.DeleteRetentionMs)
         {
             Log = _log,
@@ -95,7 +96,7 @@ public sealed class CleaningPass : IDisposable
 
     public void Dispose() => _keys?.Dispose();
 
-    /// <summary>Notes the keys of the new part until it ends or the map is full.</summary>
+    /// <summary>Fills <c>_keys</c> or <c>_marks</c> from the dirty part, until it ends or the map is full. Sets <c>_mappedTo</c>.</summary>
     private void Map(Segment[] segments)
     {
         KafkaOffset from = _log.Cleaning.CleanedTo > _log.LogStartOffset ? _log.Cleaning.CleanedTo : _log.LogStartOffset;
@@ -132,24 +133,29 @@ public sealed class CleaningPass : IDisposable
         return true;
     }
 
-    /// <summary>Finds the segments that lose nothing. The newest comes first, because a tombstone decides about earlier records.</summary>
+    /// <summary>
+    /// Fills <c>_unchangedSegments</c> with the segments that need no rewrite. Reads the newest segment first, because a tombstone decides
+    /// about earlier records.
+    /// </summary>
     private void Survey(Segment[] segments, MarkedKeys marks)
     {
         foreach (Segment segment in Enumerable.Reverse(segments).Where(segment => segment.BaseOffset < _mappedTo.Value))
         {
-            bool changes = segment.Bytes < _log.Options.SegmentBytes / SmallPart; // Each round of erasure closes a segment early.
+            // Each round of erasure closes the active segment early. The resulting small segments are rewritten to merge them.
+            bool needsRewrite = segment.Bytes < _log.Options.SegmentBytes / SmallSegmentDivisor;
             TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
             {
                 if (batch.IsControl || batch.RecordCount == 0) return true;
-                foreach (RecordView record in batch.BoundedRecords()) changes |= marks.Survey(record);
+                foreach (RecordView record in batch.BoundedRecords()) needsRewrite |= marks.Survey(record);
                 return true;
             });
-            if (!changes) _untouched.Add(segment);
+            if (!needsRewrite) _unchangedSegments.Add(segment);
         }
     }
 
     /// <summary>
-    /// Merges as many segments as fit into a new one. Returns null when nothing would change, or when retention has deleted one of them.
+    /// Merges as many segments as fit into a new one, and moves <paramref name="at"/> past them. Returns null when nothing would change, or
+    /// when retention has deleted one of them.
     /// </summary>
     private RewrittenSegments? Rewrite(Segment[] segments, ref int at)
     {
@@ -162,17 +168,17 @@ public sealed class CleaningPass : IDisposable
             {
                 Segment segment = segments[at++];
                 before += segment.Bytes;
-                _isAborted |= !TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
+                _hasLostSegment |= !TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
                 {
                     Rewrite(batch, writer);
                     return true;
                 });
             }
-            while (!_isAborted && at < segments.Length && FitsBehind(writer, segments, at));
+            while (!_hasLostSegment && at < segments.Length && FitsBehind(writer, segments, at));
 
             bool isSame = at == first + 1 && !writer.HasChanged;
-            if (!_isAborted && !isSame) writer.Finish();
-            if (_isAborted || isSame)
+            if (!_hasLostSegment && !isSame) writer.Finish();
+            if (_hasLostSegment || isSame)
             {
                 _log.Compaction.Discard(writer.Segment);
                 return null;
@@ -193,10 +199,12 @@ public sealed class CleaningPass : IDisposable
     private bool FitsBehind(SegmentWriter writer, Segment[] segments, int next)
     {
         long end = next + 1 < segments.Length ? segments[next + 1].BaseOffset : _end.Value;
-        // Retention deletes whole segments, so young records would keep the old ones.
+        // Retention deletes whole segments, so merging young records with old ones would delay the deletion of the old ones.
         bool isTooYoung = _marks is not null && segments[next].CreatedMs - writer.Segment.CreatedMs > _log.Options.SegmentMs;
-        bool needsCleaning = segments[next].BaseOffset < _mappedTo.Value && !_untouched.Contains(segments[next]);
+        bool needsCleaning = segments[next].BaseOffset < _mappedTo.Value && !_unchangedSegments.Contains(segments[next]);
         if (!needsCleaning || isTooYoung) return false;
+
+        // Offsets relative to the segment's base offset must fit into 32 bits.
         return writer.Bytes + segments[next].Bytes <= _log.Options.SegmentBytes && end - writer.Segment.BaseOffset <= int.MaxValue;
     }
 
@@ -211,11 +219,12 @@ public sealed class CleaningPass : IDisposable
             return;
         }
 
-        ReadOnlySpan<byte> left = batch.RecordCount == 0 ? default : Filter(batch);
-        if (left.Length > 0)
+        // A batch without remaining records is removed. Only a producer's last batch keeps its header, which has the sequence number.
+        ReadOnlySpan<byte> keptBytes = batch.RecordCount == 0 ? default : Filter(batch);
+        if (keptBytes.Length > 0)
         {
-            writer.HasChanged |= left != batch.Bytes;
-            writer.Write(left);
+            writer.HasChanged |= keptBytes != batch.Bytes;
+            writer.Write(keptBytes);
         }
         else if (!batch.IsHole && _terms.LastOfProducers.Contains(batch.LastOffset)) writer.WriteHeaderOf(batch);
         else writer.Remove(batch);
@@ -232,14 +241,14 @@ public sealed class CleaningPass : IDisposable
         }
 
         int removed = 0;
-        ReadOnlySpan<byte> left = _filter.Apply(batch, (in record) =>
+        ReadOnlySpan<byte> keptBytes = _filter.Apply(batch, (in record) =>
         {
             bool stays = Stays(record);
             if (!stays) removed++;
             return stays;
         });
         RecordsRemoved += removed;
-        return left;
+        return keptBytes;
     }
 
     private bool Stays(in RecordView record)
@@ -262,11 +271,11 @@ public sealed class CleaningPass : IDisposable
         try
         {
             long end = segment.Bytes;
-            bool isAll = from.Value <= segment.BaseOffset;
-            long position = isAll ? 0 : segment.PositionOf(from.Value, end);
+            bool readsWholeSegment = from.Value <= segment.BaseOffset;
+            long position = readsWholeSegment ? 0 : segment.PositionOf(from.Value, end);
             using IDiskFile file = _disk.Open(segment.LogPath, DiskOpen.Read);
             int unthrottledBytes = 0;
-            KafkaOffset first = isAll ? new KafkaOffset(segment.BaseOffset) : KafkaOffset.Unknown;
+            KafkaOffset first = readsWholeSegment ? new KafkaOffset(segment.BaseOffset) : KafkaOffset.Unknown;
             segment.Walk(new WalkSource(file, _pool, PieceBytes), position, first, end, (in batch) =>
             {
                 unthrottledBytes += (int)batch.Size;
