@@ -20,7 +20,7 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
     public void Acknowledge() => owner.Acknowledge(this);
 }
 
-/// <summary>How far a member has come in a partition. Each position is the offset after the last such record.</summary>
+/// <summary>How far a member has come in a partition. For example, Fetched is the offset after the last fetched record.</summary>
 /// <remarks>
 /// Done ≤ Taken ≤ Fetched: a record is fetched, taken by the application, and then acknowledged. Committed follows Done, except that a
 /// rebalance sets it to the group's offset. If the log no longer has Fetched, the positions start again at its oldest record.
@@ -44,7 +44,10 @@ internal sealed class AssignedPartition(long committed)
     /// <summary>The taken records, from the oldest one that is not acknowledged.</summary>
     public Queue<Delivery> InFlight { get; } = new();
 
-    /// <summary>True if another member has read further, or if the group's offset is deleted, as it is with its topic.</summary>
+    /// <summary>
+    /// True if the member must drop these positions after a rebalance: another member has read further, or the group's offset was deleted,
+    /// as happens when the topic is deleted. A negative <c>groupOffset</c> means that the group has no offset.
+    /// </summary>
     public bool IsReplacedBy(long groupOffset)
     {
         if (Committed == OfOldTopic) return false;

@@ -22,7 +22,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     /// <summary>Completes after <see cref="StopAsync"/>, when the member has committed and left, or has tried that for too long.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
-    /// <param name="path">Stays the same after a restart, so that the member gets the same partitions again.</param>
+    /// <param name="path">Names the member. It is the same after a restart, so the member gets the same partitions again.</param>
     public void Start(string path)
     {
         string name = $"{cluster.InstanceName}{path}".Replace('/', '.').Replace('$', '_');
@@ -40,18 +40,19 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     private async Task RunAsync(string name)
     {
         using CancellationTokenSource stop = new();
-        Task running = Task.WhenAll(FetchAsync(stop.Token), KeepMemberAsync(name, stop.Token));
+        Task running = Task.WhenAll(FetchAsync(stop.Token), KeepMembershipAsync(name, stop.Token));
         await _stopped.Task;
         await stop.CancelAsync();
 
-        // A member that is still joining leaves later, or it would keep its partitions until its session times out.
+        // A member that is still joining may outlast this wait. It then leaves the group in the background, because it would otherwise keep
+        // its partitions until its session times out.
         await running.WaitAsync(LeaveTimeout).Quietly();
         if (Deliveries.FindUncommitted(out _).Count > 0)
             problems.Warn($"{topic}: the last acknowledged records could not be committed, and may be delivered again");
         Deliveries.Close();
     }
 
-    private async Task KeepMemberAsync(string name, CancellationToken stop)
+    private async Task KeepMembershipAsync(string name, CancellationToken stop)
     {
         using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, CancellationToken.None);
         GroupMember member = new(connections, group, topic, name);
@@ -60,6 +61,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         {
             try
             {
+                // The commit and the heartbeat return false if the member must join again.
                 isMember = isMember && await CommitAsync(member) && await member.HeartbeatIfDueAsync();
                 if (!isMember) await JoinAsync(member);
                 isMember = true;
@@ -90,11 +92,11 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     // Returns false if the member must join again.
     private async Task<bool> CommitAsync(GroupMember member)
     {
-        List<UncommittedOffset> done = Deliveries.FindUncommitted(out Guid readFrom);
+        List<UncommittedOffset> done = Deliveries.FindUncommitted(out Guid fetchedTopicId);
         if (done.Count == 0) return true;
 
         // A commit names its topic only by name. In a topic that was created again, these offsets would skip records.
-        if (readFrom != Guid.Empty && await member.FindTopicIdAsync() != readFrom) return true;
+        if (fetchedTopicId != Guid.Empty && await member.FindTopicIdAsync() != fetchedTopicId) return true;
         try
         {
             if (!await member.CommitAsync([.. done.Select(entry => KeyValuePair.Create(entry.Number, entry.Done))])) return false;
@@ -108,7 +110,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         return true;
     }
 
-    // Also runs without positions, so that a topic that is missing, forbidden or new is noticed soon.
+    // Fetches even while no partition needs records, so that a missing, forbidden or recreated topic is noticed soon.
     private async Task FetchAsync(CancellationToken stop)
     {
         using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, stop);
@@ -120,8 +122,8 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
                 (int generation, Dictionary<int, long> positions) = await Deliveries.NextFetchAsync(Interval, stop);
                 Queue<ReadRecord> page = new();
                 IReadOnlyList<FetchedPartition> answers = await fetcher.FetchAsync(positions);
-                Dictionary<int, long> next = answers.ToDictionary(answer => answer.Partition, answer => Read(answer, page));
-                Deliveries.Add(generation, fetcher.TopicId, page, next);
+                Dictionary<int, long> nextOffsets = answers.ToDictionary(answer => answer.Partition, answer => ReadIntoPage(answer, page));
+                Deliveries.Add(generation, fetcher.TopicId, page, nextOffsets);
             }
             catch (TopicRecreatedException e)
             {
@@ -136,7 +138,8 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         }
     }
 
-    private long Read(FetchedPartition answer, Queue<ReadRecord> page)
+    /// <summary>Adds the answer's records to the page. Returns the offset to fetch next.</summary>
+    private long ReadIntoPage(FetchedPartition answer, Queue<ReadRecord> page)
     {
         if (answer.RestartAt is not null)
             problems.Warn($"{topic}-{answer.Partition} no longer has offset {answer.From}: continuing with its oldest record");

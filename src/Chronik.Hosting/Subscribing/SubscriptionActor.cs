@@ -6,22 +6,26 @@ using Chronik.Model;
 namespace Chronik.Hosting;
 
 /// <summary>Sends records to its parent, one at a time. Repeats those that the parent fails with, or writes dead letters.</summary>
+/// <remarks>
+/// A parent that throws is restarted, which stops this child. So a stop while the Ack is missing counts as a failure with the current
+/// record. The count is kept outside the actor, in <c>Failures</c>, where the parent's next subscription finds it.
+/// </remarks>
 internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
-    private readonly ParentErrors _errors = new(Context.System, Context.Parent);
+    private readonly ParentErrors _parentErrors = new(Context.System, Context.Parent);
     private readonly GroupConsumer _consumer;
     private readonly MessageReader _messages;
     private readonly string _topic;
     private readonly string _group;
     private readonly string? _deadLetterTopic;
-    private readonly int _attempts;
+    private readonly int _maxAttempts;
     private Delivery? _current;
     private bool _awaitsAck;
-    private string? _cause; // The error header of the current dead letter; null if it makes the letter too large.
+    private string? _errorHeader; // For the current dead letter; null once the letter was refused as too large.
     private IActorRef? _deadLetters; // Writes to the dead-letter topic.
 
     /// <param name="deadLetterTopic">Receives the records with which the parent has failed too often; null for none.</param>
@@ -31,7 +35,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _topic = topic;
         _group = group;
         _deadLetterTopic = deadLetterTopic;
-        _attempts = attempts;
+        _maxAttempts = attempts;
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
         ReadProblems problems = ReadProblems.In(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
@@ -42,14 +46,15 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
             if (_awaitsAck && Record.Partition == ack.Partition && Record.Offset == ack.Offset) FinishRecord();
         });
         Receive<RecordsChanged>(_ => TakeNext());
-        Receive<Redeliver>(_ => Read());
-        Receive<RecordRead>(read => read.Delivery == _current, read => Deliver(read.Message)); // Others are from before a restart.
+        Receive<Redeliver>(_ => DeserializeAndDeliver());
+        // A RecordRead for another delivery comes from before this actor's restart.
+        Receive<RecordRead>(read => read.Delivery == _current, read => Deliver(read.Message));
         Receive<Tick>(_ => WarnOfMissingAck());
         Receive<Produced>(_ => FinishRecord()); // The record is in the dead-letter topic.
         Receive<Status.Failure>(failure =>
         {
             _log.Error("{0} cannot be written at the moment, trying again: {1}", _deadLetterTopic, failure.Cause.Message);
-            if (failure.Cause.Message.Contains(nameof(KafkaError.MessageTooLarge), StringComparison.Ordinal)) _cause = null;
+            if (failure.Cause.Message.Contains(nameof(KafkaError.MessageTooLarge), StringComparison.Ordinal)) _errorHeader = null;
             Timers.StartSingleTimer(nameof(RetryDeadLetter), new RetryDeadLetter(), Second);
         });
         Receive<RetryDeadLetter>(_ => WriteDeadLetter());
@@ -66,8 +71,9 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         IActorRef self = Self;
-        if (_deadLetterTopic is not null) _errors.Listen();
+        if (_deadLetterTopic is not null) _parentErrors.Listen();
         _consumer.Start(self.Path.ToStringWithoutAddress());
+        // The callback ends this subscription when the application shuts down.
         _cluster.Subscriptions.Add(this, () =>
         {
             self.Tell(PoisonPill.Instance);
@@ -79,8 +85,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        if (_deadLetterTopic is not null) _errors.StopListening();
-        if (_awaitsAck) Failures.Add(_group, _topic, Record, _errors.Take());
+        if (_deadLetterTopic is not null) _parentErrors.StopListening();
+        if (_awaitsAck) Failures.Add(_group, _topic, Record, _parentErrors.Take());
         _cluster.Subscriptions.RemoveAfter(this, _consumer.StopAsync(drainTimeout: TimeSpan.Zero));
     }
 
@@ -95,9 +101,10 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         }
 
         int failures = Failures.CountOf(_group, _topic, Record);
-        if (failures == 0 || (_deadLetterTopic is not null && failures >= _attempts))
+        // Neither a first attempt nor a record that now becomes a dead letter needs a pause.
+        if (failures == 0 || (_deadLetterTopic is not null && failures >= _maxAttempts))
         {
-            Read();
+            DeserializeAndDeliver();
             return;
         }
 
@@ -108,7 +115,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
             _topic, Record.Partition, Context.Parent.Path, failures, Record.Offset, pause.TotalSeconds);
     }
 
-    private void Read()
+    private void DeserializeAndDeliver()
     {
         ValueTask<ReadMessage> reading = _messages.ReadAsync(Record);
         if (reading.IsCompleted) Deliver(reading.Result);
@@ -128,21 +135,21 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         }
 
         bool isDeadLetter = _deadLetterTopic is not null
-            && (read.Failure is not null || Failures.CountOf(_group, _topic, Record) >= _attempts);
+            && (read.Failure is not null || Failures.CountOf(_group, _topic, Record) >= _maxAttempts);
         _awaitsAck = !isDeadLetter;
         if (_awaitsAck)
         {
-            _errors.Take(); // An earlier exception is not about this record.
+            _parentErrors.Take(); // Discards any earlier exception, which is not about this record.
             Context.Parent.Tell(read.Message);
             return;
         }
 
-        string reason = read.Failure?.Message ?? $"{Context.Parent.Path} failed {_attempts} times with it";
+        string reason = read.Failure?.Message ?? $"{Context.Parent.Path} failed {_maxAttempts} times with it";
         _log.Warning(
             "{0}-{1}: the record at offset {2} goes to {3}: {4}", _topic, Record.Partition, Record.Offset, _deadLetterTopic, reason);
         Traces.End(read.Span, SpanError.Rejected with { Text = reason });
         Exception? thrown = read.Failure ?? Failures.CauseOf(_group, _topic, Record);
-        _cause = thrown is null ? reason : $"{thrown.GetType().Name}: {thrown.Message}";
+        _errorHeader = thrown is null ? reason : $"{thrown.GetType().Name}: {thrown.Message}";
         WriteDeadLetter();
     }
 
@@ -150,8 +157,9 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     {
         _deadLetters ??= Context.ActorOf(ChronikProducer<byte[]>.Props(_deadLetterTopic!));
         FailedRecord letter = FailedRecord.Of(_topic, Record);
+        // An unreadable record has never reached the parent, but counts as one attempt.
         int attempts = Math.Max(1, Failures.CountOf(_group, _topic, Record));
-        _deadLetters.Tell(_cause is null ? letter : letter.WithCause(_group, attempts, _cause));
+        _deadLetters.Tell(_errorHeader is null ? letter : letter.WithCause(_group, attempts, _errorHeader));
     }
 
     private void FinishRecord()

@@ -19,13 +19,16 @@ internal sealed class Subscriptions : ShutdownList
 
     public string NextSourcePath() => $"/source/{Interlocked.Increment(ref _sources)}";
 
-    /// <summary>Runs a member once its predecessor of the same name has ended, whose last commit would otherwise be refused.</summary>
+    /// <summary>
+    /// Runs a group member after the previous member of the same name has ended. If the new member joined earlier, the group would refuse
+    /// the last commit of the previous one.
+    /// </summary>
     public Task RunInTurn(string name, Func<Task> run)
     {
-        Task before = _members.GetValueOrDefault(name, Task.CompletedTask);
+        Task predecessor = _members.GetValueOrDefault(name, Task.CompletedTask);
         Task running = Task.Run(async () =>
         {
-            await before.Quietly();
+            await predecessor.Quietly();
             await run();
         });
         _members[name] = running;
