@@ -11,12 +11,13 @@ internal static class BearerLogin
     public static async Task<HttpRefusal?> RefusalAsync(
         HttpContext context, GatewayServices services, Client client, ISaslExchange[] logins, string token)
     {
+        // The client's first message of OAUTHBEARER (RFC 7628). Each listener's login gets it, and one success is enough.
         byte[] message = Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
         Users users = services.UsersAt(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
         SaslStep[] steps = await Task.Run(() => Array.ConvertAll(logins, login => login.Next(message, users))).ConfigureAwait(false);
         if (steps.Select(step => step.Identity).FirstOrDefault(proven => proven is not null) is { } identity)
         {
-            context.Features.Set(new HttpCaller(client with { Principal = identity.Principal }, services.Access, null));
+            context.Features.Set(new HttpCaller(client with { Principal = identity.Principal }, services.Access, ClientDenialReason: null));
             return null;
         }
 
@@ -25,6 +26,7 @@ internal static class BearerLogin
         return Ask(context);
     }
 
+    /// <summary>Sets the response header that asks for a Bearer token, and returns the refusal that goes with it.</summary>
     public static HttpRefusal Ask(HttpContext context)
     {
         context.Response.Headers.WWWAuthenticate = "Bearer realm=\"chronik\"";

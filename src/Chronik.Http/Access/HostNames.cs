@@ -15,7 +15,9 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     private readonly Lazy<Task<string?>> _fullName = new(FindFullNameAsync);
     private bool _hasLogged;
 
-    /// <summary>True for an IP address, and for a known name of this node. Only these allow records and changes.</summary>
+    /// <summary>
+    /// True for an IP address or a known name of this node. Requests for records, and a browser's changes, need such a host.
+    /// </summary>
     public bool Has(string host) => IPAddress.TryParse(host, out _) || _names.Contains(host.TrimEnd('.'));
 
     /// <summary>The refusal of a host name.</summary>
@@ -24,7 +26,8 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
 
     /// <summary>Why a request is not answered; null when it is.</summary>
     /// <remarks>
-    /// Names without a dot come from the network's own DNS, where no foreign page has one. Browsers always send a name; old probes may not.
+    /// A name without a dot is accepted: it comes from the local network's DNS, so it cannot belong to a foreign page. A request without a
+    /// host name is accepted too: old health probes may omit the name, but browsers never do.
     /// </remarks>
     public async ValueTask<string?> RefusalAsync(HttpRequest request)
     {
@@ -47,7 +50,7 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     /// </remarks>
     public string? CrossSiteReason(HttpRequest request)
     {
-        if (NamesSite(request) && !Has(request.Host.Host))
+        if (HasSiteHeader(request) && !Has(request.Host.Host))
         {
             return $"a browser asked for {request.Host.Host}, which is not known as a name of this node: "
                 + "use its IP address, or add the name to chronik.http-hosts";
@@ -67,14 +70,15 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
         return null;
     }
 
-    /// <summary>Without TLS, a browser's GET names no site. Then only its user agent tells.</summary>
+    /// <summary>Also checks the user agent, because without TLS a browser's GET may have neither Origin nor Sec-Fetch-Site.</summary>
     public static bool IsBrowser(HttpRequest request) =>
-        NamesSite(request) || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
+        HasSiteHeader(request) || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
 
     private static bool IsSameOrigin(HttpRequest request) =>
         Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? origin) && origin.Authority == request.Host.Value;
 
-    private static bool NamesSite(HttpRequest request) => request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
+    private static bool HasSiteHeader(HttpRequest request) =>
+        request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
 
     /// <summary>The machine's name with its domain, which takes a look-up; null when there is none.</summary>
     private static async Task<string?> FindFullNameAsync()

@@ -22,6 +22,10 @@ internal sealed record ListenerSecurity(IPAddress Address, ListenerInfo Info, Tl
 }
 
 /// <summary>Decides whether a Kafka listener would serve the caller of an HTTP port, and under which name.</summary>
+/// <remarks>
+/// The HTTP port must not be a way around the security of the Kafka listeners. Here, a port is the same as a listener. An open port demands
+/// neither a login nor a certificate. A caller on this machine can reach every port.
+/// </remarks>
 /// <param name="key">The key that configures the HTTP port.</param>
 internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<ListenerSecurity> kafkaListeners, string key = "chronik.http")
 {
@@ -35,15 +39,19 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     public bool IsPrivate(CallerOrigin caller) => caller.IsLoopback || http.IsEncrypted;
 
     /// <summary>The user that the caller's certificate stands for; null if it has none, or if the HTTP port's rules refuse it.</summary>
-    /// <remarks>A listener that takes the certificate names the user, so that the same permissions apply on both ports.</remarks>
+    /// <remarks>
+    /// If a Kafka listener identifies callers by this certificate, its mapping rules give the name, so that the same permissions apply on
+    /// both ports. Otherwise the HTTP port's rules give the name.
+    /// </remarks>
     public string? CertifiedUser(CallerOrigin caller)
     {
         if (UserOnPort(http, caller) is not { } httpUser) return null;
-        IEnumerable<ListenerSecurity> ports = Reachable(caller).Where(port => !port.Info.HasLogin && SharesAuthority(port));
+        IEnumerable<ListenerSecurity> ports = Reachable(caller).Where(port => !port.Info.HasLogin && SharesTrustStore(port));
         return ports.Select(port => UserOnPort(port, caller)).OfType<string>().FirstOrDefault(httpUser);
     }
 
     /// <summary>True if a Kafka listener accepts the caller, at any address. ACLs for User:* cover only such callers.</summary>
+    /// <remarks>Treats the caller as local, which skips the checks of the address and of encryption.</remarks>
     public bool HasKafkaIdentity(CallerOrigin caller) => DenialReason(caller with { IsLoopback = true }) is null;
 
     /// <summary>A login by OAUTHBEARER for each Kafka listener at which the caller could try one.</summary>
@@ -60,10 +68,11 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
             return $"no Kafka port listens at {caller.Reached} (chronik.kafka.listeners): use the console on the broker's own machine";
 
         // A firewall may guard an open port beside a secured one. So callers without an identity are served only where all ports are open.
-        bool isOpen = !kafkaListeners.Any(kafka => kafka.NeedsProof);
-        bool needsPrivacy = !isOpen || reachable.All(kafka => kafka.IsEncrypted);
+        bool areAllOpen = !kafkaListeners.Any(kafka => kafka.NeedsProof);
+        bool needsPrivacy = !areAllOpen || reachable.All(kafka => kafka.IsEncrypted);
         if (needsPrivacy && !IsPrivate(caller)) return $"passwords and records could be read on their way: set {TlsSetting}";
-        if (isOpen || reachable.Any(kafka => Admits(kafka, caller))) return null;
+        if (areAllOpen || reachable.Any(kafka => Admits(kafka, caller))) return null;
+        // The caller is denied. The remaining checks only choose the most helpful reason.
         if (TakesPasswords && !caller.HasPassword) return "Kafka clients log in here: log in with a user and a password";
         if (caller is { Certificate: { } name, HasPassword: false } && reachable.Any(kafka => UserOnPort(kafka, caller) is null))
             return $"no rule in ssl.principal.mapping.rules has a name for the certificate {name}";
@@ -89,11 +98,11 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     private IEnumerable<ListenerSecurity> Reachable(CallerOrigin caller) =>
         kafkaListeners.Where(kafka => caller.IsLoopback || ListensAt(kafka, caller.Reached));
 
-    private bool SharesAuthority(ListenerSecurity port) =>
+    private bool SharesTrustStore(ListenerSecurity port) =>
         port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
 
     private bool IsCertified(ListenerSecurity port, CallerOrigin caller) =>
-        SharesAuthority(port) && UserOnPort(http, caller) is not null && UserOnPort(port, caller) is not null;
+        SharesTrustStore(port) && UserOnPort(http, caller) is not null && UserOnPort(port, caller) is not null;
 
     private bool Admits(ListenerSecurity port, CallerOrigin caller)
     {

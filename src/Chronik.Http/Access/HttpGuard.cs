@@ -12,19 +12,20 @@ internal sealed class HttpGuard(HostNames names, HttpLogins logins)
         if (audience == HttpAudience.Probes) return null;
         if (await names.RefusalAsync(request).ConfigureAwait(false) is { } unknown) return HttpRefusal.Forbidden(unknown);
 
-        // Records and changes need a name that is known for certain. Programs may call the registry by a name such as a container's.
+        // The check above also accepts names that are only probably this node's, such as any name without a dot. Routes for Kafka clients
+        // need a known name. The schema registry demands one only from browsers, because programs may use a container's name.
         string host = request.Host.Host;
         bool needsKnownName = access.IsRegistry ? HostNames.IsBrowser(request) : audience == HttpAudience.KafkaClients;
         if (needsKnownName && !names.Has(host)) return HttpRefusal.Forbidden(HostNames.Unknown(host));
 
-        bool checksSiteFirst = access.CrossSite == CrossSiteCheck.Strict && !IsLinkOrOwnRead(request);
-        if (checksSiteFirst && CrossSiteRefusal(request, access) is { } crossSite) return crossSite;
+        bool checksBeforeLogin = access.CrossSite == CrossSiteCheck.Strict && !IsLinkOrOwnRead(request);
+        if (checksBeforeLogin && CrossSiteRefusal(request, access) is { } crossSite) return crossSite;
 
         bool needsLogin = audience != HttpAudience.Anybody;
         if (needsLogin && await logins.RefusalAsync(context, access).ConfigureAwait(false) is { } refusal) return refusal;
 
-        bool checksSiteLast = access.CrossSite == CrossSiteCheck.Commands && !HttpMethods.IsGet(request.Method);
-        return checksSiteLast ? CrossSiteRefusal(request, access) : null;
+        bool checksAfterLogin = access.CrossSite == CrossSiteCheck.Commands && !HttpMethods.IsGet(request.Method);
+        return checksAfterLogin ? CrossSiteRefusal(request, access) : null;
     }
 
     private static bool IsLinkOrOwnRead(HttpRequest request)
@@ -38,7 +39,7 @@ internal sealed class HttpGuard(HostNames names, HttpLogins logins)
     {
         if (names.CrossSiteReason(request) is { } reason) return HttpRefusal.Forbidden(reason);
 
-        // Browsers send forms of other sites without asking this node first, but only with three content types. No route accepts those.
+        // A browser posts another site's form without a CORS preflight, but only with the content types of forms. No route accepts those.
         if (access.IsRegistry) return RegistryContentTypes.RefusalOf(request);
         return request.ContentType is { } type && !type.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
             ? HttpRefusal.Forbidden($"the content type is {type}; send none, or application/json")

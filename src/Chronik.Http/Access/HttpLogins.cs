@@ -16,6 +16,10 @@ namespace Chronik.Http;
 /// Finds out who sends an HTTP request, and asks for a login where one is needed. Where ACLs are checked, an operator needs Describe on
 /// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>).
 /// </summary>
+/// <remarks>
+/// ACLs have three modes. On enforces them, Off ignores them, and Log only writes to the audit log what On would refuse. A connection is
+/// private if it has TLS or comes from this machine. Passwords and tokens count only on private connections.
+/// </remarks>
 internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 {
     private const string LogIn = "log in with a user and a password";
@@ -29,9 +33,9 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     private static readonly TimeSpan CacheTime = TimeSpan.FromMinutes(1);
 
     private readonly AccessMode _mode = access.Mode;
-    private readonly Authorizer _rules = new(access.SuperUsers);
+    private readonly Authorizer _authorizer = new(access.SuperUsers);
     private readonly ConcurrentDictionary<string, CachedLogin> _cache = new();
-    private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
+    private readonly byte[] _cacheKeySecret = RandomNumberGenerator.GetBytes(32);
     private volatile GatewayServices? _services;
 
     private string NeedsTls => $"a password could be read on its way: set {policy.TlsSetting}";
@@ -52,7 +56,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         HttpAudience audience = route.Audience;
         bool checksAcls = _mode == AccessMode.On;
 
-        // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
+        // Unless ACLs are enforced, a route for operators refuses nobody. The caller is then identified only for the audit log, which
+        // records commands and, in the mode Log, the requests that would be refused.
         bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
         if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
         bool needsReadyNode = checksAcls || audience == HttpAudience.KafkaClients;
@@ -62,14 +67,14 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         CallerOrigin origin = OriginOf(context);
         Client client = new(policy.CertifiedUser(origin) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
         bool isPrivate = policy.IsPrivate(origin);
-        if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, NeedsTls);
+        if (!isPrivate && _mode != AccessMode.Off) AuditRefusal(context, services, client, NeedsTls);
         if (!isPrivate && checksAcls) return HttpRefusal.Forbidden(NeedsTls);
 
         ISaslExchange[] bearerLogins = isPrivate && route.IsRegistry ? [.. policy.BearerLogins(origin)] : [];
         if (bearerLogins.Length > 0 && TokenOf(context.Request, "Bearer") is { } bearer)
             return await BearerLogin.RefusalAsync(context, services, client, bearerLogins, bearer).ConfigureAwait(false);
 
-        // Without users, a password in the request is that of a proxy.
+        // Where this node has no use for passwords, a password in the request is meant for a proxy, and is ignored.
         bool hasUsers = policy.TakesPasswords || checksAcls || (isForAnybody && _mode == AccessMode.Log);
         if (isPrivate && hasUsers && TokenOf(context.Request, "Basic") is { } token)
         {
@@ -87,6 +92,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         bool servesOperators = audience != HttpAudience.KafkaClients;
         if (servesClients && caller.ClientDenialReason is null) return null;
         if (servesOperators) return RefuseOperator(context, services, caller, origin);
+        // No Kafka port would serve this caller. Ask for a password or a token if one could change that.
         bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
         if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Ask(context);
         return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
@@ -119,14 +125,15 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         AclOperation operation = OperationOf(context.Request);
         bool isAnonymous = client.Principal == Principal.Anonymous;
 
-        // A browser always tries without a login first. That is not worth a line.
+        // A browser always tries without a login first. That refusal is not worth a line in the audit log.
         bool isAudited = !(isAnonymous && _mode == AccessMode.On && Reads(context.Request));
 
-        // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
+        // User:* and allow.everyone.if.no.acl.found cover only callers whom a Kafka port admits. Any other caller is unknown, unless it is
+        // a super user or the deciding ACL names it.
         bool isUnknownUser = isAnonymous
             ? caller.ClientDenialReason is not null
             : !policy.HasKafkaIdentity(origin) && !HasOwnRule(services, client, operation);
-        if (isUnknownUser && isAudited) Audit(context, services, client, isAnonymous ? LogIn : NeedsOwnRule);
+        if (isUnknownUser && isAudited) AuditRefusal(context, services, client, isAnonymous ? LogIn : NeedsOwnRule);
         bool isAllowed = isUnknownUser
             ? _mode == AccessMode.Log
             : services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited);
@@ -140,11 +147,11 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     private bool HasOwnRule(GatewayServices services, Client client, AclOperation operation)
     {
         AclTable acls = services.Node.Metadata.Security.Acls;
-        AclDecision decision = _rules.Decide(acls, client, operation, AclResourceType.Cluster, AclRule.ClusterName);
+        AclDecision decision = _authorizer.Decide(acls, client, operation, AclResourceType.Cluster, AclRule.ClusterName);
         return decision.Reason == AclReason.SuperUser || decision.Rule?.Principal == client.Principal.Text;
     }
 
-    private void Audit(HttpContext context, GatewayServices services, Client client, string reason) => services.Audit.Refused(
+    private void AuditRefusal(HttpContext context, GatewayServices services, Client client, string reason) => services.Audit.Refused(
         client, OperationOf(context.Request), AclResourceType.Cluster, AclRule.ClusterName, $"on the HTTP port, {reason}",
         isOnlyLogged: _mode == AccessMode.Log);
 
@@ -152,11 +159,11 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     private async Task<Principal?> LogInAsync(GatewayServices services, Client client, string token)
     {
         object users = services.Node.Metadata.Security.Credentials;
-        string key = Convert.ToHexString(HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(token)));
+        string key = Convert.ToHexString(HMACSHA256.HashData(_cacheKeySecret, Encoding.UTF8.GetBytes(token)));
         long now = Environment.TickCount64;
         if (_cache.TryGetValue(key, out CachedLogin? cached) && cached.UntilMs > now && ReferenceEquals(cached.Users, users))
             return cached.Principal;
-        SaslStep step = await Task.Run(() => Check(services, token)).ConfigureAwait(false);
+        SaslStep step = await Task.Run(() => CheckPassword(services, token)).ConfigureAwait(false);
         if (step.Identity is not { } identity)
         {
             services.Logins.Failed(client, $"HTTP: {step.Failure}");
@@ -170,21 +177,21 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         return identity.Principal;
     }
 
-    private static SaslStep Check(GatewayServices services, string token)
+    private static SaslStep CheckPassword(GatewayServices services, string token)
     {
         Span<byte> bytes = new byte[token.Length];
         if (!Convert.TryFromBase64String(token, bytes, out int length)) return SaslStep.Fail("the header is invalid");
         int colon = bytes[..length].IndexOf((byte)':');
         if (colon < 0) return SaslStep.Fail("the header is invalid");
 
-        // PLAIN has the same parts: nothing, the user, and the password, each after a zero.
+        // Turns user:password into the message of SASL PLAIN, which is \0user\0password.
         bytes[colon] = 0;
         long nowMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return new PlainExchange().Next([0, .. bytes[..length]], services.UsersAt(nowMs));
     }
 
     /// <param name="Principal">The user.</param>
-    /// <param name="Users">The credentials that the login was checked against. Any change makes it count no longer.</param>
+    /// <param name="Users">The credentials that the login was checked against. Any change of them ends the cached login.</param>
     /// <param name="UntilMs">When the login is checked again.</param>
     private sealed record CachedLogin(Principal Principal, object Users, long UntilMs);
 }
