@@ -3,6 +3,10 @@ using Chronik.Clients;
 namespace Chronik.Journal;
 
 /// <summary>Reads and changes each actor's <see cref="ActorIndex"/>. An index and its snapshots change in one batch. Thread-safe.</summary>
+/// <remarks>
+/// Snapshots here are those of Akka.Persistence. A deleted event is only hidden by the index; an erased event is gone from the log. A
+/// filler is an empty record that uses up a sequence number. <c>highest</c> is the actor's last number in the events' topic.
+/// </remarks>
 internal sealed class ActorIndexes(JournalTopic topic, EventReader events, JournalTopic eventsTopic, bool erases)
 {
     private const int Attempts = 5;
@@ -14,18 +18,20 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         await topic.LastAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record)) ?? ActorIndex.Empty;
 
     /// <summary>
-    /// Reads an index for a recovery. After a take-over, it can rely on events that were lost. Those parts are removed for good, because
-    /// they would look valid again once the actor has written other events with the same numbers.
+    /// Reads an index for a recovery. After a standby's take-over, its snapshots and its deletion may cover events that were lost. They
+    /// would look valid again once the actor has reused those numbers. So this method removes them for good, or else writes fillers.
     /// </summary>
     public async Task<ActorIndex> RepairAsync(string persistenceId)
     {
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
         if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
+        // Events are missing. This throws if an operator has truncated the topic: the snapshots may then be all that is left.
         await events.RequireUntruncatedAsync(persistenceId);
-        if (await _queues.RunAsync(persistenceId, () => TryFillAsync(persistenceId, found))) return found;
+        if (await _queues.RunAsync(persistenceId, () => TryWriteFillersAsync(persistenceId, found))) return found;
         return await ChangeAsync(persistenceId, (index, highest) =>
         {
             ActorIndex repaired = index.Without(entry => entry.LastEvent > highest);
+            // Undo the deletion if the snapshot that replaced the deleted events was just removed, or if the deletion covers lost events.
             bool hasLostSnapshot = repaired != index && !repaired.Snapshots.Any(entry => entry.LastEvent >= index.DeletedTo);
             return hasLostSnapshot || index.DeletedTo > highest ? repaired with { DeletedTo = 0 } : repaired;
         });
@@ -38,7 +44,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         {
             for (int attempt = 1; ; attempt++)
             {
-                // The index is read first, so that it cannot be newer than the number.
+                // The index is read before the highest sequence number. Otherwise it could cover newer events, which would seem lost.
                 ActorIndex before = await ReadAsync(persistenceId);
                 ActorIndex after = change(before, await events.HighestAsync(persistenceId));
                 try
@@ -53,8 +59,11 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
             }
         });
 
-    /// <summary>Writes fillers for the lost events of an actor with erased events, which cannot recover without its snapshot.</summary>
-    private async Task<bool> TryFillAsync(string persistenceId, ActorIndex index)
+    /// <summary>
+    /// An actor with erased events cannot recover without its snapshot. To keep the snapshot valid, this writes fillers for the lost
+    /// events. Returns false, and writes nothing, if none of the actor's events can have been erased.
+    /// </summary>
+    private async Task<bool> TryWriteFillersAsync(string persistenceId, ActorIndex index)
     {
         (long highest, long erasedTo) = await events.StateAsync(persistenceId);
         bool mayBeErased = erasedTo > 0 || (erases && index.DeletedTo > 0);

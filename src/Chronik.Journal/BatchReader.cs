@@ -18,11 +18,11 @@ internal sealed class PendingRead(KeyQueryKind kind, byte[] key, long fromOffset
 }
 
 /// <summary>Puts the reads of many actors into one request.</summary>
-/// <param name="hasReadKeys">False below level 6, where each read needs a request of its own.</param>
+/// <param name="hasReadKeys">True if the cluster knows the ReadKeys request (level 6). Otherwise each read is sent alone.</param>
 internal sealed class BatchReader(TopicClient client, string topic, bool hasReadKeys, TimeSpan timeout, ChannelReader<PendingRead> queue)
 {
     private const int ReadsMax = 256;
-    private const short Version = 0;
+    private const short ReadKeysVersion = 0;
 
     private readonly List<PendingRead> _taken = []; // Oldest first. The broker may answer only the first ones.
 
@@ -66,7 +66,7 @@ internal sealed class BatchReader(TopicClient client, string topic, bool hasRead
             Questions = [.. _taken.Select(read => read.Question)],
         };
         ClientConnection leader = await client.Cluster.BrokerAsync(await client.LeaderAsync());
-        ReadKeysResponse response = await leader.AskAsync(request, Version);
+        ReadKeysResponse response = await leader.AskAsync(request, ReadKeysVersion);
         KafkaError error = Refusal.OfLeader(response.ErrorCode);
         return error == KafkaError.None ? [.. response.Answers.Select(PageOf)] : throw Refusal.Of(topic, error, response.ErrorMessage);
     }

@@ -23,7 +23,7 @@ internal sealed class BatchWriter(
 {
     public const int BatchBytes = 16 << 10;
 
-    private const string MemoryLimit = "chronik.limits.key-index-memory";
+    private const string MemoryLimitKey = "chronik.limits.key-index-memory";
 
     private readonly List<PendingWrite> _taken = []; // Oldest first. The last one may not have fitted into the batch.
     private IdempotentProducer? _producer;
@@ -38,8 +38,8 @@ internal sealed class BatchWriter(
             try
             {
                 if (Stopwatch.GetElapsedTime(_taken[0].ArrivedAt) > timeout) throw client.TimedOut("earlier writes took all the time.");
-                batch = Fill(_producer);
-                Settle(batch, await SendAsync(_producer, batch[^1].ArrivedAt));
+                batch = FillBatch(_producer);
+                CompleteWrites(batch, await SendAsync(_producer, batch[^1].ArrivedAt));
             }
             catch (Exception e)
             {
@@ -54,13 +54,14 @@ internal sealed class BatchWriter(
 
     private IdempotentProducer NewProducer() => new(client.Cluster, topic, new ProducerOptions
     {
-        RequestTimeoutMs = client.Cluster.TimeoutMs / 2,
+        RequestTimeoutMs = client.Cluster.TimeoutMs / 2, // Leaves time for the broker's answer before the connection times out.
         RequestBytes = BatchBytes,
-        Backoff = TimeSpan.Zero, // The client pauses between attempts, and ends them.
+        Backoff = TimeSpan.Zero, // TopicClient.RetryAsync pauses between attempts, and decides when to give up.
         DeliveryTimeout = TimeSpan.MaxValue,
     });
 
-    private List<PendingWrite> Fill(IdempotentProducer producer)
+    /// <summary>Adds the taken writes, and then more from the queue, to the producer's batch. Returns the writes that fit.</summary>
+    private List<PendingWrite> FillBatch(IdempotentProducer producer)
     {
         int count = 0;
         while (count < _taken.Count && producer.TryAddTogether(TopicClient.Partition, _taken[count].Records))
@@ -81,7 +82,7 @@ internal sealed class BatchWriter(
             throw new ClientException(result.IsConnectionLost ? result.Message! : ReasonOf(result)) { IsTemporary = true };
         }, arrivedAt);
 
-    private void Settle(List<PendingWrite> batch, BatchResult result)
+    private void CompleteWrites(List<PendingWrite> batch, BatchResult result)
     {
         if (result.Outcome == BatchOutcome.Written)
         {
@@ -91,6 +92,7 @@ internal sealed class BatchWriter(
         }
 
         if (!result.IsAboutRecords) health.WriteFailed(topic.Name, TopicClient.Partition, ReasonOf(result));
+        // If the broker names a record, only its write fails. The others stay in _taken, and go into the next batch.
         if (OwnerOf(result.BadRecord, batch) is { } bad) Fail(bad, result);
         else batch.ForEach(write => Fail(write, result));
     }
@@ -102,8 +104,8 @@ internal sealed class BatchWriter(
 
     private void Fail(PendingWrite write, BatchResult result)
     {
-        // The broker has one error code for a conflict and for a full index.
-        bool isFull = result.Message?.Contains(MemoryLimit, StringComparison.Ordinal) == true;
+        // The broker has one error code for a conflict of key versions and for a full key index.
+        bool isFull = result.Message?.Contains(MemoryLimitKey, StringComparison.Ordinal) == true;
         bool isConflict = !isFull && result is { Error: KafkaError.PolicyViolation, BadRecord: not null };
         string problem = isConflict
             ? $"Another incarnation of {write.PersistenceId} has written first."

@@ -9,6 +9,10 @@ using Chronik.Clients;
 namespace Chronik.Journal;
 
 /// <summary>The journal plugin of Akka.Persistence. A failed write stops its actor; after a rejected one, the actor continues.</summary>
+/// <remarks>
+/// An incarnation is one run of a persistent actor. If two incarnations write the same sequence number, the broker refuses the second
+/// write: a conflict. Sequence numbers must have no gaps, so an empty record, a filler, takes the place of a rejected event.
+/// </remarks>
 internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
 {
     public const string Identifier = "akka.persistence.journal.chronik-journal";
@@ -17,8 +21,8 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     private readonly JournalStore _store = JournalStore.Of(Context.System, JournalSettings.Read(section));
     private readonly ActorQueues _queues = new();
 
-    // An incarnation writes nothing after a failure: if its event 5 has lost a conflict, its event 6 would follow the winner's 5.
-    // All its events have the same string object as their WriterGuid, so its entry lives as long as it can still write.
+    // An incarnation writes nothing after a failure: if its event 5 has lost a conflict, its event 6 would follow the winner's 5. The key
+    // is the WriterGuid. All events of an incarnation share that string object, so the weak entry lives as long as it is needed.
     private readonly ConditionalWeakTable<string, Exception> _failedWriters = [];
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
@@ -30,7 +34,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
             Task<long> highest = _store.Reader.HighestAsync(persistenceId);
             Task<ActorIndex> index = _store.Indexes.RepairAsync(persistenceId);
             await Task.WhenAll(highest, index);
-            return Math.Max(await highest, (await index).LastEvent); // A repair may have filled numbers meanwhile.
+            return Math.Max(await highest, (await index).LastEvent); // A repair may have written fillers meanwhile.
         });
 
     public override async Task ReplayMessagesAsync(
@@ -40,9 +44,10 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         if (max <= 0) return;
         ActorIndex index = await _store.Indexes.ReadAsync(persistenceId);
 
-        // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older one.
-        bool missesSnapshot = index.Snapshots.Any(entry => entry.LastEvent >= fromSequenceNr);
-        long from = Math.Max(fromSequenceNr, missesSnapshot ? 1 : index.DeletedTo + 1);
+        // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older snapshot. This
+        // recovery then needs the deleted events too, so it ignores DeletedTo.
+        bool hasNewerSnapshot = index.Snapshots.Any(entry => entry.LastEvent >= fromSequenceNr);
+        long from = Math.Max(fromSequenceNr, hasNewerSnapshot ? 1 : index.DeletedTo + 1);
         await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr))
         {
             if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;
@@ -74,8 +79,8 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     {
         string persistenceId = writes[0].PersistenceId;
         string writer = EventsOf(writes[0])[0].WriterGuid ?? "";
-        if (_failedWriters.TryGetValue(writer, out Exception? earlier))
-            throw new ChronikJournalException($"An earlier write of {persistenceId} has failed: {earlier.Message}", earlier);
+        if (_failedWriters.TryGetValue(writer, out Exception? firstFailure))
+            throw new ChronikJournalException($"An earlier write of {persistenceId} has failed: {firstFailure.Message}", firstFailure);
         try
         {
             await _store.Events.OpenAsync();
@@ -96,7 +101,10 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         }
     }
 
-    /// <summary>Adds groups of records that must stay together. Returns why the write is rejected, or null.</summary>
+    /// <summary>
+    /// Adds the write's records to <c>groups</c> as one group, which must stay in one batch, and returns null. If the write is rejected,
+    /// adds fillers instead, and returns the reason.
+    /// </summary>
     private Exception? Serialize(AtomicWrite write, List<NewRecord[]> groups)
     {
         try

@@ -10,7 +10,10 @@ namespace Chronik.Journal;
 /// <summary>Stores the events and snapshots of persistent actors in a Chronik cluster.</summary>
 public static class ChronikJournalExtensions
 {
-    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, List<ChronikJournalOptions>> Added = [];
+    // One call of Akka may need several reads and writes, and each may take the journal's whole timeout.
+    private const int AkkaTimeoutFactor = 3;
+
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, List<ChronikJournalOptions>> AddedJournals = [];
 
     /// <summary>
     /// Adds a journal, its snapshot store and a <see cref="ChronikReadJournal"/>. Creates or checks their topics when the application
@@ -25,7 +28,7 @@ public static class ChronikJournalExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ChronikJournalOptions options = new();
         configure?.Invoke(options);
-        Check(options, Added.GetOrCreateValue(akka));
+        CheckAndRemember(options, AddedJournals.GetOrCreateValue(akka));
         string journal = $"akka.persistence.journal.{options.Identifier}";
         Config plugins = PluginsFor(journal, name, options);
         return akka
@@ -45,7 +48,7 @@ public static class ChronikJournalExtensions
     /// </summary>
     private static void StartScheduler(ActorSystem system) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, static () => { });
 
-    private static void Check(ChronikJournalOptions options, List<ChronikJournalOptions> others)
+    private static void CheckAndRemember(ChronikJournalOptions options, List<ChronikJournalOptions> others)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Timeout, JournalSettings.ShortestTimeout);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, JournalSettings.LongestTimeout);
@@ -58,8 +61,8 @@ public static class ChronikJournalExtensions
         others.Add(options);
     }
 
-    // Akka counts a conflict as a failure, and an open circuit breaker fails all actors. So the breaker never opens.
-    // The replay filter looks for events of two writers, which the broker has refused already.
+    // max-failures keeps the circuit breaker closed: Akka counts one actor's write conflict as a failure, and an open breaker would fail
+    // all actors. The replay filter is off: it looks for overlapping events of two writers, which the broker has refused already.
     private static Config PluginsFor(string journal, string name, ChronikJournalOptions options)
     {
         string snapshots = $"akka.persistence.snapshot-store.{options.Identifier}";
@@ -69,7 +72,7 @@ public static class ChronikJournalExtensions
         string common = $"""
             plugin-dispatcher = akka.actor.default-dispatcher
             circuit-breaker.max-failures = {int.MaxValue}
-            circuit-breaker.call-timeout = {(long)(3 * options.Timeout.TotalMilliseconds)}ms
+            circuit-breaker.call-timeout = {(long)(AkkaTimeoutFactor * options.Timeout.TotalMilliseconds)}ms
             """;
         return ConfigurationFactory.ParseString($$"""
             {{journal}} {
@@ -98,7 +101,7 @@ public static class ChronikJournalExtensions
     // Akka's default of 30 s would end a recovery that the journal still retries. The application's own setting comes first.
     private static Config RecoveryTimeoutFor(string journal, TimeSpan timeout) => timeout <= JournalSettings.DefaultTimeout
         ? Config.Empty
-        : $"{journal}.recovery-event-timeout = {(long)(3 * timeout.TotalMilliseconds)}ms";
+        : $"{journal}.recovery-event-timeout = {(long)(AkkaTimeoutFactor * timeout.TotalMilliseconds)}ms";
 
     private sealed class Plugin(ChronikJournalOptions options, Config defaults) : JournalOptions(options.IsDefault)
     {

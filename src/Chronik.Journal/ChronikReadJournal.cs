@@ -95,19 +95,22 @@ public sealed class ChronikReadJournal :
         int count, bool isLive, RecordSelector<FoundEvent> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        long from = await FindLastAsync(count, select, interest, cancel);
+        long from = await StartOfLastAsync(count, select, interest, cancel);
         await foreach (FoundEvent found in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return found;
     }
 
-    /// <summary>The offset of the earliest of the last matches; 0 if there are fewer. Reads backwards, in windows that double.</summary>
-    private async Task<long> FindLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
+    /// <summary>
+    /// The offset at which the last <c>count</c> matching events begin; 0 if there are fewer. Reads backwards from the topic's end, in
+    /// windows that double in width.
+    /// </summary>
+    private async Task<long> StartOfLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
     {
         long end = await _store.Events.EndAsync();
         long width = count;
         while (end > 0)
         {
             List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, select, interest, cancel)
-                .Where(found => found.Event is not { Payload: null }) // Fillers do not count.
+                .Where(found => found.Event is not { Payload: null }) // A record without a payload only uses up a sequence number.
                 .Select(found => found.Offset)
                 .TakeLast(count)
                 .ToListAsync(cancel);
@@ -125,7 +128,7 @@ public sealed class ChronikReadJournal :
 
     private IEnumerable<EventEnvelope> EnvelopesOf(FoundEvent found)
     {
-        StoredEvent stored = found.Open();
+        StoredEvent stored = found.EventOrThrow();
         if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) return [];
         Offset offset = Offset.Sequence(stored.Place.Offset + 1);
         return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events
@@ -137,7 +140,8 @@ public sealed class ChronikReadJournal :
     {
         long deletedTo = (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo;
         (long highest, long erasedTo) = await _store.Reader.StateAsync(persistenceId);
-        if (deletedTo > highest) deletedTo = 0; // As the actor's next recovery will decide.
+        // A deletion beyond the last event means that events were lost. Ignore the deletion, which the actor's next recovery repairs.
+        if (deletedTo > highest) deletedTo = 0;
         if (!isLive) to = Math.Min(to, highest);
         from = Math.Max(from, Math.Max(deletedTo, erasedTo) + 1);
         await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, skipsErased: true, cancel))

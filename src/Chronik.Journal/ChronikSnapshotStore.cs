@@ -32,20 +32,24 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
                 throw new ChronikJournalException($"Snapshot {entry.SequenceNr} of {persistenceId} is missing in {_store.Snapshots.Name}.");
             if (await _store.Snapshots.LastAsync(entry.KeyOf(persistenceId), Deserialize) is { } snapshot)
                 return new SelectedSnapshot(new SnapshotMetadata(persistenceId, entry.SequenceNr, entry.Timestamp), snapshot);
-            missing = entry; // An earlier incarnation may just have deleted it.
+            // An earlier incarnation of the actor may just have deleted this snapshot. Read the index again, and fail only if it still
+            // lists the snapshot.
+            missing = entry;
         }
     }
 
     protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
         _store.Indexes.ChangeAsync(metadata.PersistenceId, (index, highest) =>
         {
-            SnapshotEntry added = new(index.Version + 1, metadata.SequenceNr, metadata.Timestamp, Math.Min(highest, metadata.SequenceNr));
+            SnapshotEntry added = new(
+                Id: index.Version + 1, metadata.SequenceNr, metadata.Timestamp, LastEvent: Math.Min(highest, metadata.SequenceNr));
             IEnumerable<SnapshotEntry> others = index.Snapshots.Where(entry => entry.SequenceNr != added.SequenceNr);
             return index with { Snapshots = [.. others.OrderBy(entry => entry.SequenceNr).TakeLast(KeptSnapshots - 1), added] };
         }, StoredPayload.Of(_system, snapshot));
 
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
+        // MinValue means that the caller has given no time, so a snapshot of any time matches.
         DateTime latest = metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp;
         SnapshotSelectionCriteria criteria = new(metadata.SequenceNr, latest, metadata.SequenceNr);
         return DeleteAsync(metadata.PersistenceId, criteria, cancellationToken);

@@ -11,17 +11,18 @@ namespace Chronik.Journal;
 
 /// <summary>Follows the deletions in the snapshots' topic, and writes the marks by which the broker erases those events.</summary>
 /// <remarks>
-/// The two topics are copied separately. A restore that had a mark, but not the snapshot before it, would lose the actor's whole state.
-/// So a mark waits until the backup has its deletion. The topic also holds the eraser's position, which all instances of the application
-/// share. It begins at 0, so a journal that switches erasure on catches up. In the snapshots' topic, the saved position is at or
-/// before <c>_next</c>, and a round handles the deletions from <c>_next</c> to the backup's end.
+/// An actor deletes events by raising DeletedTo in its index, a record in the snapshots' topic. The deletion mark goes to the events'
+/// topic. The two topics are backed up separately, and a restore with the mark but without the actor's snapshot would lose the actor's
+/// state. So each round of the eraser writes marks only for deletions that are in the backup. The position says how far the eraser has read
+/// the snapshots' topic. It is saved in that topic, for all instances of the application. It begins at 0, so a journal that switches
+/// erasure on also erases the events that were deleted earlier.
 /// </remarks>
 internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter log)
 {
     private const int FetchesPerReport = 100;
     private const long PauseMsMax = 5_000;
 
-    private static readonly TimeSpan ReportedDelay = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromMinutes(30);
     private static readonly byte[] PositionKey = "eraser/position"u8.ToArray();
 
     private long _next; // The deletions before this offset have their marks.
@@ -62,19 +63,24 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     {
         long end = await store.Snapshots.EndAsync();
         await PauseAsync(); // Standbys get the records before that end meanwhile.
-        Position position = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(0, 0, Offset: -1);
-        _next = Math.Max(_next, position.Next);
-        if (_next == position.Offset) _next++; // The position's own record is no work, or an idle journal would write for ever.
-        (long Next, long MarksEnd)? earlier = _unsaved;
+        Position saved = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(Next: 0, Version: 0, Offset: -1);
+        _next = Math.Max(_next, saved.Next);
+        // Skip the record that stores the position. Otherwise each save would advance the position, and cause another save.
+        if (_next == saved.Offset) _next++;
+        (long Next, long MarksEnd)? fromEarlierRound = _unsaved;
         if (_next < end) await EraseToAsync(client, Math.Min(end, await BackupEndAsync(client, store.Snapshots.Name)));
-        ReportDelay(end);
+        WarnIfBackupIsLate(end);
 
-        // A restore or a standby must not find the position beyond deletions whose marks it lacks. So a later round saves it.
-        if (earlier is not { } done || await BackupEndAsync(client, store.Events.Name) < done.MarksEnd) return;
-        if (done.Next > position.Next) await store.Snapshots.WriteAsync("the eraser", [position.AdvancedTo(done.Next)]);
+        // After a restore or a take-over, the saved position must not be beyond a deletion whose mark was lost. So a round saves only the
+        // position of an earlier round, and only once the backup has the marks of that round.
+        if (fromEarlierRound is not { } done || await BackupEndAsync(client, store.Events.Name) < done.MarksEnd) return;
+        if (done.Next > saved.Next) await store.Snapshots.WriteAsync("the eraser", [saved.AdvancedTo(done.Next)]);
         _unsaved = null;
     }
 
+    /// <summary>
+    /// Writes the marks for the deletions before <c>end</c>. Advances <c>_next</c>, and sets <c>_unsaved</c> if it is null.
+    /// </summary>
     private async Task EraseToAsync(TopicClient client, long end)
     {
         for (int fetches = 1; _next < end; fetches++)
@@ -87,9 +93,9 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         }
     }
 
-    private void ReportDelay(long end)
+    private void WarnIfBackupIsLate(long end)
     {
-        bool isLate = _next < _awaited.End && Stopwatch.GetElapsedTime(_awaited.Since) > ReportedDelay;
+        bool isLate = _next < _awaited.End && Stopwatch.GetElapsedTime(_awaited.Since) > WarningDelay;
         if (isLate) log.Warning("Erasure waits for the backup of {0}, which lacks offset {1}.", store.Snapshots.Name, _next);
         if (isLate || _next >= _awaited.End) _awaited = (end, Stopwatch.GetTimestamp());
     }
@@ -111,7 +117,8 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
 
     private async Task EraseAsync(Deletion deletion)
     {
-        // After a restore, a recovery may take a deletion back, and the actor may use its numbers again. Hence the order of these reads.
+        // After a restore, a recovery may undo a deletion, and the actor may reuse those sequence numbers. So read the highest number
+        // (events.Version) first, and the current deletion second: if new events exist by the first read, the second shows the undo.
         string id = deletion.PersistenceId;
         KeyPage events = await store.Events.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(id));
         if (deletion.To <= events.DeletedTo) return;
@@ -124,10 +131,12 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         }
         catch (ChronikJournalException e) when (e.IsConflict)
         {
+            // The conflict is harmless if another instance of the application has written the mark.
             if ((await store.Reader.StateAsync(id)).ErasedTo < to) throw new ChronikJournalException($"{id} is not erased: {e.Message}", e);
         }
     }
 
+    // A deletion may wait for more than one round, so a pause takes at most a quarter of the time for erasure.
     private Task PauseAsync() => Task.Delay(TimeSpan.FromMilliseconds(Math.Min(PauseMsMax, eraseMs / 4)), Stop);
 
     private sealed record Deletion(string PersistenceId, long To);

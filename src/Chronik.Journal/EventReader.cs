@@ -7,13 +7,17 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
-/// <summary>A record with a sequence number. An unreadable one fails only when it is opened, so that a query can skip it.</summary>
+/// <summary>An event, or the reason why its record is unreadable. The failure is thrown later, so that a query can skip it.</summary>
 internal sealed record FoundEvent(long Offset, long SequenceNr, StoredEvent? Event, ChronikJournalException? Failure)
 {
-    public StoredEvent Open() => Event ?? throw Failure!;
+    public StoredEvent EventOrThrow() => Event ?? throw Failure!;
 }
 
 /// <summary>Reads the events of one actor by their key. Includes the records of rejected events, and deleted ones until erasure.</summary>
+/// <remarks>
+/// The key is the persistence id, and the key's version is the sequence number. A foreign tombstone is a record without a value that
+/// another producer has written; it resets the version to 0. A stray record has neither a sequence number nor a deletion mark.
+/// </remarks>
 internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skippedOffsets, ILoggingAdapter log)
 {
     private const int CheckValidMs = 1_000; // A check of the topic's start needs a connection, so recoveries share its result.
@@ -22,7 +26,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     private long _checkValidUntil;
     private long _reportedOffset = -1;
 
-    /// <summary>Null for a record without a sequence number, which cannot be an event: the broker allows no gaps in them.</summary>
+    /// <summary>Returns null for a record without a sequence number. Skipping it loses no event, since the numbers have no gaps.</summary>
     public FoundEvent? Find(in RecordView record)
     {
         long offset = record.Offset.Value;
@@ -35,8 +39,11 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
 
         try
         {
-            StoredEvent stored = skippedOffsets.Contains(offset) && !record.IsValueNull // A tombstone has reset the numbers.
-                ? new StoredEvent(new(topic.Name, offset), Encoding.UTF8.GetString(record.Key), number, 0, Payload: null, "", "", [])
+            // A record that the settings skip counts as a rejected event. A tombstone cannot be skipped, because it has reset the numbers.
+            StoredEvent stored = skippedOffsets.Contains(offset) && !record.IsValueNull
+                ? new StoredEvent(
+                    new(topic.Name, offset), Encoding.UTF8.GetString(record.Key), number,
+                    Ticks: 0, Payload: null, AdapterManifest: "", Writer: "", Tags: [])
                 : StoredEvent.Read(topic.Name, record);
             return new FoundEvent(offset, number, stored, null);
         }
@@ -52,9 +59,11 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     public async Task<(long Highest, long ErasedTo)> StateAsync(string persistenceId)
     {
         KeyPage page = await topic.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(persistenceId));
-        if (page.Version == 0) page.ForEach((in record) => Find(record)?.Open()); // Throws for a foreign tombstone.
+        // Version 0 means a new actor, whose page is empty, or a foreign tombstone, for which this throws.
+        if (page.Version == 0) page.ForEach((in record) => Find(record)?.EventOrThrow());
 
-        // If an operator deletes an actor's last events, but not its mark, the number falls back to that of the mark.
+        // All events seem to be erased. But the key looks the same if an operator has truncated the topic, and has removed later events
+        // while the deletion mark stayed.
         if (page.DeletedTo > 0 && page.Version == page.DeletedTo) await RequireUntruncatedCachedAsync(persistenceId);
         return (page.Version, page.DeletedTo);
     }
@@ -68,6 +77,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     {
         try
         {
+            // The scan throws if offset 0 is gone. The selector accepts any record, so the scan ends at the first one.
             await topic.ScanAsync(from: 0, isLive: false, (in _) => persistenceId).AnyAsync();
         }
         catch (ChronikJournalException e)
@@ -78,7 +88,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
 
     /// <summary>Fails at an event that is missing, erased or unreadable.</summary>
     public IAsyncEnumerable<StoredEvent> ReadAsync(string persistenceId, long from, long to, CancellationToken cancel = default) =>
-        FindAsync(persistenceId, from, to, isLive: false, skipsErased: false, cancel).Select(found => found.Open());
+        FindAsync(persistenceId, from, to, isLive: false, skipsErased: false, cancel).Select(found => found.EventOrThrow());
 
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>
@@ -97,6 +107,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
                 expected++;
             }
 
+            // The expected event was not found: it is either erased or lost.
             long erasedTo = (await StateAsync(persistenceId)).ErasedTo;
             string subject = $"Event {expected} of {persistenceId}";
             if (erasedTo < expected) throw new ChronikJournalException($"{subject} is missing: records of {topic.Name} were deleted.");
@@ -109,6 +120,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     {
         long now = Environment.TickCount64;
         if (now < Volatile.Read(ref _checkValidUntil)) return;
+        // The queue runs one check at a time, so waiting callers can use its result.
         await _checks.RunAsync(topic.Name, async () =>
         {
             if (now >= _checkValidUntil) await RequireUntruncatedAsync(persistenceId);

@@ -3,7 +3,7 @@ using Chronik.Hosting;
 
 namespace Chronik.Journal;
 
-/// <summary>A retry has succeeded with the metadata of this broker.</summary>
+/// <summary>Says that a client has recovered from a failure by taking its metadata from the broker at this address.</summary>
 internal sealed class Failover(string address)
 {
     public string Address => address;
@@ -19,6 +19,7 @@ internal sealed class JournalDialer(Func<IActorCluster> findCluster) : IDialer
 
     public bool IsStopping => Cluster.IsStopping;
 
+    /// <summary>The bootstrap addresses, beginning with the broker of the last failover.</summary>
     public IEnumerable<string> First => LastFailover is { } last ? Cluster.Dialer.First.Prepend(last.Address) : Cluster.Dialer.First;
 
     public string AdviceForFirst => Cluster.Dialer.AdviceForFirst;

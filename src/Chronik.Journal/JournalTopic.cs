@@ -21,15 +21,16 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
 
     private readonly Channel<PendingWrite> _writes = Channel.CreateUnbounded<PendingWrite>();
     private readonly Channel<PendingRead> _reads = Channel.CreateUnbounded<PendingRead>();
-    private readonly Channel<PendingRead> _searches = Channel.CreateUnbounded<PendingRead>(); // Their long pages delay no recovery.
+    // Searches by tag and lists of all keys have long answers. They get their own queue, so that they delay no actor's recovery.
+    private readonly Channel<PendingRead> _searches = Channel.CreateUnbounded<PendingRead>();
     private readonly Lock _lock = new();
     private Task? _opening;
-    private Task _probe = Task.CompletedTask;
+    private Task _healthRead = Task.CompletedTask;
     private int _maxMessageBytes; // Known once the topic is open.
 
     public string Name => setup.Name;
 
-    /// <summary>True if the cluster had level 6 when the topic was opened.</summary>
+    /// <summary>True if the cluster knew the ReadKeys request (level 6) when the topic was opened.</summary>
     public bool HasReadKeys { get; private set; }
 
     public LiveReader Live => LazyInitializer.EnsureInitialized(ref field, () => new LiveReader(NewClient, stop));
@@ -45,13 +46,13 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     public async Task OpenAsync()
     {
         if (_opening is { IsCompletedSuccessfully: true }) return;
-        long since = Stopwatch.GetTimestamp();
+        long startedAt = Stopwatch.GetTimestamp();
         while (true)
         {
             Task opening;
             lock (_lock)
             {
-                if (_opening is null || _opening.IsFaulted) _opening = Task.Run(() => ConnectAsync(since));
+                if (_opening is null || _opening.IsFaulted) _opening = Task.Run(() => ConnectAsync(startedAt));
                 opening = _opening;
             }
 
@@ -60,7 +61,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
                 await opening;
                 return;
             }
-            catch (ChronikJournalException e) when (e.IsTimeout && Stopwatch.GetElapsedTime(since) < settings.Timeout)
+            catch (ChronikJournalException e) when (e.IsTimeout && Stopwatch.GetElapsedTime(startedAt) < settings.Timeout)
             {
                 // An earlier caller began that attempt, so this one has time left.
             }
@@ -70,6 +71,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     /// <exception cref="ChronikJournalException">The records do not fit into one batch.</exception>
     public void RequireFit(NewRecord[] records)
     {
+        // SizeOf is a cheap upper bound. Only if that is too large, build the batch to get the exact size.
         if (PartitionBatch.SizeOf(records) <= _maxMessageBytes) return;
         RecordBatchBuilder batch = new();
         foreach (NewRecord record in records) batch.Add(record.Timestamp ?? 0, record.Key, record.Value, record.Headers);
@@ -107,7 +109,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         return last;
     }
 
-    /// <summary>The offset after all confirmed writes. A read of any key names it, and is linearizable.</summary>
+    /// <summary>The offset after all confirmed writes. Every read by key is linearizable and returns it, so the key is arbitrary.</summary>
     public async Task<long> EndAsync() => (await ReadAsync(KeyQueryKind.State, "end"u8.ToArray())).End;
 
     /// <summary>Unhealthy if writes have just failed, or if a read fails. A read by key needs a majority of the replicas.</summary>
@@ -118,8 +120,8 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
             if (dialer.Health.WhyWritesFail(Name) is { } problem) return new(PersistenceHealthStatus.Unhealthy, problem);
 
             // Checks share a pending read, or they would fill the readers' queue during an outage.
-            if (_probe.IsCompleted) _probe = EndAsync();
-            await _probe.WaitAsync(HealthTimeout, cancel);
+            if (_healthRead.IsCompleted) _healthRead = EndAsync();
+            await _healthRead.WaitAsync(HealthTimeout, cancel);
             return new(PersistenceHealthStatus.Healthy);
         }
         catch (TimeoutException)
@@ -134,11 +136,12 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
 
     public TopicClient NewClient(CancellationToken cancel) => new(dialer, Name, settings.Timeout, cancel);
 
-    private async Task ConnectAsync(long since)
+    private async Task ConnectAsync(long startedAt)
     {
         ClientHealth health = dialer.Health;
         using TopicClient client = NewClient(stop);
-        (TopicInfo topic, HasReadKeys) = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), since);
+        (TopicInfo topic, HasReadKeys) =
+            await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), startedAt);
         _maxMessageBytes = topic.MaxMessageBytes!.Value;
         foreach (Channel<PendingRead> queue in Enumerable.Repeat(_reads, Readers).Concat(Enumerable.Repeat(_searches, Readers)))
             _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, queue.Reader).RunAsync, stop);

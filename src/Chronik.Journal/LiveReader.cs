@@ -9,15 +9,19 @@ namespace Chronik.Journal;
 /// Reads the end of a topic once for all its live queries, while there are any. It never waits for a query: one that falls behind is
 /// dropped, and reads alone until it has caught up. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Each query has a listener. Its interest is the hash of the key or tag that it wants. A listener gets every fetch that has a record with
+/// that hash, and the query filters the records. A run is one fetch loop, identified by its cancellation source.
+/// </remarks>
 internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient, CancellationToken stop)
 {
     private const int WaitingBytesMax = 512 << 10; // For each query.
-    private const int Everything = 0;
+    private const int AllRecords = 0; // The interest of a query without a key or tag.
 
-    private readonly Dictionary<int, HashSet<Listener>> _listeners = []; // By the hash of their key or tag. A collision only wakes one.
+    private readonly Dictionary<int, HashSet<Listener>> _listeners = []; // By interest. A hash collision only wakes a query in vain.
     private readonly Lock _lock = new();
     private CancellationTokenSource? _running;
-    private long _next;
+    private long _nextOffset;
 
     /// <param name="interest">The query wants only records with this key or tag; null for all.</param>
     /// <param name="end">The end of the log, where the reader begins if it does not run yet.</param>
@@ -29,11 +33,11 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
             {
                 CancellationTokenSource run = CancellationTokenSource.CreateLinkedTokenSource(stop);
                 _running = run;
-                _next = end;
+                _nextOffset = end;
                 _ = Task.Run(() => RunAsync(run, end));
             }
 
-            Listener listener = new(this, interest is null ? Everything : HashOf(interest), _next);
+            Listener listener = new(this, interest is null ? AllRecords : HashOf(interest), _nextOffset);
             if (!_listeners.ContainsKey(listener.Interest)) _listeners[listener.Interest] = [];
             _listeners[listener.Interest].Add(listener);
             return listener;
@@ -75,7 +79,7 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
         HashSet<int> interests = [];
         long next = fetched.Read((in _, in record) =>
         {
-            interests.Add(Everything);
+            interests.Add(AllRecords);
             interests.Add(HashOf(record.Key));
             foreach (RecordHeaderView header in record.Headers)
                 if (Ascii.Equals(header.Key, JournalHeaders.Tag)) interests.Add(HashOf(header.Value));
@@ -92,7 +96,7 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
                 foreach (Listener listener in listeners) listener.Offer(kept);
             }
 
-            _next = next;
+            _nextOffset = next;
             return next;
         }
     }
@@ -124,7 +128,7 @@ internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient,
         /// <summary>The first offset that the query has not got, because it was too slow; null while it keeps up.</summary>
         public long? DroppedAt { get; private set; }
 
-        /// <summary>Null after the last answer before <see cref="DroppedAt"/>.</summary>
+        /// <summary>Waits for the next fetch. Returns null once the query was dropped and has taken all buffered fetches.</summary>
         public async ValueTask<FetchedPartition?> NextAsync(CancellationToken cancel)
         {
             if (!await _waiting.Reader.WaitToReadAsync(cancel) || !_waiting.Reader.TryRead(out FetchedPartition? next)) return null;

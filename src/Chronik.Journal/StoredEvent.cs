@@ -26,7 +26,10 @@ internal sealed record StoredEvent(
         return new NewRecord(KeyOf(persistent.PersistenceId), payload.Bytes, [.. headers], timestamp);
     }
 
-    /// <summary>An empty record for the number of a rejected event, because versions have no gaps. Null would reset the version.</summary>
+    /// <summary>
+    /// A record that uses up a sequence number without an event. The numbers are the key's versions, in which the broker allows no gaps.
+    /// The value is empty, because a null value would reset the key's version.
+    /// </summary>
     public static NewRecord FillerOf(string persistenceId, long sequenceNr) => new(
         KeyOf(persistenceId),
         ReadOnlyMemory<byte>.Empty,

@@ -5,11 +5,15 @@ using Chronik.Model;
 namespace Chronik.Journal;
 
 /// <summary>The connections of one reader or writer of a topic. One call at a time.</summary>
+/// <remarks>
+/// A client that has recovered from a failure tells the shared dialer which broker gave it the metadata: a failover. The journal's other
+/// clients follow to that broker, so that they need not wait for the lost one too.
+/// </remarks>
 internal sealed class TopicClient : IDisposable
 {
-    public const int Partition = 0;
+    public const int Partition = 0; // A journal's topics have one partition.
 
-    private const int Attempts = 4; // A silent broker may use only a part of the timeout.
+    private const int RequestsPerTimeout = 4; // A request gets this fraction of the timeout, to leave time for other brokers.
     private const int FetchBytes = 256 << 10;
 
     private readonly JournalDialer _dialer;
@@ -24,8 +28,9 @@ internal sealed class TopicClient : IDisposable
         _dialer = dialer;
         _topic = topic;
         _timeout = timeout;
-        Cluster = new KafkaCluster(dialer, timeout / Attempts, stop);
+        Cluster = new KafkaCluster(dialer, timeout / RequestsPerTimeout, stop);
         Keys = new KeyReader(Cluster, topic);
+        // A fetch waits for half of a request's timeout, so that an empty answer arrives in time.
         _fetcher = new Fetcher(Cluster, topic) { PartitionBytes = FetchBytes, MaxWaitMs = Cluster.TimeoutMs / 2 };
     }
 
@@ -46,11 +51,12 @@ internal sealed class TopicClient : IDisposable
             try
             {
                 if (isRetry) await ChangeBrokerAsync();
-                else if (_dialer.LastFailover is { } failover && failover != _knownFailover) await FollowAsync(failover);
+                else if (_dialer.LastFailover is { } failover && failover != _knownFailover) await FollowFailoverAsync(failover);
                 long started = Stopwatch.GetTimestamp();
                 T result = await attempt();
-                bool hasOutlastedBroker = Stopwatch.GetElapsedTime(started) > _timeout / Attempts; // KeyReader retries by itself.
-                if (isRetry || hasOutlastedBroker) await ShareFailoverAsync();
+                // KeyReader retries by itself. An attempt that took longer than one request may take can hide such a retry.
+                bool mayHaveChangedBroker = Stopwatch.GetElapsedTime(started) > _timeout / RequestsPerTimeout;
+                if (isRetry || mayHaveChangedBroker) await ShareFailoverAsync();
                 return result;
             }
             catch (ClientException e) when (!e.IsRetriable())
@@ -105,7 +111,7 @@ internal sealed class TopicClient : IDisposable
     public void Dispose() => Cluster.Dispose();
 
     /// <summary>Forgets the leader, and takes the next metadata from another broker.</summary>
-    /// <param name="keptAddress">The address of a broker that need not be left.</param>
+    /// <param name="keptAddress">If the current broker has this address, the client stays with it.</param>
     private async Task ChangeBrokerAsync(string? keptAddress = null)
     {
         _leader = null;
@@ -114,7 +120,7 @@ internal sealed class TopicClient : IDisposable
         if (current.Address != keptAddress) Cluster.ChangeBroker();
     }
 
-    private Task FollowAsync(Failover failover)
+    private Task FollowFailoverAsync(Failover failover)
     {
         _knownFailover = failover;
         return ChangeBrokerAsync(failover.Address);

@@ -10,7 +10,10 @@ internal sealed record Interest(byte[] Bytes, bool IsTag);
 /// <summary>Reads a topic in its order: through the broker's indexes where they help, and else by fetching it.</summary>
 internal static class TopicScans
 {
-    /// <summary>Reads from an offset. A live scan catches up alone, then follows the shared reader, and repeats this if it lags.</summary>
+    /// <summary>
+    /// Reads from an offset. A live scan catches up alone, and then gets new records from the topic's shared LiveReader. That reader drops
+    /// a scan that is too slow, which then catches up alone again.
+    /// </summary>
     /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
     /// <param name="interest">Null if <paramref name="select"/> may want any record.</param>
     public static async IAsyncEnumerable<T> ScanAsync<T>(
@@ -40,6 +43,8 @@ internal static class TopicScans
         this JournalTopic topic, bool isLive, RecordSelector<string> select, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         long end = await topic.EndAsync();
+        // If the cluster knows the ReadKeys request, its index lists the existing keys, and a scan only adds new ones. Otherwise the scan
+        // reads the whole topic.
         long? next = 0;
         while (topic.HasReadKeys && next is { } from)
         {
@@ -64,6 +69,7 @@ internal static class TopicScans
             KeyPage? page = interest is not null && topic.HasReadKeys
                 ? await topic.ReadAsync(interest.IsTag ? KeyQueryKind.Header : KeyQueryKind.Records, interest.Bytes, from)
                 : null;
+            // The index has answered up to the start of its next page, or else up to its end. If that is no progress, fetch instead.
             long indexedTo = page?.Next ?? page?.End ?? from;
             List<T> items;
             if (page is not null && indexedTo > from)

@@ -10,10 +10,10 @@ namespace Chronik.Journal;
 /// <summary>One of the journal's topics, and the settings that it must have.</summary>
 internal sealed record TopicSetup(string Name, (string Name, string Value)[] Settings, long? EraseMs, ILoggingAdapter Log)
 {
-    private const int Replicas = 3;
-    private const string MaxBytes = "max.message.bytes";
-    private const string Erase = "key.erase.ms";
-    private const string DefaultBytes = "1048588";
+    private const int DefaultReplicas = 3;
+    private const string MaxBytesKey = "max.message.bytes";
+    private const string EraseMsKey = "key.erase.ms";
+    private const string DefaultMaxBytes = "1048588";
     private const int LargeBytes = 16 << 20;
 
     private static readonly (string, string) Versions = ("key.index", "versions");
@@ -23,15 +23,16 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
     /// <summary>Settings of level 6, without which the journal works too. An operator's own values stay.</summary>
     private (string Name, string Value)[] Advised { get; init; } = [];
 
-    private (string Name, string Value)[] Erasure => EraseMs is null ? [] : [(Erase, $"{EraseMs}")];
+    private (string Name, string Value)[] Erasure => EraseMs is null ? [] : [(EraseMsKey, $"{EraseMs}")];
 
     public static TopicSetup ForEvents(JournalSettings journal, ILoggingAdapter log)
     {
         (string, string)[] settings = [Versions, ("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
-        const string Required = $"{JournalHeaders.Version},{JournalHeaders.Serializer}|{JournalHeaders.Rejected}";
+        // Each record needs a version, and either a serializer or the header of a rejected event.
+        const string RequiredHeaders = $"{JournalHeaders.Version},{JournalHeaders.Serializer}|{JournalHeaders.Rejected}";
         return new($"{journal.Name}-events", settings, journal.EraseMs, log)
         {
-            Advised = [("key.index.header", JournalHeaders.Tag), ("key.required.headers", Required)],
+            Advised = [("key.index.header", JournalHeaders.Tag), ("key.required.headers", RequiredHeaders)],
         };
     }
 
@@ -46,7 +47,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         (string, string)[] ofNewTopic = hasLevel6 ? [.. Settings, .. Advised, .. Erasure] : Settings;
         MetadataResponse metadata = await cluster.MetadataAsync([Name]);
         if ((KafkaError)metadata.Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
-            await CreateAsync(cluster, replicas ?? (short)Math.Min(Replicas, metadata.Brokers.Count), ofNewTopic);
+            await CreateAsync(cluster, replicas ?? (short)Math.Min(DefaultReplicas, metadata.Brokers.Count), ofNewTopic);
 
         // The broker that answers may not know a new topic yet.
         int partitions = await cluster.RetryAsync(Name, async () =>
@@ -65,14 +66,17 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         }
 
         if (hasLevel6) await UpgradeAsync(cluster, owner, actual);
-        int maxBytes = int.Parse(actual[MaxBytes].Value!, CultureInfo.InvariantCulture);
+        int maxBytes = int.Parse(actual[MaxBytesKey].Value!, CultureInfo.InvariantCulture);
         return (new TopicInfo(Name, partitions) { MaxMessageBytes = maxBytes }, hasLevel6);
     }
 
-    /// <summary>Adds the settings that an older topic lacks. Only erasure is a promise, so only its refusal is a failure.</summary>
+    /// <summary>
+    /// Adds the settings that an older topic lacks. If the cluster refuses, this throws only when the erasure setting is needed, because
+    /// the application relies on erasure. For the advised settings, it logs a warning.
+    /// </summary>
     private async Task UpgradeAsync(KafkaCluster cluster, SettingsOwner owner, Dictionary<string, SettingRow> actual)
     {
-        long eraseMs = long.Parse(actual[Erase].Value!, CultureInfo.InvariantCulture);
+        long eraseMs = long.Parse(actual[EraseMsKey].Value!, CultureInfo.InvariantCulture);
         bool lacksErasure = EraseMs is not null && (eraseMs < 0 || eraseMs > EraseMs);
         (string Name, string Value)[] missing =
             [.. Advised.Where(setting => actual[setting.Name].Source != owner.OwnSource), .. lacksErasure ? Erasure : []];
@@ -92,8 +96,10 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
 
     private async Task CreateAsync(KafkaCluster cluster, short replicas, (string, string)[] settings)
     {
-        if (HasLargeRecords && await WouldHaveDefaultLimitAsync(cluster, replicas)) settings = [.. settings, (MaxBytes, $"{LargeBytes}")];
-        CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(cluster, [Name], 1, replicas, settings))[0];
+        if (HasLargeRecords && await WouldHaveDefaultLimitAsync(cluster, replicas))
+            settings = [.. settings, (MaxBytesKey, $"{LargeBytes}")];
+        CreateTopicsResponse.CreatableTopicResult result =
+            (await TopicChanges.CreateAsync(cluster, [Name], partitions: 1, replicas, settings))[0];
         KafkaError error = (KafkaError)result.ErrorCode;
         if (error is KafkaError.None or KafkaError.TopicAlreadyExists) return; // Another node may have created it.
         string advice = error == KafkaError.InvalidConfig ? " The journal needs a Chronik cluster that knows key.index." : "";
@@ -108,9 +114,9 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
     private async Task<bool> WouldHaveDefaultLimitAsync(KafkaCluster cluster, short replicas)
     {
         CreateTopicsResponse.CreatableTopicResult dryRun =
-            (await TopicChanges.CreateAsync(cluster, [Name], 1, replicas, Settings, true))[0];
-        string? limit = dryRun.Configs?.Find(config => config.Name == MaxBytes)?.Value;
-        return limit is DefaultBytes or null;
+            (await TopicChanges.CreateAsync(cluster, [Name], partitions: 1, replicas, Settings, isDry: true))[0];
+        string? limit = dryRun.Configs?.Find(config => config.Name == MaxBytesKey)?.Value;
+        return limit is DefaultMaxBytes or null;
     }
 
     private ChronikJournalException Unsuitable(string actual, string needed) =>

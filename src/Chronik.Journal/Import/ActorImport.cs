@@ -3,7 +3,14 @@ using Akka.Persistence;
 
 namespace Chronik.Journal;
 
-/// <summary>After an actor's events, copies and compares its highest sequence number, its snapshots and its deletion.</summary>
+/// <summary>
+/// Finishes the import of an actor whose events are copied. Gives the target journal the same highest sequence number, the same snapshots
+/// and the same deleted events as the source journal.
+/// </summary>
+/// <remarks>
+/// The source's application may still run. If an actor has written or deleted events since they were copied, it is marked as behind, and
+/// left to the next run. If the target has something that the source lacks, the two have diverged, and the import fails.
+/// </remarks>
 internal sealed class ActorImport(
     ExtendedActorSystem system, PluginClient source, PluginClient target, JournalStore store, CancellationToken cancel)
 {
@@ -11,16 +18,19 @@ internal sealed class ActorImport(
     {
         // The snapshot is read first. Otherwise the newest one of a running actor could seem to be ahead of the journal.
         SelectedSnapshot? newest = await source.LoadAsync(actor.Id, long.MaxValue);
-        ReplayPage start = await source.ReplayAsync(actor.Id, from: 1, count: 1);
-        long highest = Math.Max(start.Highest, newest?.Metadata.SequenceNr ?? 0);
-        if (actor.Highest > highest) throw actor.Diverged($"has reached number {actor.Highest} in the target, but {highest} in the source");
-        bool hasOtherStart = start.Events.FirstOrDefault()?.SequenceNr != actor.First;
-        actor.IsBehind = hasOtherStart || await HasNewEventsAsync(actor, start.Highest);
+        ReplayPage firstPage = await source.ReplayAsync(actor.Id, from: 1, count: 1);
+        long highest = Math.Max(firstPage.Highest, newest?.Metadata.SequenceNr ?? 0);
+        if (actor.HighestInTarget > highest)
+            throw actor.Diverged($"has reached number {actor.HighestInTarget} in the target, but {highest} in the source");
+        bool hasOtherFirstEvent = firstPage.Events.FirstOrDefault()?.SequenceNr != actor.FirstRead;
+        actor.IsBehind = hasOtherFirstEvent || await HasNewEventsAsync(actor, firstPage.Highest);
         if (actor.IsBehind) return;
 
         ActorIndex index = await store.Indexes.ReadAsync(actor.Id);
-        long deletedTo = actor.First is { } first ? first - 1 : highest;
+        // The source has deleted all events before the first one that it delivered. If it delivered none, all are deleted.
+        long deletedTo = actor.FirstRead is { } first ? first - 1 : highest;
         if (index.DeletedTo > deletedTo) throw actor.Diverged($"has deleted its events up to {index.DeletedTo} only in the target");
+        // Raise the target's highest sequence number to the source's, with records that hold no events.
         await using ImportWriter writer = new(store.Events, cancel);
         await writer.SkipToAsync(actor, highest);
         await writer.FlushAsync();
@@ -31,34 +41,35 @@ internal sealed class ActorImport(
 
     private async Task<bool> HasNewEventsAsync(ImportedActor actor, long highestInSource)
     {
-        if (actor.Last >= highestInSource) return false;
-        ReplayPage page = await source.ReplayAsync(actor.Id, actor.Last + 1, count: 1);
+        if (actor.LastRead >= highestInSource) return false;
+        ReplayPage page = await source.ReplayAsync(actor.Id, actor.LastRead + 1, count: 1);
         return page.Events.Count > 0;
     }
 
-    private async Task CopySnapshotsAsync(ImportedActor actor, SelectedSnapshot? next, SnapshotEntry[] earlier)
+    /// <summary>Copies <c>snapshot</c>, the source's newest, and the older ones. Then deletes all other snapshots in the target.</summary>
+    private async Task CopySnapshotsAsync(ImportedActor actor, SelectedSnapshot? snapshot, SnapshotEntry[] inTarget)
     {
-        if (earlier.MaxBy(entry => entry.SequenceNr)?.Timestamp > next?.Metadata.Timestamp)
+        if (inTarget.MaxBy(entry => entry.SequenceNr)?.Timestamp > snapshot?.Metadata.Timestamp)
             throw actor.Diverged("has a newer snapshot in the target");
 
-        // A snapshot store has no list, so each load asks for the snapshot before the last.
-        HashSet<long> numbers = [];
-        while (next is not null && numbers.Count < ChronikSnapshotStore.KeptSnapshots)
+        // A snapshot store cannot list its snapshots. So each load asks for the newest one below the number that was just copied.
+        HashSet<long> copiedNumbers = [];
+        while (snapshot is not null && copiedNumbers.Count < ChronikSnapshotStore.KeptSnapshots)
         {
-            long number = next.Metadata.SequenceNr;
-            if (!numbers.Add(number)) break;
-            if (!earlier.Any(entry => entry.SequenceNr == number) || !await TargetHasAsync(next))
+            long number = snapshot.Metadata.SequenceNr;
+            if (!copiedNumbers.Add(number)) break;
+            if (!inTarget.Any(entry => entry.SequenceNr == number) || !await TargetHasAsync(snapshot))
             {
-                await target.SaveAsync(next);
-                if (!await TargetHasAsync(next))
+                await target.SaveAsync(snapshot);
+                if (!await TargetHasAsync(snapshot))
                     throw new ChronikJournalException($"Snapshot {number} of {actor.Id} differs after its import. Check its serializer.");
             }
 
-            next = await source.LoadAsync(actor.Id, number - 1);
+            snapshot = await source.LoadAsync(actor.Id, number - 1);
         }
 
-        actor.Snapshots = numbers.Count;
-        foreach (long deleted in earlier.Select(entry => entry.SequenceNr).Except(numbers))
+        actor.Snapshots = copiedNumbers.Count;
+        foreach (long deleted in inTarget.Select(entry => entry.SequenceNr).Except(copiedNumbers))
             await target.DeleteSnapshotAsync(actor.Id, deleted);
     }
 

@@ -42,13 +42,13 @@ public static class ChronikImport
 
         // A binary search works because the source's offsets never fall, and all imported events precede those of actors.
         JournalTopic topic = StoreOf(system, target).Events;
-        RecordSelector<Position> select = (in record) => PositionOf(topic.Name, record);
+        RecordSelector<EventOffsets> select = (in record) => OffsetsOf(topic.Name, record);
         long low = 0;
         long high = await topic.EndAsync();
         while (low < high)
         {
             long middle = low + (high - low) / 2;
-            Position? next = await topic.ScanAsync(middle, isLive: false, select, cancel: cancel).FirstOrDefaultAsync(cancel);
+            EventOffsets? next = await topic.ScanAsync(middle, isLive: false, select, cancel: cancel).FirstOrDefaultAsync(cancel);
             if (next?.InSource <= handled.Value) low = next.InTarget + 1;
             else high = middle;
         }
@@ -62,15 +62,16 @@ public static class ChronikImport
         ? JournalStore.Of(system, JournalSettings.At(system, JournalOf(target)))
         : throw new ConfigurationException($"The actor system has no Chronik journal with the Identifier {target}.");
 
-    private static Position? PositionOf(string topic, in RecordView record)
+    private static EventOffsets? OffsetsOf(string topic, in RecordView record)
     {
+        // Only events have the Serializer header, and only imported events have the Ticks header.
         if (JournalHeaders.Text(record, JournalHeaders.Serializer) is null) return null;
         long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
         return inSource is null && JournalHeaders.Text(record, JournalHeaders.Ticks) is not null
             ? throw new ChronikJournalException($"{topic} was imported from a source without Sequence offsets. Rebuild the projection.")
-            : new Position(record.Offset.Value, inSource);
+            : new EventOffsets(record.Offset.Value, inSource);
     }
 
     /// <param name="InSource">Null if an actor has written the event after the import.</param>
-    private sealed record Position(long InTarget, long? InSource);
+    private sealed record EventOffsets(long InTarget, long? InSource);
 }

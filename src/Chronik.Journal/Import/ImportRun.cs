@@ -6,6 +6,10 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Journal;
 
 /// <summary>The steps of one import. It stores no position: the target's records say what earlier runs have copied.</summary>
+/// <remarks>
+/// An import copies a source journal of another plugin to a Chronik journal, the target. Then it compares each actor's digest on both
+/// sides: the sum of the hashes of its events. A filler is an empty record for a sequence number without an event.
+/// </remarks>
 internal sealed class ImportRun(
     ExtendedActorSystem system, JournalStore store, ImportOptions options, IProgress<ImportProgress>? progress, CancellationToken cancel)
 {
@@ -14,25 +18,25 @@ internal sealed class ImportRun(
     private readonly Dictionary<string, ImportedActor> _actors = [];
     private readonly Stopwatch _sinceReport = new();
     private readonly Lock _lock = new();
-    private long _sourceOffset = long.MinValue;
+    private long _maxSourceOffset = long.MinValue;
 
     public static Task ForEachAsync<T>(IEnumerable<T> actors, Func<T, Task> work, CancellationToken cancel) => Parallel.ForEachAsync(
         actors, new ParallelOptions { MaxDegreeOfParallelism = ActorsAtOnce, CancellationToken = cancel }, (actor, _) => new(work(actor)));
 
     public async Task<ImportResult> RunAsync()
     {
-        string snapshots = $"akka.persistence.snapshot-store.{options.Target}";
-        PluginClient from = new(system, options.Journal, options.SnapshotStore, options.Timeout, cancel);
-        PluginClient to = new(
-            system, ChronikImport.JournalOf(options.Target), from.HasSnapshots ? snapshots : null, options.Timeout, cancel);
-        ImportSource source = new(system, from, options, cancel);
+        string snapshotStoreId = $"akka.persistence.snapshot-store.{options.Target}";
+        PluginClient sourcePlugin = new(system, options.Journal, options.SnapshotStore, options.Timeout, cancel);
+        PluginClient targetPlugin = new(
+            system, ChronikImport.JournalOf(options.Target), sourcePlugin.HasSnapshots ? snapshotStoreId : null, options.Timeout, cancel);
+        ImportSource source = new(system, sourcePlugin, options, cancel);
         source.RequireStoredForm();
 
         await ScanTargetAsync(ImportStep.ReadingTarget, RememberEarlierRun);
-        foreach (string id in options.UnlistedIds) ActorOf(id);
-        await foreach (string id in source.IdsAsync()) ActorOf(id);
+        foreach (string id in options.UnlistedIds) GetOrAddActor(id);
+        await foreach (string id in source.IdsAsync()) GetOrAddActor(id);
         ImportResult events = await CopyEventsAsync(source);
-        await CopyActorsAsync(new ActorImport(system, from, to, store, cancel));
+        await CopyActorsAsync(new ActorImport(system, sourcePlugin, targetPlugin, store, cancel));
         await CompareAsync();
         return events with
         {
@@ -42,7 +46,7 @@ internal sealed class ImportRun(
         };
     }
 
-    private ImportedActor ActorOf(string id)
+    private ImportedActor GetOrAddActor(string id)
     {
         if (!_actors.ContainsKey(id)) _actors[id] = new ImportedActor(id);
         return _actors[id];
@@ -50,10 +54,10 @@ internal sealed class ImportRun(
 
     private void RememberEarlierRun(ImportedActor actor, TargetRecord record)
     {
-        actor.Highest = Math.Max(actor.Highest, record.Number);
+        actor.HighestInTarget = Math.Max(actor.HighestInTarget, record.Number);
         if (record.Event is not { } imported) return;
-        actor.Earlier = (imported.SequenceNr, imported.Ticks);
-        _sourceOffset = imported.SourceOffset ?? _sourceOffset;
+        actor.LastOfEarlierRuns = (imported.SequenceNr, imported.Ticks);
+        _maxSourceOffset = imported.SourceOffset ?? _maxSourceOffset;
     }
 
     private async Task<ImportResult> CopyEventsAsync(ImportSource source)
@@ -65,19 +69,23 @@ internal sealed class ImportRun(
         Report(ImportStep.CopyingEvents, done: 0, total: null);
         await foreach (ImportedEvent imported in source.EventsAsync([.. _actors.Keys]))
         {
-            ImportedActor actor = ActorOf(imported.PersistenceId);
-            actor.First ??= imported.SequenceNr;
-            actor.Last = imported.SequenceNr;
+            ImportedActor actor = GetOrAddActor(imported.PersistenceId);
+            actor.FirstRead ??= imported.SequenceNr;
+            actor.LastRead = imported.SequenceNr;
             actor.SourceDigest += imported.Digest();
-            if (imported.SequenceNr > actor.Highest)
+            if (imported.SequenceNr > actor.HighestInTarget)
             {
-                // An event that committed late can follow higher offsets of an earlier run. The search needs offsets that never fall.
-                _sourceOffset = Math.Max(_sourceOffset, imported.SourceOffset ?? long.MinValue);
-                await writer.AddAsync(actor, imported.SourceOffset is null ? imported : imported with { SourceOffset = _sourceOffset });
+                // An event that the source committed late can have a lower offset than events of an earlier run. Store the highest offset
+                // so far, because the binary search in TranslateOffsetAsync needs offsets that never fall.
+                _maxSourceOffset = Math.Max(_maxSourceOffset, imported.SourceOffset ?? long.MinValue);
+                await writer.AddAsync(
+                    actor, imported.SourceOffset is null ? imported : imported with { SourceOffset = _maxSourceOffset });
                 added++;
             }
-            else if (imported.SequenceNr >= actor.Earlier.SequenceNr && (imported.SequenceNr, imported.Ticks) != actor.Earlier)
+            else if (imported.SequenceNr >= actor.LastOfEarlierRuns.SequenceNr
+                && (imported.SequenceNr, imported.Ticks) != actor.LastOfEarlierRuns)
             {
+                // The target has used this number already, for an event with another time or for no event at all.
                 throw actor.Diverged($"has another event {imported.SequenceNr}");
             }
 
@@ -105,16 +113,19 @@ internal sealed class ImportRun(
     {
         await ScanTargetAsync(ImportStep.Comparing, (actor, record) =>
         {
-            if (record.Number >= actor.First) actor.TargetDigest += record.Event?.Digest() ?? 0;
+            if (record.Number >= actor.FirstRead) actor.TargetDigest += record.Event?.Digest() ?? 0;
         });
         await ForEachAsync(_actors.Values.Where(actor => actor.TargetDigest != actor.SourceDigest), CompareAgainAsync, cancel);
     }
 
-    /// <summary>An earlier process may have written equal events as other bytes, such as a set in another order.</summary>
+    /// <summary>
+    /// Serializes the target's events again, and compares the digests once more. An earlier process may have written equal events as other
+    /// bytes, such as a set in another order.
+    /// </summary>
     private async Task CompareAgainAsync(ImportedActor actor)
     {
         long digest = 0;
-        await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.First!.Value, actor.Highest, cancel))
+        await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.FirstRead!.Value, actor.HighestInTarget, cancel))
         {
             if (ImportedEvent.Of(stored) is not { } imported) continue;
             object payload = imported.Payload.Deserialize(system, stored.Place);
@@ -122,7 +133,7 @@ internal sealed class ImportRun(
             digest += reserialized.Digest();
         }
 
-        // The source's events of an actor that is behind may have been deleted halfway through this run.
+        // An actor that is behind has changed in the source during this run. It may have deleted events while they were read.
         if (digest != actor.SourceDigest && !actor.IsBehind) throw actor.Diverged("has events with other contents, times or tags");
     }
 
@@ -132,7 +143,7 @@ internal sealed class ImportRun(
         Report(step, done: 0, end);
         await foreach (TargetRecord record in store.Events.ScanAsync(0, isLive: false, Read, cancel: cancel))
         {
-            handle(ActorOf(record.PersistenceId), record);
+            handle(GetOrAddActor(record.PersistenceId), record);
             Report(step, record.Offset + 1, end);
         }
     }
@@ -144,6 +155,7 @@ internal sealed class ImportRun(
         if (DeletionMark.Read(record) is { } deletedTo) return new(offset, id, deletedTo, Event: null);
         StoredEvent stored = StoredEvent.Read(store.Events.Name, record);
         if (ImportedEvent.Of(stored) is not { } imported) return new(offset, id, stored.SequenceNr, Event: null);
+        // Only imported events have the Ticks header.
         if (JournalHeaders.Text(record, JournalHeaders.Ticks) is null)
             throw new ImportedActor(id).Diverged($"has written event {imported.SequenceNr} to {store.Events.Name} itself");
         long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);

@@ -17,13 +17,18 @@ namespace Chronik.Journal;
 /// </summary>
 internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plugin, ImportOptions options, CancellationToken cancel)
 {
-    private const int QueryCount = 2000;
-    private const int ReplayCount = 500;
-    private const int ReplayedAhead = 2_000_000; // For all actors together, without payloads. It saves a replay for each event.
+    private const int QueryPageSize = 2000;
+    private const int ReplayPageSize = 500;
+    // Replays run ahead of the query, so that not every event needs a replay of its own. All actors share this budget of events, which are
+    // kept without their payloads.
+    private const int ReplayedAheadMax = 2_000_000;
 
     private readonly ConcurrentDictionary<string, History> _histories = new();
 
-    /// <summary>The target's adapters would change a copy of adapted events once more, and split events would share a number.</summary>
+    /// <summary>
+    /// Throws if the source has an event adapter that changes events as they are read. The target's adapters would change the copies a
+    /// second time, and the parts of a split event would share one sequence number.
+    /// </summary>
     public void RequireStoredForm()
     {
         Config? adapters = system.Settings.Config.GetConfig($"{options.Journal}.event-adapters");
@@ -53,7 +58,7 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
         History history = new();
         while (history.ReplayedTo < history.Highest)
         {
-            foreach (IPersistentRepresentation item in await ReplayAsync(id, history, ReplayCount))
+            foreach (IPersistentRepresentation item in await ReplayAsync(id, history, ReplayPageSize))
                 yield return EventOf(new EventEnvelope(Offset.NoOffset(), id, item.SequenceNr, item.Payload, 0, []), new Replayed(item));
         }
     }
@@ -62,16 +67,16 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     {
         await foreach (EventEnvelope[] page in PagesAsync(query.CurrentAllEvents(Offset.NoOffset())))
         {
-            int aheadPerActor = ReplayedAhead / (1 + Math.Max(actors, _histories.Count));
+            int aheadPerActor = ReplayedAheadMax / (1 + Math.Max(actors, _histories.Count)); // The 1 avoids a division by 0.
             await ImportRun.ForEachAsync(page.GroupBy(envelope => envelope.PersistenceId), ofActor =>
             {
                 long last = ofActor.Max(envelope => envelope.SequenceNr);
-                int count = Math.Min(ofActor.Count() + aheadPerActor, ReplayCount);
+                int count = Math.Min(ofActor.Count() + aheadPerActor, ReplayPageSize);
                 return ReplayAheadAsync(ofActor.Key, last, count);
             }, cancel);
             foreach (EventEnvelope envelope in page)
             {
-                if (Match(envelope) is { } replayed) yield return EventOf(envelope, replayed);
+                if (TakeReplayed(envelope) is { } replayed) yield return EventOf(envelope, replayed);
             }
         }
 
@@ -85,6 +90,7 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
             events.ForEach(item => history.Ahead.Enqueue(new Replayed(item)));
     }
 
+    /// <summary>Replays the actor's next events, and updates ReplayedTo and Highest of its history.</summary>
     private async Task<List<IPersistentRepresentation>> ReplayAsync(string id, History history, int count)
     {
         (List<IPersistentRepresentation> events, history.Highest) = await plugin.ReplayAsync(id, history.ReplayedTo + 1, count);
@@ -99,14 +105,18 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
         return events;
     }
 
-    /// <summary>Returns null for a deleted event, which the queries of some plugins still deliver.</summary>
-    private Replayed? Match(EventEnvelope envelope)
+    /// <summary>
+    /// Dequeues the replayed event that matches an event of the query. Returns null for a deleted event, which a replay omits, but the
+    /// queries of some plugins still deliver.
+    /// </summary>
+    private Replayed? TakeReplayed(EventEnvelope envelope)
     {
         string id = envelope.PersistenceId;
         long number = envelope.SequenceNr;
         History history = _histories[id];
-        if (number == history.Queried) throw new ChronikJournalException($"The source has two events of {id} with the number {number}.");
-        history.Queried = number;
+        if (number == history.LastQueried)
+            throw new ChronikJournalException($"The source has two events of {id} with the number {number}.");
+        history.LastQueried = number;
         if (!history.Ahead.TryPeek(out Replayed next) || next.SequenceNr > number) return null;
         if (next.SequenceNr < number)
         {
@@ -142,7 +152,7 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
     private async IAsyncEnumerable<T[]> PagesAsync<T>(Source<T, NotUsed> query)
     {
         using ActorMaterializer materializer = ActorMaterializer.Create(system); // Its end stops the query after a failure of the import.
-        ISinkQueue<IEnumerable<T>> pages = query.Grouped(QueryCount)
+        ISinkQueue<IEnumerable<T>> pages = query.Grouped(QueryPageSize)
             .RunWith(Sink.Queue<IEnumerable<T>>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), materializer);
         while (await NextAsync(pages) is { } page) yield return page;
     }
@@ -176,8 +186,9 @@ internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plug
 
         public long ReplayedTo { get; set; }
 
-        public long Queried { get; set; }
+        public long LastQueried { get; set; }
 
+        /// <summary>The actor's highest sequence number in the source; the maximum until the first replay.</summary>
         public long Highest { get; set; } = long.MaxValue;
     }
 }

@@ -23,22 +23,25 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
 
         await SkipToAsync(actor, imported.SequenceNr - 1);
         await AddAsync(record);
-        actor.Highest++;
+        actor.HighestInTarget++;
     }
 
-    /// <summary>Uses up sequence numbers that have no event, because the versions of a key have no gaps.</summary>
+    /// <summary>
+    /// Uses up the sequence numbers up to <c>number</c>, because the broker allows no gaps. For an actor without records, one deletion mark
+    /// skips them all. Otherwise each number needs an empty record, a filler.
+    /// </summary>
     public async ValueTask SkipToAsync(ImportedActor actor, long number)
     {
-        if (actor.Highest == 0 && number > 0)
+        if (actor.HighestInTarget == 0 && number > 0)
         {
             await AddAsync(StoredEvent.MarkOf(actor.Id, number));
-            actor.Highest = number;
+            actor.HighestInTarget = number;
         }
 
-        while (actor.Highest < number)
+        while (actor.HighestInTarget < number)
         {
-            actor.Highest++;
-            await AddAsync(StoredEvent.FillerOf(actor.Id, actor.Highest));
+            actor.HighestInTarget++;
+            await AddAsync(StoredEvent.FillerOf(actor.Id, actor.HighestInTarget));
         }
     }
 
@@ -48,7 +51,7 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
         await _inFlight;
     }
 
-    /// <summary>After a failure or a cancellation, a batch in flight could conflict with the next run.</summary>
+    /// <summary>Waits for the batch in flight, which could conflict with the next run after a failure or a cancellation.</summary>
     public async ValueTask DisposeAsync() => await _inFlight.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async ValueTask AddAsync(NewRecord record)

@@ -18,7 +18,8 @@ internal sealed class PluginClient(ActorSystem system, string journalId, string?
 
     public async Task<ReplayPage> ReplayAsync(string id, long from, int count)
     {
-        // A plugin may count events that are only marked as deleted, so an empty page proves nothing while there is a limit.
+        // The plugin reads at most 'limit' events, and the page keeps at most 'count'. Events that are only marked as deleted may use up
+        // the limit. So after an empty page, ask again without a limit.
         ReplayPage page = await ReplayAsync(id, from, count, limit: count);
         return page.Events.Count == 0 && from <= page.Highest ? await ReplayAsync(id, from, count, limit: long.MaxValue) : page;
     }
