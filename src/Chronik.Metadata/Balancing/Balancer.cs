@@ -60,12 +60,14 @@ public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 /// <remarks>
 /// The goals, most important first. No step may harm an earlier goal.
 /// 1. Draining brokers hold no replicas, and topics have the replicas that <see cref="ReplicationFactors.Wanted"/> names.
-/// 2. A partition's replicas are in as many data centres as possible, and in as many racks. The topic's leader data centre has one more.
+/// 2. A partition's replicas are in as many data centres as possible, and in as many racks. If they do not divide evenly,
+///    the topic's leader data centre gets an extra replica first.
 /// 3. Brokers hold the same number of replicas, in total and of each topic.
 /// 4. Preferred leaders are in the topic's leader data centre.
 /// 5. Brokers are preferred leaders of the same number of partitions, in total and of each topic.
 ///
-/// A broker without a rack or data centre counts as one of its own. Each step reduces the sum of squares, so repeated steps always end.
+/// A broker without a rack or data centre counts as being alone in one.
+/// Each step that evens out counts reduces the sum of their squares, so repeated steps always end.
 /// The balancer ignores differences of 1, or of less than 5 % of the average. It neither empties nor fills unreachable brokers. If a
 /// broker is lost for good, an operator removes it, which drains it.
 /// </remarks>
@@ -140,7 +142,7 @@ public static class Balancer
         bool more = true;
         while (more) more = steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas() || steps.SpreadRacks() || steps.SpreadReplicas();
 
-        steps.LeaveDraining();
+        steps.MoveLeadersOffDraining();
         more = true;
         while (more) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
 
@@ -159,19 +161,20 @@ public static class Balancer
         BalancerModel model = new(image, input) { MovesEachOnce = true };
         BalancerSteps steps = new(model);
         bool more = true;
-        while (more && model.Changed < moves)
+        while (more && model.ChangedCount < moves)
         {
             more = steps.Evacuate(onlyDead: true)
                 || (scope >= BalancerScope.Draining && (steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas()))
                 || (scope == BalancerScope.All && (steps.SpreadRacks() || steps.SpreadReplicas()));
         }
 
-        bool areReplicasSettled = model.Changed == 0 && moves != 0 && !model.IsMoving;
+        // With a limit of 0 moves, the loop has not run, so replicas may still need to move.
+        bool areReplicasSettled = model.ChangedCount == 0 && moves != 0 && !model.IsMoving;
         if (!areReplicasSettled || scope == BalancerScope.Dead) return model.Moves();
-        steps.LeaveDraining();
+        steps.MoveLeadersOffDraining();
         model.MovesEachOnce = false;
         more = scope == BalancerScope.All;
-        while (more && model.Changed < leaders) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
+        while (more && model.ChangedCount < leaders) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
 
         return model.Moves();
     }

@@ -9,7 +9,7 @@ namespace Chronik.Metadata;
 /// <remarks>Partitions that are already moving count at their target, and do not move again.</remarks>
 internal sealed class BalancerModel
 {
-    private const int TolerancePart = 20; // Ignore differences below 1/20 of the average.
+    private const int ToleranceDivisor = 20; // Ignore differences below 1/20 of the average.
 
     private readonly string[] _topics;
 
@@ -34,7 +34,7 @@ internal sealed class BalancerModel
         TopicReplicas = [.. topics.Select(_ => new int[ids.Length])];
         TopicTotals = [.. topics.Select(topic => topic.Partitions.Sum(partition => partition.Target.Length))];
         TopicLeaders = [.. topics.Select(_ => new int[ids.Length])];
-        CanLead = [.. ids.Select(_ => new int[ids.Length])];
+        TransferableLeaders = [.. ids.Select(_ => new int[ids.Length])];
         for (int topic = 0; topic < topics.Length; topic++)
         {
             int leaderCenter = Array.IndexOf(centers, input.LeaderDataCenter(topics[topic]));
@@ -70,8 +70,8 @@ internal sealed class BalancerModel
     /// <summary>Number of preferred leaders by topic and broker.</summary>
     public int[][] TopicLeaders { get; }
 
-    /// <summary>By preferred leader and broker: the number of partitions whose preference the leader could give to the broker.</summary>
-    public int[][] CanLead { get; }
+    /// <summary>At [a][b]: the number of partitions whose preferred leader is broker a, and could be broker b instead.</summary>
+    public int[][] TransferableLeaders { get; }
 
     /// <summary>Number of replicas by topic.</summary>
     public int[] TopicTotals { get; }
@@ -85,7 +85,7 @@ internal sealed class BalancerModel
     public bool IsMoving { get; }
 
     /// <summary>Number of partitions with a change.</summary>
-    public int Changed { get; private set; }
+    public int ChangedCount { get; private set; }
 
     /// <summary>Returns the changed placements in the order of topics and partitions.</summary>
     public IReadOnlyList<BalancerMove> Moves() =>
@@ -127,6 +127,7 @@ internal sealed class BalancerModel
         MarkChanged(partition, reason);
     }
 
+    /// <summary>Makes a broker the preferred leader, by moving its replica to the front.</summary>
     public void Prefer(BalancerPartition partition, int broker, string reason)
     {
         CountLeader(partition, -1);
@@ -137,8 +138,8 @@ internal sealed class BalancerModel
         MarkChanged(partition, reason);
     }
 
-    /// <summary>Whether a broker may become the preferred leader. A leader in the topic's leader data centre must not leave it.</summary>
-    public bool MayTakeOver(BalancerPartition partition, int broker) =>
+    /// <summary>False if making this broker the preferred leader would take the leadership out of the topic's leader data centre.</summary>
+    public bool MayPrefer(BalancerPartition partition, int broker) =>
         Brokers[partition.Replicas[0]].Center != partition.LeaderCenter || Brokers[broker].Center == partition.LeaderCenter;
 
     /// <summary>
@@ -147,6 +148,7 @@ internal sealed class BalancerModel
     /// </summary>
     public long SpreadPenalty(BalancerPartition partition, int from = -1, int to = -1)
     {
+        // The three counts are packed into one number, with the most important count in the highest bits.
         const int bitsPerCount = 20; // Enough for all pairs of 1,000 replicas.
         long penalty = 0;
         for (int i = 0; i < partition.Replicas.Length; i++)
@@ -166,7 +168,8 @@ internal sealed class BalancerModel
         BalancerBroker BrokerOf(int i) => Brokers[partition.Replicas[i] == from ? to : partition.Replicas[i]];
     }
 
-    public static int Tolerance(int total, int brokers) => Math.Max(1, total / Math.Max(1, brokers) / TolerancePart);
+    /// <summary>The largest difference between two brokers' counts that the balancer ignores.</summary>
+    public static int Tolerance(int total, int brokers) => Math.Max(1, total / Math.Max(1, brokers) / ToleranceDivisor);
 
     /// <summary>After the preferred leader, lists replicas in the topic's leader data centre first: they should lead next.</summary>
     private int[] LeaderCenterFirst(BalancerPartition partition) =>
@@ -176,7 +179,7 @@ internal sealed class BalancerModel
 
     private void MarkChanged(BalancerPartition partition, string reason)
     {
-        if (partition.Reason is null) Changed++;
+        if (partition.Reason is null) ChangedCount++;
         partition.Reason ??= reason;
     }
 
@@ -186,13 +189,14 @@ internal sealed class BalancerModel
         TopicReplicas[partition.Topic][broker]++;
     }
 
-    private void CountLeader(BalancerPartition partition, int by)
+    /// <summary>Adds a partition to the counts of leaders (+1), or takes it out before its replicas change (-1).</summary>
+    private void CountLeader(BalancerPartition partition, int delta)
     {
         int leader = partition.Replicas[0];
-        Brokers[leader].Leaders += by;
-        TopicLeaders[partition.Topic][leader] += by;
+        Brokers[leader].Leaders += delta;
+        TopicLeaders[partition.Topic][leader] += delta;
         if (partition.IsFixed) return;
         foreach (int broker in partition.Replicas)
-            if (broker != leader && MayTakeOver(partition, broker)) CanLead[leader][broker] += by;
+            if (broker != leader && MayPrefer(partition, broker)) TransferableLeaders[leader][broker] += delta;
     }
 }

@@ -1,14 +1,21 @@
 namespace Chronik.Metadata;
 
 /// <summary>The steps of the balancer. Each makes the best change of its kind, and returns false if there is none.</summary>
+/// <remarks>
+/// Steps change only the model. A leader here is the preferred leader, <c>Replicas[0]</c>. An open broker is live and does not drain. A
+/// fixed partition is already moving, or lacks a live majority. The spread penalty grows when replicas share a data centre or a rack.
+/// Evening out leaders needs a difference of at least 2, because with 1 the two brokers would only swap their counts.
+/// </remarks>
 internal sealed class BalancerSteps(BalancerModel model)
 {
-    private int _nextOfDead; // Each search continues here: earlier partitions have no step of this kind left.
+    // For each kind of step, the index of the partition at which its search continues. Earlier partitions need no such step.
+    private int _nextOfDead;
     private int _nextOfDraining;
     private int _nextOfFactors;
     private int _nextOfRacks;
     private int _nextOfDataCenters;
 
+    /// <summary>Moves one replica off a draining broker.</summary>
     /// <param name="onlyDead">True to use only dead brokers. This repairs under-replicated partitions.</param>
     public bool Evacuate(bool onlyDead)
     {
@@ -37,12 +44,14 @@ internal sealed class BalancerSteps(BalancerModel model)
         {
             BalancerPartition partition = model.Partitions[_nextOfFactors];
             if (partition.Replicas.Length >= partition.WantedFactor || !model.MayMove(partition)) continue;
-            int factor = Math.Min(partition.WantedFactor, partition.Replicas.Length + Takers(partition).Count());
-            if (factor < partition.WantedFactor && factor % 2 == 0) factor--; // With 2 replicas, the failure of either stops writes.
+            int factor = Math.Min(partition.WantedFactor, partition.Replicas.Length + PossibleTargets(partition).Count());
+            // With too few brokers, stop at an odd factor. One more replica tolerates no more failures: with 2, either one stops writes.
+            if (factor < partition.WantedFactor && factor % 2 == 0) factor--;
             if (factor <= partition.Replicas.Length) continue;
             while (partition.Replicas.Length < factor)
             {
-                BalancerBroker emptiest = Takers(partition).MinBy(broker => broker.Partitions.Count)!;
+                // Add the replica to the emptiest broker. Then move it if another broker spreads the partition better.
+                BalancerBroker emptiest = PossibleTargets(partition).MinBy(broker => broker.Partitions.Count)!;
                 model.Add(partition, emptiest.Index, Reason);
                 if (BestTarget(partition, emptiest.Index) is not { } other) continue;
                 if (model.SpreadPenalty(partition, emptiest.Index, other.Index) < model.SpreadPenalty(partition))
@@ -101,8 +110,8 @@ internal sealed class BalancerSteps(BalancerModel model)
             MoveRank bestRank = default;
             foreach (BalancerPartition partition in source.Partitions)
             {
-                int[] topic = model.TopicReplicas[partition.Topic];
-                int difference = topic[source.Index] - topic[target.Index];
+                int[] topicReplicas = model.TopicReplicas[partition.Topic];
+                int difference = topicReplicas[source.Index] - topicReplicas[target.Index];
                 if (!isUneven && difference <= BalancerModel.Tolerance(model.TopicTotals[partition.Topic], open.Length)) continue;
                 if (!model.MayMove(partition) || partition.Holds(target.Index)) continue;
                 if (model.SpreadPenalty(partition, source.Index, target.Index) > model.SpreadPenalty(partition)) continue;
@@ -126,7 +135,7 @@ internal sealed class BalancerSteps(BalancerModel model)
     }
 
     /// <summary>Selects other preferred leaders for partitions on draining brokers, also if their replicas cannot move.</summary>
-    public void LeaveDraining()
+    public void MoveLeadersOffDraining()
     {
         foreach (BalancerPartition partition in model.Partitions)
         {
@@ -159,8 +168,8 @@ internal sealed class BalancerSteps(BalancerModel model)
     }
 
     /// <summary>
-    /// Evens out preferred leaders. Finds the shortest path from a broker with too many to one with too few. The path leads over other
-    /// brokers if the two share no partition.
+    /// Evens out preferred leaders along a path from a broker with too many to one with too few. On the path A, B, C, broker A gives a
+    /// leadership to B, and B gives another to C. So A and C need not share a partition.
     /// </summary>
     public bool SpreadLeaders()
     {
@@ -186,7 +195,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             int[] leaders = model.TopicLeaders[partition.Topic];
             foreach (int to in partition.Replicas)
             {
-                if (!model.Brokers[to].IsOpen || !model.MayTakeOver(partition, to)) continue;
+                if (!model.Brokers[to].IsOpen || !model.MayPrefer(partition, to)) continue;
                 if (model.Brokers[from].Leaders <= model.Brokers[to].Leaders || leaders[from] - leaders[to] < 2) continue;
                 model.Prefer(partition, to, "leaders");
                 return true;
@@ -199,17 +208,18 @@ internal sealed class BalancerSteps(BalancerModel model)
     /// <summary>The path from a broker to one that is preferred leader of at least 2 partitions fewer; null if there is none.</summary>
     private List<int>? PathFrom(BalancerBroker source)
     {
-        int[] from = new int[model.Brokers.Length];
-        Array.Fill(from, -1);
-        from[source.Index] = source.Index;
+        // A breadth-first search. For each broker, this holds the broker from which it was reached; -1 until then.
+        int[] previous = new int[model.Brokers.Length];
+        Array.Fill(previous, -1);
+        previous[source.Index] = source.Index;
         Queue<int> queue = new([source.Index]);
         BalancerBroker? best = null;
         while (queue.TryDequeue(out int index))
         {
             foreach (BalancerBroker next in model.Brokers)
             {
-                if (from[next.Index] >= 0 || !next.IsOpen || model.CanLead[index][next.Index] == 0) continue;
-                from[next.Index] = index;
+                if (previous[next.Index] >= 0 || !next.IsOpen || model.TransferableLeaders[index][next.Index] == 0) continue;
+                previous[next.Index] = index;
                 queue.Enqueue(next.Index);
                 if (source.Leaders - next.Leaders >= 2 && next.Leaders < (best?.Leaders ?? int.MaxValue)) best = next;
             }
@@ -217,23 +227,23 @@ internal sealed class BalancerSteps(BalancerModel model)
 
         if (best is null) return null;
         List<int> path = [best.Index];
-        while (path[^1] != source.Index) path.Add(from[path[^1]]);
+        while (path[^1] != source.Index) path.Add(previous[path[^1]]);
         path.Reverse();
         return path;
     }
 
     /// <summary>A partition whose preference can pass from one broker to the other. Chooses the topic where it evens out most.</summary>
     private BalancerPartition PartitionToTransfer(int from, int to) => model.Brokers[from].Partitions
-        .Where(partition => !partition.IsFixed && partition.Replicas[0] == from && partition.Holds(to) && model.MayTakeOver(partition, to))
+        .Where(partition => !partition.IsFixed && partition.Replicas[0] == from && partition.Holds(to) && model.MayPrefer(partition, to))
         .OrderByDescending(partition => model.TopicLeaders[partition.Topic][from] - model.TopicLeaders[partition.Topic][to])
         .ThenBy(partition => partition.Topic).ThenBy(partition => partition.Index)
         .First();
 
-    private IEnumerable<BalancerBroker> Takers(BalancerPartition partition) =>
+    private IEnumerable<BalancerBroker> PossibleTargets(BalancerPartition partition) =>
         model.Brokers.Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
 
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
-    private BalancerBroker? BestTarget(BalancerPartition partition, int from) => Takers(partition)
+    private BalancerBroker? BestTarget(BalancerPartition partition, int from) => PossibleTargets(partition)
         .OrderBy(broker => model.SpreadPenalty(partition, from, broker.Index))
         .ThenBy(broker => broker.Partitions.Count)
         .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.Index])

@@ -8,7 +8,7 @@ namespace Chronik.Metadata;
 /// replica goes to another data centre if possible, then to another rack, then to the broker with the fewest replicas. The preferred leader
 /// is the broker that leads the fewest partitions. At each of these choices, brokers in the topic's leader data centre come first.
 /// </summary>
-/// <remarks>A broker without a rack or data centre counts as one of its own.</remarks>
+/// <remarks>A broker without a rack or data centre counts as being alone in one.</remarks>
 internal static class Placement
 {
     /// <summary>Places partitions. The caller makes sure that enough brokers do not drain. The same image gives the same result.</summary>
@@ -26,7 +26,7 @@ internal static class Placement
                     isAway(broker),
                     isOutsideLeaderCenter: broker.DataCenter != leaderCenter,
                     replicas: image.ReplicaCounts.GetValueOrDefault(broker.Id),
-                    preferred: image.PreferredCounts.GetValueOrDefault(broker.Id))),
+                    leaderCount: image.PreferredCounts.GetValueOrDefault(broker.Id))),
         ];
         Invariant.Require(factor >= 1 && factor <= nodes.Length);
         ImmutableArray<PartitionImage>.Builder partitions = ImmutableArray.CreateBuilder<PartitionImage>(count);
@@ -55,8 +55,8 @@ internal static class Placement
 
             foreach (Candidate node in chosen) node.Replicas++;
             chosen.Sort((a, b) => a.Id.Value.CompareTo(b.Id.Value));
-            Candidate leader = chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.Preferred, node.Id.Value))!;
-            leader.Preferred++;
+            Candidate leader = chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.LeaderCount, node.Id.Value))!;
+            leader.LeaderCount++;
             IEnumerable<NodeId> followers = RotatedFollowers(chosen, chosen.IndexOf(leader), i)
                 .OrderBy(node => node.IsOutsideLeaderCenter)
                 .Select(node => node.Id);
@@ -80,10 +80,10 @@ internal static class Placement
         {
             BrokerImage? broker = image.Brokers.GetValueOrDefault(node);
             bool isBehind = broker is null || isAway(broker) || !partition.Isr.Contains(node) || partition.Adding.Contains(node);
-            return (isBehind, broker is { IsDraining: true }, KeptBeside(node, DataCenterOf), KeptBeside(node, RackOf));
+            return (isBehind, broker is { IsDraining: true }, KeptInSamePlace(node, DataCenterOf), KeptInSamePlace(node, RackOf));
         }
 
-        int KeptBeside(NodeId node, Func<NodeId, BrokerImage?, string> placeOf) => kept.Count(
+        int KeptInSamePlace(NodeId node, Func<NodeId, BrokerImage?, string> placeOf) => kept.Count(
             other => placeOf(other, image.Brokers.GetValueOrDefault(other)) == placeOf(node, image.Brokers.GetValueOrDefault(node)));
     }
 
@@ -104,6 +104,7 @@ internal static class Placement
     private static IEnumerable<Candidate> RotatedFollowers(List<Candidate> chosen, int leader, int partition)
     {
         int followers = chosen.Count - 1;
+        // The brokers lead in turn, so the same one leads again after chosen.Count partitions. Its followers then rotate by one.
         int rotation = partition / chosen.Count;
         for (int i = 0; i < followers; i++)
         {
@@ -112,7 +113,7 @@ internal static class Placement
         }
     }
 
-    private sealed class Candidate(BrokerImage broker, bool isAway, bool isOutsideLeaderCenter, int replicas, int preferred)
+    private sealed class Candidate(BrokerImage broker, bool isAway, bool isOutsideLeaderCenter, int replicas, int leaderCount)
     {
         public NodeId Id { get; } = broker.Id;
 
@@ -127,6 +128,6 @@ internal static class Placement
 
         public int Replicas { get; set; } = replicas;
 
-        public int Preferred { get; set; } = preferred;
+        public int LeaderCount { get; set; } = leaderCount;
     }
 }

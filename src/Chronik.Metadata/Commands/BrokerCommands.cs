@@ -4,6 +4,10 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>Decides on the commands that register, drain and remove brokers, or mark them as live or down.</summary>
+/// <remarks>
+/// A draining broker gives its replicas to others. A leaving broker drains and is then removed. A standby also counts as draining. An open
+/// broker is live and does not drain. The draft collects the command's metadata records, and its image includes them.
+/// </remarks>
 internal static class BrokerCommands
 {
     public static ItemResult Register(Draft draft, RegisterBroker register)
@@ -27,6 +31,7 @@ internal static class BrokerCommands
                 return new ItemResult(KafkaError.DuplicateBrokerRegistration, message);
             }
 
+            // The same process has repeated its registration, and nothing has changed.
             if (known.IsAs(broker) && known.Incarnation == broker.Incarnation) return new ItemResult(KafkaError.None, null);
         }
 
@@ -49,19 +54,20 @@ internal static class BrokerCommands
         if (!image.Brokers.TryGetValue(drain.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {drain.Id}.");
         bool leaves = drain.IsDraining && (drain.ThenRemove || broker.IsLeaving); // A plain drain request does not cancel a removal.
-        bool standsBy = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
-        if (standsBy && draft.Requires(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
-        if (broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == standsBy)
+        bool isStandby = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
+        if (isStandby && draft.Requires(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
+        if (broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == isStandby)
             return new ItemResult(KafkaError.None, null);
         if (drain.IsDraining)
         {
-            if (leaves || standsBy) FactorCommands.UndoGrowth(draft, drain.Id);
+            // Internal topics that grew with the cluster shrink again. This changes draft.Image; 'image' is the state before.
+            if (leaves || isStandby) FactorCommands.UndoGrowth(draft, drain.Id);
             string? reason = RefuseToDrain(image, drain.Id);
             if (leaves) reason ??= RefuseToRemove(draft.Image, broker);
             if (reason is not null) return new ItemResult(KafkaError.PolicyViolation, reason);
         }
 
-        draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = standsBy });
+        draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = isStandby });
         return new ItemResult(KafkaError.None, null);
     }
 

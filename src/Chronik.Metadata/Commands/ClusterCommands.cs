@@ -35,6 +35,7 @@ internal static class ClusterCommands
         if (lacking.Count > 0) return Invalid($"Not every registered broker speaks it: {string.Join(", ", lacking)}.");
         if (change.Level > current) draft.Add(new LevelChanged(change.Level));
         OperatorNotes notes = new();
+        // From this level on, a scheduled record's id applies to the whole topic. Existing schedules keep their ids per partition.
         if (current < FeatureLevel.Recoverable) OldSchedules.KeepIds(draft, draft.Image.Topics.Values, notes);
         return new ItemResult(KafkaError.None, notes.Text);
 
@@ -48,7 +49,7 @@ internal static class ClusterCommands
         if (allocate.Count < 1 || allocate.Count > long.MaxValue - first)
         {
             string message = $"Cannot allocate {allocate.Count} producer ids from {first}.";
-            return new ProducerIdsResult(KafkaError.InvalidRequest, message, -1, 0);
+            return new ProducerIdsResult(KafkaError.InvalidRequest, message, First: -1, Count: 0);
         }
 
         draft.Add(new ProducerIdsAllocated(first + allocate.Count));

@@ -32,14 +32,14 @@ internal static class FactorCommands
     public static void UndoGrowth(Draft draft, NodeId leaving)
     {
         MetadataImage image = draft.Image;
-        int others = image.Brokers.Values.Count(broker => !broker.IsDraining && broker.Id != leaving);
+        int otherBrokers = image.Brokers.Values.Count(broker => !broker.IsDraining && broker.Id != leaving);
         IEnumerable<TopicImage> grown = image.Topics.Values.Where(topic => ReplicationFactors.HasFollowedGrowth(image, topic));
         foreach (TopicImage topic in grown.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 ImmutableArray<NodeId> replicas = topic.Partitions[i].Target;
-                if (replicas.Length <= others || !replicas.Contains(leaving)) continue;
+                if (replicas.Length <= otherBrokers || !replicas.Contains(leaving)) continue;
                 ReassignmentCommands.Move(draft, topic, new Reassignment(topic.Name, i, replicas.Remove(leaving)), allowFactorChange: true);
             }
         }
@@ -60,11 +60,11 @@ internal static class FactorCommands
     private static Refusal? RefuseLoad(Draft draft, TopicImage[] topics, int factor)
     {
         long added = topics.SelectMany(topic => topic.Partitions).Sum(partition => (long)factor - partition.Target.Length);
-        long all = draft.Image.ReplicaCounts.Values.Sum() + added;
+        long totalReplicas = draft.Image.ReplicaCounts.Values.Sum() + added;
         long limit = draft.Context.Settings.MaxPartitionsPerBroker;
         int brokers = ReplicationFactors.UsableBrokers(draft.Image);
-        if (added <= 0 || all <= limit * brokers) return null;
-        string message = $"{all} replicas are more than {brokers} broker(s) may hold: " +
+        if (added <= 0 || totalReplicas <= limit * brokers) return null;
+        string message = $"{totalReplicas} replicas are more than {brokers} broker(s) may hold: " +
                          $"the limit is {limit} for each ({BrokerSettings.MaxPartitionsPerBrokerKey}).";
         return new(KafkaError.PolicyViolation, message);
     }

@@ -23,8 +23,8 @@ internal static class NewPartitions
             return new(KafkaError.InvalidReplicationFactor, message);
         }
 
-        int count = topic.PartitionCount > 0 ? topic.PartitionCount : Default(draft, "num.partitions");
-        int factor = topic.ReplicationFactor > 0 ? topic.ReplicationFactor : Default(draft, "default.replication.factor");
+        int count = topic.PartitionCount > 0 ? topic.PartitionCount : BrokerDefault(draft, "num.partitions");
+        int factor = topic.ReplicationFactor > 0 ? topic.ReplicationFactor : BrokerDefault(draft, "default.replication.factor");
         return Choose(draft, count, factor, configs, out partitions);
     }
 
@@ -57,7 +57,7 @@ internal static class NewPartitions
     }
 
     /// <summary>
-    /// Places new partitions on registered brokers. There must be one per replica, and enough of them must be live to elect a leader.
+    /// Places new partitions on registered brokers. Each replica needs its own broker, and a majority must be live.
     /// </summary>
     public static Refusal? Choose(
         Draft draft, int count, int factor, ImmutableSortedDictionary<string, string> configs,
@@ -65,18 +65,18 @@ internal static class NewPartitions
     {
         partitions = [];
         int registered = draft.Image.Brokers.Count;
-        int open = ReplicationFactors.UsableBrokers(draft.Image);
-        int live = draft.Image.Brokers.Values.Count(broker => broker.IsOpen);
-        int needed = (factor / 2) + 1;
+        int notDraining = ReplicationFactors.UsableBrokers(draft.Image);
+        int live = draft.Image.Brokers.Values.Count(broker => broker.IsOpen); // Open means live and not draining.
+        int majority = (factor / 2) + 1;
         string? reason = null;
-        if (factor > open)
+        if (factor > notDraining)
         {
-            reason = $"only {open} broker(s) are registered";
-            if (open < registered) reason += $" that do not drain, of {registered} (draining: {registered - open})";
+            reason = $"only {notDraining} broker(s) are registered";
+            if (notDraining < registered) reason += $" that do not drain, of {registered} (draining: {registered - notDraining})";
         }
-        else if (live < needed)
+        else if (live < majority)
         {
-            reason = $"only {live} broker(s) are live of {registered} that are registered, and a leader needs {needed} live replicas";
+            reason = $"only {live} broker(s) are live of {registered} that are registered, and a leader needs {majority} live replicas";
         }
 
         if (reason is not null)
@@ -147,13 +147,13 @@ internal static class NewPartitions
     private static Refusal? RefuseCount(Draft draft, int count, int factor)
     {
         long limit = draft.Context.Settings.MaxPartitionsPerBroker;
-        int open = ReplicationFactors.UsableBrokers(draft.Image);
-        if ((long)count * factor <= limit * open) return null;
-        string message = $"{count} partition(s) with {factor} replica(s) each are more than {open} broker(s) may hold: " +
+        int notDraining = ReplicationFactors.UsableBrokers(draft.Image);
+        if ((long)count * factor <= limit * notDraining) return null;
+        string message = $"{count} partition(s) with {factor} replica(s) each are more than {notDraining} broker(s) may hold: " +
                          $"the limit is {limit} for each ({BrokerSettings.MaxPartitionsPerBrokerKey}).";
         return new(KafkaError.PolicyViolation, message);
     }
 
-    private static int Default(Draft draft, string key) =>
+    private static int BrokerDefault(Draft draft, string key) =>
         BrokerConfigs.IntValue(draft.Image, draft.Context.Self, draft.Context.Settings, key);
 }

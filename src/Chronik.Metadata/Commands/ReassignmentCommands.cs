@@ -6,6 +6,10 @@ namespace Chronik.Metadata;
 /// <summary>
 /// Moves partitions to other brokers: first adds the new replicas, and removes the old ones when the new ones have caught up.
 /// </summary>
+/// <remarks>
+/// During a move, a partition's Replicas are the old and the new ones together. Origin is Replicas without Adding, and Target is Replicas
+/// without Removing. A move from [1, 2] to [2, 3] has Replicas [2, 3, 1], Adding [3] and Removing [1].
+/// </remarks>
 internal static class ReassignmentCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterReassignments alter)
@@ -78,9 +82,11 @@ internal static class ReassignmentCommands
 
         int factor = topic.Partitions[item.Partition].Target.Length;
         int maxFactor = Math.Max(factor, ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings));
+        // The balancer may have planned this move before an operator lowered the replication factor.
         if (alter.IsFromBalancer && item.Target?.Count > maxFactor)
             return new ItemResult(KafkaError.InvalidReplicationFactor, $"The replication factor of {item.Topic} has just been lowered.");
         ItemResult result = Move(draft, topic, item, alter.AllowFactorChange);
+        // The balancer must not add back a replica that this move removes on purpose.
         if (result.Error == KafkaError.None && item.Target?.Count < factor) ReplicationFactors.StopGrowth(draft, topic.Id);
         return result;
     }
@@ -96,7 +102,7 @@ internal static class ReassignmentCommands
         if (item.Target is not null) // A cancelled move needs no check: it only returns to the old replicas.
         {
             refusal = RefuseTarget(draft, current, target, allowFactorChange) ?? RefuseWithoutMajority(draft, target);
-            if (!current.IsMoving) refusal ??= RefuseWithoutMajority(draft, current.Replicas); // They must agree to the move.
+            if (!current.IsMoving) refusal ??= RefuseWithoutMajority(draft, current.Replicas); // The old replicas commit the move.
         }
 
         if (refusal is not null) return refusal.ToResult();
@@ -104,7 +110,8 @@ internal static class ReassignmentCommands
         PartitionImage next = Towards(draft.Image, current, target);
         if (current.IsMoving && !next.IsMoving)
         {
-            // The leader would see no move, and would not bring back replicas that have already left the group.
+            // This would cancel a move that only removes replicas. The leader would then see no move, and would not bring back replicas
+            // that have already left the Raft group.
             string removing = string.Join(", ", current.Removing);
             string message = $"{item.Topic}-{item.Partition} is moving away from {removing}, and some of these replicas may be gone: " +
                              "wait until the move is complete, or move the partition to other brokers.";

@@ -16,7 +16,7 @@ internal static class RestoreCommands
     {
         if (draft.Requires(restore.Since, "To restore topics") is { } refusal) return new ItemResult(refusal.Error, refusal.Message);
         // A repeated command does nothing. One topic proves the repetition, because all are restored together.
-        if (draft.Image.Topics.Values.Any(topic => IsFrom(restore, topic))) return new ItemResult(KafkaError.None, null);
+        if (draft.Image.Topics.Values.Any(topic => WasCreatedBy(restore, topic))) return new ItemResult(KafkaError.None, null);
         bool isUndo = restore.Topics is [{ Source: { Store: null } }];
         if (!isUndo && RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
 
@@ -54,9 +54,9 @@ internal static class RestoreCommands
         : null;
 
     /// <summary>
-    /// True if this restore has created the topic. A trial compares stores, because each of its plans may have another epoch.
+    /// True if this restore has created the topic. A trial is recognized by its store, because its epoch may differ when it is repeated.
     /// </summary>
-    private static bool IsFrom(RestoreTopics restore, TopicImage topic)
+    private static bool WasCreatedBy(RestoreTopics restore, TopicImage topic)
     {
         RestoreSource? source = restore.Topics is [{ } first, ..] ? first.Source : null;
         if (source?.Store is { } trialStore) return topic.RestoreSource?.Store == trialStore;
@@ -69,15 +69,15 @@ internal static class RestoreCommands
     /// <returns>Why a record cannot be used; null if all can.</returns>
     private static string? RestoreSettings(Draft draft, IReadOnlyList<byte[]> records, OperatorNotes notes)
     {
-        MetadataImage own = draft.Image;
-        HashSet<string> users = [.. own.Security.Credentials.Keys.Select(user => user.Name)];
+        MetadataImage newCluster = draft.Image;
+        HashSet<string> users = [.. newCluster.Security.Credentials.Keys.Select(user => user.Name)];
         try
         {
             foreach (MetadataRecord record in records.Select(bytes => MetadataRecordCodec.Read(bytes)))
             {
                 if (!MetadataBackup.Includes(record)) return $"{record.GetType().Name} is no part of a backup";
-                if (OwnValue(record) is { } name) notes.Add("The new cluster keeps its own value", name);
-                else if (record is not AclAdded acl || !own.Security.Acls.Contains(acl.Rule)) draft.Add(record);
+                if (NameIfAlreadySet(record) is { } name) notes.Add("The new cluster keeps its own value", name);
+                else if (record is not AclAdded acl || !newCluster.Security.Acls.Contains(acl.Rule)) draft.Add(record);
             }
 
             return null;
@@ -87,16 +87,20 @@ internal static class RestoreCommands
             return damage.Message;
         }
 
-        string? OwnValue(MetadataRecord record) => record switch
+        string? NameIfAlreadySet(MetadataRecord record) => record switch
         {
             ScramChanged { User.Name: var user } when users.Contains(user) => $"the password of {user}",
-            ConfigChanged config when own.ConfigsOf(config.Resource).ContainsKey(config.Key) => $"{config.Key} of {config.Resource}",
-            QuotaChanged quota when own.Security.LimitOf(quota.Entity, quota.Key) is not null => $"a quota {quota.Key}",
+            ConfigChanged config when newCluster.ConfigsOf(config.Resource).ContainsKey(config.Key) =>
+                $"{config.Key} of {config.Resource}",
+            QuotaChanged quota when newCluster.Security.LimitOf(quota.Entity, quota.Key) is not null => $"a quota {quota.Key}",
             _ => null,
         };
     }
 
-    /// <summary>Makes a topic behave as before, as far as the new cluster can. Another default retention would delete records.</summary>
+    /// <summary>
+    /// Makes a topic behave as in the old cluster, as far as the new one can. Old defaults that differ from the new ones become the topic's
+    /// own configs. Otherwise a shorter default retention, for example, would delete restored records.
+    /// </summary>
     private static NewTopic AdaptTopic(
         Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> differingDefaults, OperatorNotes notes)
     {
@@ -119,7 +123,10 @@ internal static class RestoreCommands
         return topic with { Configs = configs, ReplicationFactor = Math.Min(topic.ReplicationFactor, brokers) };
     }
 
-    /// <summary>A topic stays in the backup if the old default had put it there. A new default may add topics.</summary>
+    /// <summary>
+    /// True if the old default of remote.storage.enable must be set, to keep the topic in the backup. An old default of false is not set,
+    /// so that the new default can add the topic to the backup.
+    /// </summary>
     private static bool NeedsCopy(Draft draft, NewTopic topic, string oldDefault) =>
         oldDefault == "true" && draft.Context.Settings.HasObjectStore && !TopicNames.IsInternal(topic.Name);
 
@@ -127,7 +134,7 @@ internal static class RestoreCommands
     private static string? WhyDropped(Draft draft, TopicToRestore wanted, string key, string? value)
     {
         if (ConfigCommands.RefuseDataCenter(draft, key, value ?? "") is not null) return "no broker is in this data centre";
-        // Only in a trial. Without the setting, a cluster would stop copying the topic to its own store.
+        // Only a trial drops remote.storage.enable. A real restore must keep it, or the cluster would stop backing up the topic.
         bool lacksStore = wanted.Source is not null && !draft.Context.Settings.HasObjectStore;
         return lacksStore && key == TopicConfigs.RemoteStorageEnable && value == "true" ? "the new cluster has no object store" : null;
     }

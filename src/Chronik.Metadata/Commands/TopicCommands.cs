@@ -66,7 +66,7 @@ internal static class TopicCommands
             configs[key] = ConfigValues.Canonical(TopicConfigs.Find(key)!, value!);
         }
 
-        // A later change of the brokers' default must not compact a topic with versions.
+        // A topic with key.index=versions gets its own cleanup policy, so that a later change of the brokers' default cannot compact it.
         if (KeyIndexConfigs.ModeOf(configs) == KeyIndexMode.Versions)
             configs.TryAdd(TopicConfigs.CleanupPolicy, ConfigCommands.DefaultOf(draft, TopicConfigs.CleanupPolicy));
         if (ScheduleConfigs.TargetOf(configs) is not null)
@@ -90,13 +90,14 @@ internal static class TopicCommands
 
         TopicId id = newId();
         draft.Add(new TopicCreated(topic.Name, id, partitions, configs.ToImmutable()));
-        AddIsr(draft, id, 0);
+        AddIsr(draft, id, firstPartition: 0);
         TopicImage created = draft.Image.TopicsById[id];
 
         // The balancer must not add replicas to a topic for which the client has chosen fewer than were possible.
-        int possible = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
-        bool isChosen = !topic.HasDefaultFactor && (topic.ReplicationFactor > 0 || topic.Assignments.Count > 0);
-        if (kind == TopicChangeKind.Create && isChosen && created.ReplicationFactor < possible) ReplicationFactors.StopGrowth(draft, id);
+        int possibleFactor = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
+        bool hasOwnFactor = !topic.HasDefaultFactor && (topic.ReplicationFactor > 0 || topic.Assignments.Count > 0);
+        if (kind == TopicChangeKind.Create && hasOwnFactor && created.ReplicationFactor < possibleFactor)
+            ReplicationFactors.StopGrowth(draft, id);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
             PartitionCount = created.Partitions.Length,
@@ -142,7 +143,9 @@ internal static class TopicCommands
 
         if (SchemasTopic.IsGuarded(draft, topic))
             return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.DeletionRefusal, topic.Id);
-        if (SchemasTopic.HasLostMajority(draft.Image, topic)) // This counts as a recovery, so that schema ids jump.
+        // Deleting a schemas topic that has lost its majority counts as a recovery, after which old schema ids must not be reused. The
+        // registry learns of a recovery from the jump in producer ids, and then lets its schema ids jump too.
+        if (SchemasTopic.HasLostMajority(draft.Image, topic))
             draft.Add(new ProducerIdsAllocated(draft.Image.NextProducerId + RecoveryGaps.ProducerIds));
         draft.Add(new TopicDeleted(topic.Id));
         return new TopicResult(KafkaError.None, null, topic.Name, topic.Id);
@@ -188,11 +191,11 @@ internal static class TopicCommands
     /// <summary>
     /// Leaves unreachable brokers out of a new partition's in-sync replicas, so that they do not count for min.insync.replicas.
     /// </summary>
-    private static void AddIsr(Draft draft, TopicId id, int first)
+    private static void AddIsr(Draft draft, TopicId id, int firstPartition)
     {
         if (draft.Image.Level < FeatureLevel.Operable) return; // Lower levels do not record in-sync replicas.
         ImmutableArray<PartitionImage> partitions = draft.Image.TopicsById[id].Partitions;
-        for (int i = first; i < partitions.Length; i++)
+        for (int i = firstPartition; i < partitions.Length; i++)
         {
             ImmutableArray<NodeId> replicas = partitions[i].Replicas;
             ImmutableArray<NodeId> reachable = [.. replicas.Where(replica => !draft.IsAway(draft.Image.Brokers[replica]))];

@@ -8,6 +8,9 @@ namespace Chronik.Metadata;
 /// The table of a broker's configs: the defaults of topics, which can change while the broker runs, and the broker's own configs, which
 /// cannot.
 /// </summary>
+/// <remarks>
+/// The arguments of <c>Own</c> are the name, the type, the default, the check of a value (null for none) and the description.
+/// </remarks>
 internal static class BrokerConfigTable
 {
     // The same rules as those of StandardAuthorizer, in earlier versions of Kafka.
@@ -43,7 +46,7 @@ internal static class BrokerConfigTable
             "A secret of the cluster, from which the passwords of delegation tokens are computed; empty: there are no tokens."),
         Own("delete.topic.enable", ConfigType.Boolean, "true", null, "Whether topics can be deleted."),
         Own("fetch.max.bytes", ConfigType.Int, "57671680", Range(1024), "The most that one Fetch request gets, in bytes."),
-        Limit(
+        RateLimit(
             FollowerThrottledRate,
             "How fast this broker's replicas catch up, in bytes a second, where follower.replication.throttled.replicas names them."),
         Own(
@@ -53,7 +56,7 @@ internal static class BrokerConfigTable
         Own("group.max.session.timeout.ms", ConfigType.Int, "1800000", Range(1), "The longest session timeout that a member may ask for."),
         Own("group.max.size", ConfigType.Int, "2147483647", Range(1), "How many members a group may have."),
         Own("group.min.session.timeout.ms", ConfigType.Int, "6000", Range(1), "The shortest session timeout that a member may ask for."),
-        Limit(
+        RateLimit(
             LeaderThrottledRate,
             "How fast this broker sends to replicas that catch up, in bytes a second, where leader.replication.throttled.replicas names "
             + "its own. Entries that are still in the write-ahead log are sent without this limit."),
@@ -85,7 +88,8 @@ internal static class BrokerConfigTable
         Own(
             ReplicaLagTimeMaxMs, ConfigType.Long, "10000", Range(1),
             "A replica is out of sync if it has not caught up with its leader for this long, in milliseconds."),
-        Limit("replica.alter.log.dirs.io.max.bytes.per.second", "No effect. A broker has one folder, so no replica moves to another.") with
+        RateLimit(
+            "replica.alter.log.dirs.io.max.bytes.per.second", "No effect. A broker has one folder, so no replica moves to another.") with
         {
             Effect = ConfigEffect.None,
         },
@@ -175,6 +179,6 @@ internal static class BrokerConfigTable
     // Java ignores the case, and its type JKS also reads PKCS#12 files.
     private static string? CheckStoreType(string value) => OneOf("", "PEM", "PKCS12", "JKS")(value.ToUpperInvariant());
 
-    private static ConfigKey Limit(string name, string doc) =>
+    private static ConfigKey RateLimit(string name, string doc) =>
         Own(name, ConfigType.Long, "9223372036854775807", Range(0), doc) with { IsDynamic = true };
 }

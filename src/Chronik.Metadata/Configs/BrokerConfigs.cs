@@ -32,7 +32,7 @@ public static class BrokerConfigs
         ? []
         : [new ConfigChanged(ConfigResource.ClusterDefaults, DefaultReplicationFactor, $"{ReplicationFactors.Safe}")];
 
-    /// <summary>True if the cluster has no record from <see cref="AtFounding"/>.</summary>
+    /// <summary>True if the cluster recorded no default replication factor when it was created, as with fewer than 3 nodes.</summary>
     internal static bool BeganSmall(MetadataImage image) =>
         Recorded(image, ConfigResource.ClusterDefaults, DefaultReplicationFactor) is null;
 
@@ -108,17 +108,17 @@ public static class BrokerConfigs
         if (Recorded(image, ConfigResource.AllBrokers, name) is { } common)
             synonyms.Add(new ConfigSynonym(name, common, ConfigSource.DynamicDefaultBroker));
         if (settings.Find(name) is { } set) synonyms.Add(new ConfigSynonym(name, set, ConfigSource.StaticBroker));
-        string last = name;
+        string keyWithDefault = name;
         if (CoarserUnits.Of.TryGetValue(name, out CoarserUnits.CoarserKey[]? coarser))
         {
             if (synonyms.Count == 0) return synonyms;
             foreach (CoarserUnits.CoarserKey key in coarser)
                 if (settings.Find(key.Name) is { } value)
                     synonyms.Add(new ConfigSynonym(key.Name, value, ConfigSource.StaticBroker));
-            last = coarser[^1].Name;
+            keyWithDefault = coarser[^1].Name; // The default is shown in the coarsest unit, such as log.retention.hours.
         }
 
-        synonyms.Add(new ConfigSynonym(last, Default(image, last), ConfigSource.Default));
+        synonyms.Add(new ConfigSynonym(keyWithDefault, Default(image, keyWithDefault), ConfigSource.Default));
         return synonyms;
     }
 
@@ -128,7 +128,10 @@ public static class BrokerConfigs
         return Recorded(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
     }
 
-    /// <summary>Below level 7 the controller may be of a version that keeps the default of its first nodes.</summary>
+    /// <summary>
+    /// True if the cluster now has enough brokers for a default of 3 replicas. Always false below level 7, where an older controller may
+    /// still use the default from the cluster's creation.
+    /// </summary>
     private static bool HasGrown(MetadataImage image) =>
         image.Level >= FeatureLevel.Verifiable && ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
 

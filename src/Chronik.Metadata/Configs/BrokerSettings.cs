@@ -30,7 +30,7 @@ public sealed class BrokerSettings
     /// <summary>True if chronik.registry is set.</summary>
     internal bool HasRegistry { get; init; }
 
-    /// <summary>Bytes for the registry's schemas and settings. Setting 0 takes a part of the heap.</summary>
+    /// <summary>Bytes for the registry's schemas and settings. 0 stands for a twelfth of the available memory.</summary>
     internal long SchemaMemory { get => field > 0 ? field : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 12; init; }
 
     public string? Find(string key) => _configs.GetValueOrDefault(key);

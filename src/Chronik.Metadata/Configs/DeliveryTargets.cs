@@ -3,7 +3,10 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>Decides which topics may receive scheduled records and dead letters.</summary>
-/// <remarks>A delivery skips the checks of a Produce request, so a target must not have a config that relies on them: a flaw.</remarks>
+/// <remarks>
+/// A delivery skips the checks of a Produce request. So the receiving topic, the target, must have no config that relies on those checks,
+/// such as schema validation. A flaw is a config that rules out deliveries, worded for a message: "validates schemas".
+/// </remarks>
 internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSettings settings)
 {
     private const string Compacted = "is compacted, and letters may have no key";
@@ -33,7 +36,10 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
                 + $"Leave that setting out, or delete {schedule} first.";
     }
 
-    /// <summary>The same for dead letters. Turning off errors.deadletterqueue.group.enable is allowed: it is meant to stop them.</summary>
+    /// <summary>
+    /// Refuses a change after which a group's dead letters could no longer go to the topic. Turning off errors.deadletterqueue.group.enable
+    /// is allowed, because it is meant to stop them.
+    /// </summary>
     public static string? RefuseToStopLetters(TopicChange change)
     {
         if (change.Value(DeadLetterConfigs.Consent) != "true" || NewFlaw(change, FlawForLetters) is not { } flaw) return null;
@@ -87,7 +93,10 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         return TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, topic.Value(TopicConfigs.CleanupPolicy)) ? Compacted : null;
     }
 
-    /// <summary>A restore or an older version may have left a target with a flaw. Its other settings can still be changed.</summary>
+    /// <summary>
+    /// The flaw that a change brings; null if there is none, or if the topic had a flaw before. A restore or an older version may have left
+    /// such a target, and its other settings must remain changeable.
+    /// </summary>
     private static string? NewFlaw(TopicChange change, Func<TopicChange, string?> flawOf)
     {
         bool hadFlaw = change.Kind == TopicChangeKind.Configure && flawOf(change with { Configs = change.Before.Configs }) is not null;

@@ -4,6 +4,10 @@ using static Chronik.Metadata.ConfigValues;
 namespace Chronik.Metadata;
 
 /// <summary>The table of all configs that a group can have of its own, and of the broker's defaults and limits for them.</summary>
+/// <remarks>
+/// A <c>Number</c> row has a name, a default, the lowest valid value and a description. The pairs that follow are the broker's configs for
+/// the minimum and the maximum that a group may set, each with its default.
+/// </remarks>
 internal static class GroupConfigTable
 {
     public const string Consumer = "consumer";
@@ -18,13 +22,14 @@ internal static class GroupConfigTable
         .. Timings(Share),
         .. Timings(Streams),
         Number(
-            GroupConfigs.ShareLockDuration, 30_000, 1, "How long a member may take for a record before others get it, in milliseconds.",
+            GroupConfigs.ShareLockDuration, 30_000, lowest: 1,
+            "How long a member may take for a record before others get it, in milliseconds.",
             ("group.share.min.record.lock.duration.ms", 15_000), ("group.share.max.record.lock.duration.ms", 60_000)),
         Number(
-            GroupConfigs.ShareDeliveryCount, 5, 1, "How often a record is delivered at most.",
+            GroupConfigs.ShareDeliveryCount, 5, lowest: 1, "How often a record is delivered at most.",
             ("group.share.min.delivery.count.limit", 2), ("group.share.max.delivery.count.limit", 10)),
         Number(
-            GroupConfigs.ShareMaxLocks, 2_000, 1, "How many records of a partition the members may have at a time.",
+            GroupConfigs.ShareMaxLocks, 2_000, lowest: 1, "How many records of a partition the members may have at a time.",
             ("group.share.min.partition.max.record.locks", 100), ("group.share.max.partition.max.record.locks", 4_000)),
         Other(
             GroupConfigs.ShareReset, ConfigType.String, GroupConfigs.Latest, GroupConfigs.CheckReset,
@@ -38,9 +43,9 @@ internal static class GroupConfigTable
         Backoff(GroupConfigs.ShareBackoffMax, 300_000, "The pause between two deliveries grows up to this, in milliseconds."),
         .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(
-            GroupConfigs.StreamsStandbys, 0, 0, "How many further processes keep a copy of each task's state.",
+            GroupConfigs.StreamsStandbys, 0, lowest: 0, "How many further processes keep a copy of each task's state.",
             max: ("group.streams.max.standby.replicas", 2)),
-        Number(GroupConfigs.StreamsDelay, 3_000, 0, "How long the first assignment waits for more members, in milliseconds."),
+        Number(GroupConfigs.StreamsDelay, 3_000, lowest: 0, "How long the first assignment waits for more members, in milliseconds."),
         Ignored("streams.acceptable.recovery.lag", ConfigType.Long, "10000", NoWarmUp),
         Ignored("streams.num.warmup.replicas", ConfigType.Int, "2", NoWarmUp),
         Ignored("streams.task.offset.interval.ms", ConfigType.Int, "60000", NoWarmUp),
@@ -61,27 +66,27 @@ internal static class GroupConfigTable
     private static IEnumerable<Entry> Timings(string kind) =>
     [
         Number(
-            $"{kind}.session.timeout.ms", 45_000, 1, "A member without a heartbeat for this long is removed, in milliseconds.",
+            $"{kind}.session.timeout.ms", 45_000, lowest: 1, "A member without a heartbeat for this long is removed, in milliseconds.",
             ($"group.{kind}.min.session.timeout.ms", 45_000), ($"group.{kind}.max.session.timeout.ms", 60_000)),
         Number(
-            $"{kind}.heartbeat.interval.ms", 5_000, 1,
+            $"{kind}.heartbeat.interval.ms", 5_000, lowest: 1,
             "How often members send a heartbeat, in milliseconds. At least three times in a session.",
             ($"group.{kind}.min.heartbeat.interval.ms", 5_000), ($"group.{kind}.max.heartbeat.interval.ms", 15_000)),
         Number(
-            $"{kind}.assignment.interval.ms", 1_000, 0, "The shortest time between two assignments, in milliseconds.",
+            $"{kind}.assignment.interval.ms", 1_000, lowest: 0, "The shortest time between two assignments, in milliseconds.",
             ($"group.{kind}.min.assignment.interval.ms", 0), ($"group.{kind}.max.assignment.interval.ms", 15_000)),
         Ignored($"{kind}.assignor.offload.enable", ConfigType.Boolean, "true", "The coordinator runs the assignor itself."),
     ];
 
-    /// <param name="lowest">Also the lowest value of the broker's configs.</param>
+    /// <param name="lowest">The lowest valid value, also for the broker's default and limits.</param>
     private static Entry Number(
-        string name, int value, int lowest, string doc, (string Name, int Value)? min = null, (string Name, int Value)? max = null)
+        string name, int defaultValue, int lowest, string doc, (string Name, int Value)? min = null, (string Name, int Value)? max = null)
     {
         ConfigKey key = new()
         {
             Name = name,
             Type = ConfigType.Int,
-            Default = $"{value}",
+            Default = $"{defaultValue}",
             BrokerKey = $"group.{name}",
             Check = Range(lowest),
             Doc = doc,
@@ -93,14 +98,14 @@ internal static class GroupConfigTable
             : BrokerConfigTable.Own(limit.Value.Name, ConfigType.Int, $"{limit.Value.Value}", Range(lowest), what);
     }
 
-    private static Entry Other(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
-        new(new ConfigKey { Name = name, Type = type, Default = value, Check = check, Doc = doc }, null, null);
+    private static Entry Other(string name, ConfigType type, string defaultValue, Func<string, string?> check, string doc) =>
+        new(new ConfigKey { Name = name, Type = type, Default = defaultValue, Check = check, Doc = doc }, null, null);
 
-    private static Entry Ignored(string name, ConfigType type, string value, string why) =>
-        new(TopicConfigTable.IgnoredOfKafka44(name, type, value, null, why), null, null);
+    private static Entry Ignored(string name, ConfigType type, string defaultValue, string why) =>
+        new(TopicConfigTable.IgnoredOfKafka44(name, type, defaultValue, null, why), null, null);
 
-    private static Entry Backoff(string name, int value, string doc) =>
-        new(Other(name, ConfigType.Int, $"{value}", Range(0), doc).Key with { Since = FeatureLevel.RecordAware }, null, null);
+    private static Entry Backoff(string name, int defaultValue, string doc) =>
+        new(Other(name, ConfigType.Int, $"{defaultValue}", Range(0), doc).Key with { Since = FeatureLevel.RecordAware }, null, null);
 
     private static IEnumerable<ConfigKey> BrokerKeysOf(Entry entry)
     {

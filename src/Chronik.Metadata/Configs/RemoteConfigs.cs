@@ -10,7 +10,7 @@ internal static class RemoteConfigs
     /// <summary>The brokers' default for remote.storage.enable.</summary>
     public const string CopyAll = "log.remote.storage.enable";
 
-    private const long AsRetention = -2; // In local.retention.*: use the value of retention.*.
+    private const long SameAsRetention = -2; // In local.retention.*: use the value of retention.*.
 
     /// <summary>
     /// True if the topic has a copy in the object store. A restore needs committed offsets and schemas, but no transaction log, because it
@@ -20,13 +20,14 @@ internal static class RemoteConfigs
     {
         if (!settings.HasObjectStore) return false;
         if (topic.Name == TopicNames.ConsumerOffsets) return true;
-        if (image.Level < FeatureLevel.Recoverable || TopicNames.IsInternal(topic.Name)) return IsSet(topic.Configs, RemoteStorageEnable);
+        if (image.Level < FeatureLevel.Recoverable || TopicNames.IsInternal(topic.Name))
+            return IsTrue(topic.Configs, RemoteStorageEnable);
         return topic.Name == TopicNames.Schemas || IsRemote(key => Value(image, topic, node, settings, key));
     }
 
     /// <summary>True if the topic's new records go to the object store.</summary>
     public static bool IsCopied(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
-        IsRemote(image, topic, node, settings) && !IsSet(topic.Configs, RemoteCopyDisable);
+        IsRemote(image, topic, node, settings) && !IsTrue(topic.Configs, RemoteCopyDisable);
 
     /// <summary>The users' topics whose new records a restore would lack.</summary>
     public static IEnumerable<TopicImage> Uncopied(MetadataImage image, NodeId node, BrokerSettings settings) =>
@@ -54,16 +55,16 @@ internal static class RemoteConfigs
     public static long LocalRetention(Func<string, string> value, string localKey, string totalKey)
     {
         long local = ConfigValues.Long(value(localKey));
-        return local == AsRetention ? ConfigValues.Long(value(totalKey)) : local;
+        return local == SameAsRetention ? ConfigValues.Long(value(totalKey)) : local;
     }
 
     /// <summary>How much of the copied records the brokers keep; -1 for no limit.</summary>
     public static (long Ms, long Bytes) LocalLimits(Func<string, string> value) => NeedOfLocalRecords(value) is null
         ? (LocalRetention(value, LocalRetentionMs, RetentionMs), LocalRetention(value, LocalRetentionBytes, RetentionBytes))
-        : (-1, -1); // Also if the brokers' defaults are shortened later.
+        : (-1, -1); // The brokers keep all records, even if their default for local retention is shortened later.
 
     public static string? RefuseCompaction(TopicChange change) =>
-        IsSet(change.Configs, RemoteStorageEnable) && Compacts(CleanupPolicy, change.Value(CleanupPolicy))
+        IsTrue(change.Configs, RemoteStorageEnable) && Compacts(CleanupPolicy, change.Value(CleanupPolicy))
             ? change.Draft.Requires(FeatureLevel.Recoverable, "A compacted topic with remote.storage.enable=true")?.Message
             : null;
 
@@ -92,7 +93,7 @@ internal static class RemoteConfigs
 
     public static string? RefuseWithoutStore(TopicChange change)
     {
-        if (!IsSet(change.Configs, RemoteStorageEnable)) return null;
+        if (!IsTrue(change.Configs, RemoteStorageEnable)) return null;
         return change.Draft.Context.Settings.HasObjectStore
             ? change.Draft.Requires(FeatureLevel.RemoteStorage, "To copy records to an object store")?.Message
             : NoStoreFor(RemoteStorageEnable);
@@ -105,17 +106,18 @@ internal static class RemoteConfigs
     {
         TopicChange unchanged = change with { Configs = change.Before.Configs };
         bool disables = IsRemote(unchanged.Value) && !IsRemote(change.Value);
-        return disables && !IsSet(change.Configs, RemoteDeleteOnDisable)
+        return disables && !IsTrue(change.Configs, RemoteDeleteOnDisable)
             ? "The object store has records of this topic. To keep them there and copy no more, set remote.log.copy.disable=true. To "
                 + "delete them, set remote.log.delete.on.disable=true together with remote.storage.enable=false."
             : null;
     }
 
     /// <summary>
-    /// True if copying is off, and the user has confirmed the deletion. So a lost default of the brokers deletes nothing.
+    /// True if the topic's copy is to be deleted: copying is off, and the user has confirmed the deletion. Without the confirmation, a
+    /// broker that starts without log.remote.storage.enable by mistake would delete copies.
     /// </summary>
     public static bool IsCopyDeleted(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
-        IsSet(topic.Configs, RemoteDeleteOnDisable) && !IsRemote(image, topic, node, settings);
+        IsTrue(topic.Configs, RemoteDeleteOnDisable) && !IsRemote(image, topic, node, settings);
 
     private static string NoStoreFor(string key) =>
         $"This broker has no object store, so {key} cannot be true. chronik.remote.store names one.";
@@ -124,12 +126,12 @@ internal static class RemoteConfigs
     {
         long total = ConfigValues.Long(value(totalKey));
         long local = ConfigValues.Long(value(localKey));
-        if (total < 0 || local == AsRetention || (local >= 0 && local <= total)) return null;
+        if (total < 0 || local == SameAsRetention || (local >= 0 && local <= total)) return null;
         return $"Invalid value {local} for configuration {localKey}: it must not be above {totalKey}, which is {total}. "
             + "-2 stands for the same.";
     }
 
     private static bool IsRemote(Func<string, string> value) => ConfigValues.Boolean(value(RemoteStorageEnable));
 
-    private static bool IsSet(IReadOnlyDictionary<string, string> configs, string key) => configs.GetValueOrDefault(key) == "true";
+    private static bool IsTrue(IReadOnlyDictionary<string, string> configs, string key) => configs.GetValueOrDefault(key) == "true";
 }

@@ -46,13 +46,17 @@ internal static class ScheduleConfigs
     public static string? TargetOf(IReadOnlyDictionary<string, string> configs) =>
         configs.GetValueOrDefault(Target) is { Length: > 0 } target ? target : null;
 
+    /// <summary>
+    /// Null for a topic without a schedule. <c>version</c> is the metadata's version of these configs. It shows which of two values of
+    /// schedule.resume.at is newer.
+    /// </summary>
     public static ScheduleConfig? Parse(IReadOnlyDictionary<string, string> configs, long version = 0)
     {
         if (TargetOf(configs) is not { } target) return null;
         _ = DeliveryTime.Parse(Encoding.UTF8.GetBytes(configs.GetValueOrDefault(ResumeAt, "")), out long resumeAtMs);
         return new ScheduleConfig(target, Number(Delay), Number(MaxDelay), (int)Number(MaxRecords), resumeAtMs)
         {
-            ResumeVersion = resumeAtMs == 0 ? 0 : version,
+            ResumeVersion = resumeAtMs == 0 ? 0 : version, // 0 means that no time is set.
         };
 
         long Number(string name) => ConfigValues.Long(configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default);
@@ -78,7 +82,10 @@ internal static class ScheduleConfigs
             ? $"{Delay} must not be above {MaxDelay}, which is {schedule.MaxDelayMs}."
             : null;
 
-    /// <summary>Target and delay are fixed: each leader recomputes the due times, and producers were checked for the target.</summary>
+    /// <summary>
+    /// The delay cannot change, because each new leader computes the due times from it. The target cannot change, because the producers of
+    /// the waiting records were checked for that target.
+    /// </summary>
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
     {
         ScheduleConfig? old = Parse(before);
@@ -97,6 +104,7 @@ internal static class ScheduleConfigs
         return problem is null ? null : $"Invalid value for configuration {Target}: {problem}.";
     }
 
+    /// <summary>Below level 6, refuses a schedule.resume.at in a format that older nodes cannot parse.</summary>
     public static string? RefuseNewerTime(TopicChange change)
     {
         int level = change.Draft.Image.Level;
