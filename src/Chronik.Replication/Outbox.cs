@@ -8,6 +8,10 @@ namespace Chronik.Replication;
 /// Sends messages to the other members. Loads entries from the WAL that the core no longer holds in memory. Names the end of this log only
 /// while others may rely on it. A message that promises something leaves once the promise is durable (<see cref="WriteBarrier"/>).
 /// </summary>
+/// <remarks>
+/// A follower's reply normally tells the leader its log end offset. A follower with a damaged or unwritable log, or an incomplete key
+/// index, sends an unknown offset instead.
+/// </remarks>
 internal sealed class Outbox(GroupContext group, StateMachine machine, Leadership leadership, WriteBarrier writes)
 {
     private const int LoadBytes = 1 << 20; // Entries read back from the WAL for one message; one such message at a time.
@@ -24,7 +28,9 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
         ReplyAgain();
     }
 
-    /// <summary>Tells the leader again whether this log has an end to rely on. Duplicates do no harm.</summary>
+    /// <summary>
+    /// Repeats the last reply, so that the leader learns whether this replica is fit to serve now. Duplicates do no harm.
+    /// </summary>
     public void ReplyAgain()
     {
         if (_lastReply is { } reply && reply.Term == group.Core.Term && group.Core.Role == RaftRole.Follower) Send(reply);

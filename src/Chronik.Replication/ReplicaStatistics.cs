@@ -5,8 +5,8 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>
-/// A replica's position and its followers' lag. The replica writes them after each step, without a lock or an allocation; any thread may
-/// read it.
+/// A replica's Raft indexes and its followers' lag. The replica writes them after each step, without a lock or an allocation; any thread
+/// may read them.
 /// </summary>
 internal sealed class ReplicaStatistics
 {
@@ -76,7 +76,8 @@ internal sealed class ReplicaStatistics
     public void Acknowledged(RaftCore core, in RaftMessage reply)
     {
         if (!core.TryGetProgress(reply.From, out PeerProgress progress) || Find(reply.From) is not { } follower) return;
-        bool hasEnd = reply.NextOffset != KafkaOffset.Unknown; // A sleeping core ignores the reply.
+        // A sleeping core ignores replies, so its progress may be out of date. Only the reply shows whether the follower names its end.
+        bool hasEnd = reply.NextOffset != KafkaOffset.Unknown;
         KafkaOffset end = core.IsAsleep && progress.Match >= core.LastIndex ? core.NextOffset : progress.NextOffset;
         follower.ReportedEnd = hasEnd ? end : KafkaOffset.Unknown;
         if (progress.Match >= core.LastIndex) follower.SetConfirmedEnd(core.NextOffset);

@@ -7,10 +7,15 @@ namespace Chronik.Replication;
 /// The senders of a partition during one leadership: one for its schedule, and one for each share group with dead records. So a target
 /// that refuses holds up no other. They act only in <see cref="Run"/>, never inside a step of the Raft core.
 /// </summary>
+/// <remarks>
+/// A schedule is the partition's records that wait for their due time. A record is dead if a share group has given it up and owes it a dead
+/// letter. A delivery is open while it may not have reached its target. A sender's name is its share group's id, or
+/// <c>DeliveryChange.Schedule</c>.
+/// </remarks>
 internal sealed class DeliverySenders(
     GroupContext group, StateMachine machine, Func<ShareDelivery> shares, Action<string> reportDamage, IStepper raft)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestTimer = TimeSpan.FromSeconds(10); // Timers do not notice when the clock is set.
 
@@ -19,7 +24,7 @@ internal sealed class DeliverySenders(
     private (KafkaOffset Start, KafkaOffset End) _seenLog;
     private DeliveryBacklog _reportedBacklog;
     private string? _failure;
-    private bool _isScheduled;
+    private bool _isRunRequested;
 
     public Term Term { get; } = group.Core.Term;
 
@@ -43,20 +48,20 @@ internal sealed class DeliverySenders(
 
     public void RunSoon()
     {
-        if (!_isScheduled) group.Effects.Schedule(ReplicaTask.DeliverRecords);
-        _isScheduled = true;
+        if (!_isRunRequested) group.Effects.Schedule(ReplicaTask.DeliverRecords);
+        _isRunRequested = true;
     }
 
     public void Run()
     {
-        _isScheduled = false;
+        _isRunRequested = false;
         _seenShares = machine.Shares;
         _seenLog = Log;
-        TimeSpan? next = Pause;
+        TimeSpan? nextRunIn = RetryPause;
         string? newDamage = null;
         try
         {
-            if (MayPropose) next = RunSenders();
+            if (MayPropose) nextRunIn = RunSenders();
             _failure = null;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
@@ -68,10 +73,10 @@ internal sealed class DeliverySenders(
         {
             if (_failure is null) group.Effects.Log($"{group.Name}: scheduled records and dead letters wait: {failure.Message}");
             _failure = failure.Message;
-            next = UnreadablePause;
+            nextRunIn = UnreadablePause;
         }
 
-        if (next is { } delay) group.Effects.Schedule(ReplicaTask.DeliverRecords, delay < LongestTimer ? delay : LongestTimer);
+        if (nextRunIn is { } delay) group.Effects.Schedule(ReplicaTask.DeliverRecords, delay < LongestTimer ? delay : LongestTimer);
         ReportBacklog(DeliveryBacklog.Of(Describe(maxRecords: 0)));
         if (newDamage is not null) reportDamage(newDamage);
     }
@@ -101,7 +106,10 @@ internal sealed class DeliverySenders(
         return [.. statuses];
     }
 
-    /// <summary>Null without a schedule.</summary>
+    /// <summary>
+    /// Finds the waiting records with these ids; null without a schedule. If the schedule is still reading its log, this first runs the
+    /// senders, which reads more of the log and may set <c>_failure</c>.
+    /// </summary>
     public FoundIds? FindIds(IReadOnlyList<KeyId> ids)
     {
         if (Schedule is { IsReading: true } && _failure is null) Run();
@@ -121,23 +129,24 @@ internal sealed class DeliverySenders(
         ReportBacklog(default);
     }
 
+    /// <summary>Returns the time until a sender must run again; null if none needs a timer.</summary>
     private TimeSpan? RunSenders()
     {
-        foreach (string name in machine.Shares.WithDead.Concat(machine.Deliveries.Open.Keys)) Add(name);
-        if (Schedule is not null) Add(DeliveryChange.Schedule);
+        foreach (string name in machine.Shares.WithDead.Concat(machine.Deliveries.Open.Keys)) EnsureSender(name);
+        if (Schedule is not null) EnsureSender(DeliveryChange.Schedule);
         if (Schedule?.ReadMore() == true) RunSoon();
-        TimeSpan? next = null;
+        TimeSpan? nextRunIn = null;
         foreach ((string name, DeliverySender sender) in _senders)
         {
-            if (sender.Run() is { } delay && (next is null || delay <= next)) next = delay;
+            if (sender.Run() is { } delay && (nextRunIn is null || delay <= nextRunIn)) nextRunIn = delay;
             bool isOfDeletedGroup = name != DeliveryChange.Schedule && machine.Shares.Find(name) is null;
             if (isOfDeletedGroup && sender.IsIdle && !machine.Deliveries.Open.ContainsKey(name)) _senders.Remove(name);
         }
 
-        return next;
+        return nextRunIn;
     }
 
-    private void Add(string name)
+    private void EnsureSender(string name)
     {
         if (_senders.ContainsKey(name)) return;
         IDeliverySource source = name == DeliveryChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);

@@ -13,9 +13,13 @@ internal delegate Range? RewriteRecord(in RecordView record);
 /// Reads single records from a log, in any order, and rewrites them for one delivery. It reads each batch once, and stops when its budget
 /// of bytes is spent.
 /// </summary>
+/// <remarks>
+/// It reads about 4 times <c>scanBytes</c>. While it reads a batch for one offset, it also rewrites the batch's other wanted records, until
+/// it has rewritten <c>scanBytes</c> in all.
+/// </remarks>
 internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, int scanBytes, RewriteRecord rewrite)
 {
-    private readonly HashSet<long> _wanted = [.. wanted];
+    private readonly HashSet<long> _pendingOffsets = [.. wanted];
     private readonly Dictionary<long, Range> _rewritten = [];
     private readonly Dictionary<long, string> _tooLarge = [];
     private long _bytesLeft = 4L * scanBytes;
@@ -33,7 +37,7 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
     public bool TryPick(long offset, out Range? found)
     {
         found = null;
-        if (_wanted.Contains(offset))
+        if (_pendingOffsets.Contains(offset))
         {
             if (_bytesLeft <= 0) return false;
             ReadBatchOf(offset);
@@ -43,8 +47,9 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
         return true;
     }
 
+    /// <summary>Reads only the batch that holds the offset: a read of 1 byte returns one whole batch.</summary>
     private void ReadBatchOf(long offset) =>
-        log.WalkWhile(() => _wanted.Contains(offset), new KafkaOffset(offset), log.NextOffset, maxBytes: 1, (in batch) =>
+        log.WalkWhile(() => _pendingOffsets.Contains(offset), new KafkaOffset(offset), log.NextOffset, maxBytes: 1, (in batch) =>
         {
             try
             {
@@ -59,17 +64,17 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
                 throw new UnreadableRecordsException(batch.BaseOffset, failure);
             }
 
-            _wanted.Remove(offset);
+            _pendingOffsets.Remove(offset);
         });
 
-    private void Read(in RecordBatchView batch, long needed)
+    private void Read(in RecordBatchView batch, long neededOffset)
     {
         if (batch.Compression != CompressionType.None) Compression = batch.Compression;
         foreach (RecordView record in batch.BoundedRecords())
         {
             _bytesLeft -= record.Bytes;
-            bool hasRoom = _rewrittenBytes < scanBytes || record.Offset.Value == needed;
-            if (!hasRoom || !_wanted.Remove(record.Offset.Value)) continue;
+            bool hasRoom = _rewrittenBytes < scanBytes || record.Offset.Value == neededOffset;
+            if (!hasRoom || !_pendingOffsets.Remove(record.Offset.Value)) continue;
             if (record.IsValueSkipped)
             {
                 _tooLarge[record.Offset.Value] = record.WhySkipped;

@@ -9,7 +9,10 @@ internal sealed class IndexEviction(GroupContext group)
     private long _neededBytes;
     private int _pauseSeconds;
 
-    /// <summary>Returns why the index is evicted; null if it is not, or no longer.</summary>
+    /// <summary>
+    /// Clears a newly evicted index, or readmits it if the pause is over and there is room. Returns why the index is still evicted; null if
+    /// it is not.
+    /// </summary>
     public string? Check(KeyIndex index)
     {
         if (!index.IsEvicted) return null;

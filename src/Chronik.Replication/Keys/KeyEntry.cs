@@ -22,11 +22,12 @@ internal readonly record struct IndexedRecord(long Bits)
 }
 
 /// <summary>The records of one key, oldest first. A key with one record, which is the usual kind, needs no array.</summary>
+/// <remarks>A key's versions are consecutive numbers, so only the last one is stored. The others are found by counting backwards.</remarks>
 internal struct KeyEntry(IndexedRecord first, long version)
 {
     private const int ArrayOverhead = 24;
 
-    private long _countOrOnly = first.Bits; // Without an array: the bits of the only record. Otherwise: the records in the array.
+    private long _countOrOnlyRecord = first.Bits; // Without an array: the bits of the only record. Otherwise: the records in the array.
     private IndexedRecord[]? _records;
 
     // A deleted key has no version, so its tombstone is stored here, with all bits inverted. Deleting keys then needs no memory.
@@ -39,7 +40,7 @@ internal struct KeyEntry(IndexedRecord first, long version)
 
     public readonly long ArrayBytes => _records is null ? 0 : ArrayOverhead + ((long)sizeof(long) * _records.Length);
 
-    private readonly int StoredCount => _records is null ? 1 : (int)_countOrOnly;
+    private readonly int StoredCount => _records is null ? 1 : (int)_countOrOnlyRecord;
 
     private readonly bool EndsWithTombstone => _versionOrTombstone < 0;
 
@@ -48,7 +49,7 @@ internal struct KeyEntry(IndexedRecord first, long version)
         get
         {
             if (index == StoredCount) return new IndexedRecord(~_versionOrTombstone);
-            return _records is null ? new IndexedRecord(_countOrOnly) : _records[index];
+            return _records is null ? new IndexedRecord(_countOrOnlyRecord) : _records[index];
         }
     }
 
@@ -73,15 +74,16 @@ internal struct KeyEntry(IndexedRecord first, long version)
         int left = StoredCount - records;
         if (left <= 1)
         {
-            _countOrOnly = this[records].Bits;
+            _countOrOnlyRecord = this[records].Bits;
             _records = null;
         }
         else
         {
             _records = _records![records..StoredCount];
-            _countOrOnly = left;
+            _countOrOnlyRecord = left;
         }
 
+        // Only the tombstone is left, and it was just stored as the only record.
         if (left == 0) _versionOrTombstone = 0;
     }
 
@@ -89,6 +91,7 @@ internal struct KeyEntry(IndexedRecord first, long version)
     public readonly KeyEntry? After(long version, long markOffset)
     {
         KeyEntry? kept = null;
+        // Begin at the first version that is not erased, or at the mark if that comes earlier.
         for (int index = Math.Clamp(IndexOf(version + 1), 0, CountBefore(markOffset)); index < Count; index++)
         {
             if (!this[index].HasVersion && this[index].Offset < markOffset) continue;
@@ -141,9 +144,10 @@ internal struct KeyEntry(IndexedRecord first, long version)
     private void AppendToArray(IndexedRecord record)
     {
         int count = StoredCount;
+        // The array begins with the only record and one free place, and then grows by half.
         _records ??= [this[0], default];
         if (count == _records.Length) Array.Resize(ref _records, count + Math.Max(2, count / 2));
         _records[count] = record;
-        _countOrOnly = count + 1;
+        _countOrOnlyRecord = count + 1;
     }
 }

@@ -9,6 +9,9 @@ namespace Chronik.Replication;
 /// <summary>
 /// The offsets and the version of each key in a partition's log. Only the replica changes it (<see cref="KeyIndexer"/>); any thread reads.
 /// </summary>
+/// <remarks>
+/// The keys are spread over several hash tables. To sweep a table is to drop the records that have left the log. A mark is a deletion mark.
+/// </remarks>
 /// <param name="evicted">Called on any thread when the index must give its memory back.</param>
 /// <param name="header">The values of this header stand for the keys; null for the records' own keys.</param>
 internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory, KeyHash hash, Action evicted, string? header = null)
@@ -16,14 +19,14 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     /// <summary>Growing or sweeping a small table holds the replica up for milliseconds; one large table would for a second.</summary>
     public const int Tables = 64;
 
-    private const int SlotBytes = 52; // An entry of a table, with its bucket.
+    private const int TableEntryBytes = 52; // An entry of a table, with its bucket.
 
     private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
     private readonly Dictionary<KeyId, Mark>?[] _marks = new Dictionary<KeyId, Mark>?[Tables]; // The newest one of each key.
     private readonly Lock _lock = new();
     private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
-    private HashSet<KeyId>? _marked; // The keys with a mark in the batch that is being added.
-    private int _generation;
+    private HashSet<KeyId>? _keysToErase; // The keys with a mark in the batch that is being added.
+    private int _generation; // Counts the calls of Clear.
     private volatile bool _isEvicted;
 
     public string Topic => topic;
@@ -68,6 +71,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         return new KeyState(Math.Max(version ?? 0, mark?.To ?? 0), mark?.To ?? 0);
     }
 
+    /// <summary>The result has an unknown end if the index cannot answer now, for example while it has only a part of a batch.</summary>
     public KeyLookup Find(in KeyQuery query, KafkaOffset logStart, bool isCompacted = false)
     {
         if (query.Kind == KeyQueryKind.AllKeys) return FindOneOfEach(query, logStart, isCompacted);
@@ -78,6 +82,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             KeyState state = StateOf(key, logStart) ?? default;
             KeyLookup found = new(End, state.Version, [], HasMore: false, state.DeletedTo);
             if (query.Kind == KeyQueryKind.State && state.Version > 0) return found;
+            // If the key has no records left, its deletion mark counts as its last record.
             if (EntryOf(key) is not { } entry || entry[^1].Offset < logStart.Value)
                 return query.IsForLast && MarkOf(key, logStart) is { } mark ? found with { Records = [mark.Record] } : found;
             int first = entry.CountBefore(Math.Max(logStart.Value, query.FromOffset));
@@ -89,7 +94,10 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         }
     }
 
-    /// <summary>Returns the work, as bytes of uncompressed records. Stops inside the batch if the index may not grow.</summary>
+    /// <summary>
+    /// Adds a batch's records, and applies its deletion marks. Stops inside the batch if the index may not grow. Returns the work done: the
+    /// bytes of the uncompressed records, plus the bytes that erasing has copied.
+    /// </summary>
     public long Add(in RecordBatchView batch)
     {
         long bytes = 0;
@@ -117,7 +125,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         lock (_lock) End = offset;
     }
 
-    /// <summary>Frees the memory of the records in one table that retention or compaction has removed. Returns its size.</summary>
+    /// <summary>Frees the memory of the records in one table that retention or compaction has removed. Returns its capacity.</summary>
     /// <param name="compactedTo">Of a key's records before this offset, only the last is left.</param>
     public int Sweep(int number, KafkaOffset logStart, KafkaOffset compactedTo, KafkaOffset tombstonesTo)
     {
@@ -143,7 +151,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             }
 
             if (table.Count < capacity / 2 || memory.IsShort) table.TrimExcess();
-            AccountBytes(bytes + ((long)SlotBytes * (table.Capacity - capacity)));
+            AccountBytes(bytes + ((long)TableEntryBytes * (table.Capacity - capacity)));
             return capacity;
         }
     }
@@ -178,12 +186,12 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     }
 
     /// <summary>
-    /// One record of each key, from an offset on: its mark, or else the first that compaction keeps. That place only advances, so
-    /// pages may repeat a key, but never miss one. The replica gets the lock between two tables.
+    /// Lists the keys by one record each: the key's deletion mark, or else its first record (its last in a compacted log). That record's
+    /// offset only ever grows, so pages may repeat a key, but never miss one. The lock is released between tables, to let the replica work.
     /// </summary>
     private KeyLookup FindOneOfEach(KeyQuery query, KafkaOffset logStart, bool isCompacted)
     {
-        PriorityQueue<IndexedRecord, long> firsts = new(); // The latest is on top.
+        PriorityQueue<IndexedRecord, long> lowestOffsets = new(); // The highest offset is on top, and is dropped first.
         KafkaOffset end;
         int generation;
         lock (_lock)
@@ -208,14 +216,14 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             }
         }
 
-        IndexedRecord[] records = [.. firsts.UnorderedItems.Select(item => item.Element).OrderBy(record => record.Offset)];
+        IndexedRecord[] records = [.. lowestOffsets.UnorderedItems.Select(item => item.Element).OrderBy(record => record.Offset)];
         return new KeyLookup(end, 0, records, HasMore: records.Length == query.MaxRecords);
 
         void Offer(IndexedRecord record)
         {
             if (record.Offset < Math.Max(query.FromOffset, logStart.Value)) return;
-            if (firsts.Count < query.MaxRecords) firsts.Enqueue(record, -record.Offset);
-            else firsts.EnqueueDequeue(record, -record.Offset);
+            if (lowestOffsets.Count < query.MaxRecords) lowestOffsets.Enqueue(record, -record.Offset);
+            else lowestOffsets.EnqueueDequeue(record, -record.Offset);
         }
     }
 
@@ -228,22 +236,22 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             foreach ((KeyId key, Mark mark) in marks)
                 if (mark.Record.Offset < logStart.Value) marks.Remove(key);
             if (marks.Count < capacity / 2) marks.TrimExcess();
-            AccountBytes((long)SlotBytes * (marks.Capacity - capacity));
+            AccountBytes((long)TableEntryBytes * (marks.Capacity - capacity));
         }
     }
 
     private void AddMark(KeyId key, in RecordView record, long to)
     {
         TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(record, hasVersion: false), to);
-        _marked ??= [];
-        _marked.Add(key);
+        _keysToErase ??= [];
+        _keysToErase.Add(key);
     }
 
     /// <summary>Erasing copies a key's history, so it happens once for all marks of a batch. Returns the copied bytes.</summary>
     private long EraseMarked()
     {
-        long bytes = _marked?.Sum(Erase) ?? 0;
-        _marked = null;
+        long bytes = _keysToErase?.Sum(Erase) ?? 0;
+        _keysToErase = null;
         return bytes;
     }
 
@@ -256,9 +264,9 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         if (kept is null) table.Remove(key);
         else table[key] = kept.Value;
 
-        // Marks are accepted when memory is short, so the keys that they empty must pay for them soon.
+        // Deletion marks are accepted even when memory is short. To make up for them, the table shrinks once a quarter of it is unused.
         if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
-        AccountBytes((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
+        AccountBytes((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)TableEntryBytes * (table.Capacity - capacity)));
         return entry.ArrayBytes;
     }
 
@@ -268,23 +276,25 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         {
             if (!Ascii.Equals(recordHeader.Key, header)) continue;
             KeyId value = IdOf(recordHeader.Value);
+            // A record that has the same header value twice is added once.
             if (EntryOf(value)?[^1].Offset != record.Offset.Value) Add(value, record, VersionHeader.Missing);
         }
     }
 
-    /// <summary>The key's table, with room for the key. By itself, a table would double.</summary>
+    /// <summary>The key's table, with room for the key. A full table grows by a quarter here; by itself, it would double.</summary>
     private Dictionary<KeyId, T> TableFor<T>(KeyId key, Dictionary<KeyId, T>?[] tables)
     {
         Dictionary<KeyId, T> table = tables[key.High % Tables] ??= [];
         int capacity = table.Capacity;
         if (table.Count == capacity && !table.ContainsKey(key))
-            AccountBytes((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
+            AccountBytes((long)TableEntryBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
         return table;
     }
 
     private void Add(KeyId key, in RecordView record, long version)
     {
-        if (record.IsValueNull && _marked?.Remove(key) == true) Erase(key);
+        // A tombstone removes the key's deletion mark, so a mark of the same batch must be applied first.
+        if (record.IsValueNull && _keysToErase?.Remove(key) == true) Erase(key);
         if (record.IsValueNull) _marks[key.High % Tables]?.Remove(key); // After a tombstone, the versions begin again.
         Dictionary<KeyId, KeyEntry> table = TableFor(key, _tables);
         ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);

@@ -8,25 +8,26 @@ namespace Chronik.Replication;
 /// Lets the <see cref="KeyIndex"/> follow the log up to the last stable offset. It always reads the log, so a commit, a restart and a
 /// snapshot take the same way. Each step is short, and other inputs of the replica get their turn between two steps.
 /// </summary>
+/// <remarks>To sweep one of the index's hash tables is to drop the records that retention or compaction has removed from the log.</remarks>
 /// <param name="task">Says which of the replica's two indexes this is: that of the keys, or that of a header's values.</param>
 internal sealed class KeyIndexer(
     GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox, ReplicaTask task)
 {
-    private const int SweptSlots = 50_000; // In one step.
+    private const int SweptCapacityMax = 50_000; // In one step.
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromMinutes(1); // Each attempt may read the whole log.
 
     private RemovalOffsets _swept;
-    private KafkaOffset _tombstonesTo;
-    private KafkaOffset _cleanedTo;
+    private KafkaOffset _seenTombstonesTo;
+    private KafkaOffset _seenCleanedTo;
     private int _tablesToSweep;
     private IndexEviction _eviction = new(group);
-    private TimeSpan _pause = Pause;
+    private TimeSpan _retryPause = Pause;
     private bool _isScheduled;
     private bool _isStopped; // Inside a batch, so the later batches of this step must not be added.
-    private bool _wasComplete;
-    private string? _damage; // Reporting it steps the replica, which must not happen inside another step.
+    private bool _wasComplete; // The index has reached the last stable offset since its last problem.
+    private string? _unreportedDamage; // Reporting it steps the replica, which must not happen inside another step.
 
     /// <summary>How far retention and compaction have removed records from the log.</summary>
     private readonly record struct RemovalOffsets(KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo);
@@ -35,7 +36,10 @@ internal sealed class KeyIndexer(
 
     private bool HasVersions => !IsForHeader && group.Config.KeyIndex == KeyIndexMode.Versions;
 
-    /// <summary>False if passes over this log only erase records. The index of the keys has obeyed those marks already.</summary>
+    /// <summary>
+    /// False if compaction only erases the records that deletion marks name. The key index has dropped those already, when it read the
+    /// marks.
+    /// </summary>
     private bool MayBeCompacted => group.Config.KeyIndex != KeyIndexMode.Versions || group.Config.IsCompacted;
 
     private string Subject => $"{group.Name}: the {(IsForHeader ? "header" : "key")} index";
@@ -77,8 +81,8 @@ internal sealed class KeyIndexer(
 
     public void TaskDue()
     {
-        if (_damage is not null) damage.Report(_damage);
-        _damage = null;
+        if (_unreportedDamage is not null) damage.Report(_unreportedDamage);
+        _unreportedDamage = null;
         _isScheduled = false;
         Advance();
         if (Index is { IsFitToLead: false }) transfer.TransferAway();
@@ -91,27 +95,27 @@ internal sealed class KeyIndexer(
         KafkaOffset stable = Scanner.End;
         if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) return; // Writes wait for the keys, so those come first.
         string? problem = _eviction.Check(index);
-        SkipDeleted(index);
+        ClearOrSkipDeleted(index);
         problem ??= MissingRecords();
         if (problem is null && index.End < stable) problem = Read(index);
         Report(index, problem);
         if (index.End >= stable && problem is null) _eviction.IndexCompleted();
-        if (HasVersions) TellLeader(index, stable);
+        if (HasVersions) UpdateFitnessToLead(index, stable);
         Sweep(index);
         _isScheduled = problem is not null || index.End < stable || _tablesToSweep > 0;
-        if (_isScheduled) group.Effects.Schedule(task, problem is null || _tablesToSweep > 0 ? TimeSpan.Zero : _pause);
+        if (_isScheduled) group.Effects.Schedule(task, problem is null || _tablesToSweep > 0 ? TimeSpan.Zero : _retryPause);
     }
 
-    private void SkipDeleted(KeyIndex index)
+    private void ClearOrSkipDeleted(KeyIndex index)
     {
         // Compaction may have removed an unread tombstone of a key in the index. Only reading from the start forgets that key.
         KafkaOffset tombstonesTo = machine.Log.Cleaning.TombstonesTo;
-        if (tombstonesTo != _tombstonesTo && index.End < tombstonesTo && !group.Has(ReplicaFault.KeepStaleKeys)) index.Clear();
-        _tombstonesTo = tombstonesTo;
+        if (tombstonesTo != _seenTombstonesTo && index.End < tombstonesTo && !group.Has(ReplicaFault.KeepStaleKeys)) index.Clear();
+        _seenTombstonesTo = tombstonesTo;
 
-        // A header's index does not know the keys, so it cannot tell which of its records a pass has erased.
-        if (IsForHeader && machine.Log.Cleaning.CleanedTo != _cleanedTo) index.Clear();
-        _cleanedTo = machine.Log.Cleaning.CleanedTo;
+        // A header's index does not know the keys, so it cannot tell which of its records a compaction pass has erased.
+        if (IsForHeader && machine.Log.Cleaning.CleanedTo != _seenCleanedTo) index.Clear();
+        _seenCleanedTo = machine.Log.Cleaning.CleanedTo;
         if (index.End < machine.Log.LogStartOffset) index.SkipTo(machine.Log.LogStartOffset);
     }
 
@@ -136,7 +140,7 @@ internal sealed class KeyIndexer(
     }
 
     /// <summary>The leader transfers its leadership only to replicas whose index could judge versions soon.</summary>
-    private void TellLeader(KeyIndex index, KafkaOffset stable)
+    private void UpdateFitnessToLead(KeyIndex index, KafkaOffset stable)
     {
         _wasComplete = index.Problem is null && (index.End >= stable || _wasComplete);
         if (index.IsFitToLead == _wasComplete) return;
@@ -144,26 +148,26 @@ internal sealed class KeyIndexer(
         outbox.ReplyAgain();
     }
 
-    /// <summary>Returns why the index cannot follow the log, or null.</summary>
+    /// <summary>Adds the next batches, and sets the pause before a retry. Returns why the index cannot follow the log, or null.</summary>
     private string? Read(KeyIndex index)
     {
         try
         {
             _isStopped = !index.MayGrow;
-            _pause = Pause;
-            if (!_isStopped) Scanner.Step(index.End);
+            _retryPause = Pause;
+            if (!_isStopped) Scanner.Step(index.End); // Calls Add for each batch, which may set _isStopped.
             if (!_isStopped) return null;
             return _eviction.Check(index) ?? group.Node.KeyMemory.Shortage;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {
-            if (failure.IsDamage) _damage = failure.Message;
+            if (failure.IsDamage) _unreportedDamage = failure.Message;
             return failure.Message;
         }
         catch (UnreadableRecordsException failure)
         {
             if (failure.IsOutOfMemory) index.Clear();
-            _pause = UnreadablePause;
+            _retryPause = UnreadablePause;
             return failure.Message;
         }
     }
@@ -194,11 +198,11 @@ internal sealed class KeyIndexer(
 
         KafkaOffset cleanedTo = MayBeCompacted ? log.Cleaning.CleanedTo : KafkaOffset.Zero;
         KafkaOffset tombstonesTo = MayBeCompacted ? log.Cleaning.TombstonesTo : KafkaOffset.Zero;
-        int slots = 0;
-        while (_tablesToSweep > 0 && slots < SweptSlots)
+        int sweptCapacity = 0;
+        while (_tablesToSweep > 0 && sweptCapacity < SweptCapacityMax)
         {
             _tablesToSweep--;
-            slots += index.Sweep(_tablesToSweep, log.LogStartOffset, cleanedTo, tombstonesTo);
+            sweptCapacity += index.Sweep(_tablesToSweep, log.LogStartOffset, cleanedTo, tombstonesTo);
         }
     }
 }

@@ -23,6 +23,7 @@ internal sealed record KeyRead(
     public static KeyRead? From(PartitionView view, KeyIndex index, in KeyQuery query, ReplicaFault fault = ReplicaFault.None)
     {
         KeyLookup found = index.Find(query, view.LogStartOffset, view.Config.IsCompacted);
+        // The first records are only in the object store, or were deleted after the view was made.
         if (view.LogStartOffset < view.Log.LogStartOffset) return null;
         bool isBehind = found.End < view.LastStableOffset && fault != ReplicaFault.ReadBeforeIndexed;
 
@@ -35,7 +36,8 @@ internal sealed record KeyRead(
         Collector page = new(view.Log, view.Keys?.Positions, found.Records, keysOnly);
         if (!page.TryFill()) return null;
 
-        // A newer record has made compaction remove a wanted one meanwhile. The index knows that record now.
+        // The page is outdated if compaction has removed a wanted record meanwhile, because its key has a newer one. A new lookup finds
+        // that newer record. For a single key, only its last record matters, and the tombstone of a deleted key may be missing.
         bool isAtEnd = page.Next is null && !found.HasMore;
         bool isOutdated = query.Kind switch
         {
@@ -54,16 +56,16 @@ internal sealed record KeyRead(
         private const int SingleReadsMax = 16; // For more records of one batch, reading all of it is faster.
 
         private readonly ArrayBufferWriter<byte> _batches = new();
-        private int _done;
-        private int _found;
+        private int _passedCount; // The wanted records that were found, or were missing in the log.
+        private int _foundCount;
 
         public long ReadBytes { get; private set; }
 
         public long LastFound { get; private set; } = -1;
 
-        public bool HasMissed => _found < _done;
+        public bool HasMissed => _foundCount < _passedCount;
 
-        public KafkaOffset? Next => _done < wanted.Length ? new KafkaOffset(wanted[_done].Offset) : null;
+        public KafkaOffset? Next => _passedCount < wanted.Length ? new KafkaOffset(wanted[_passedCount].Offset) : null;
 
         private bool HasRoom => (keys?.RecordBytes ?? _batches.WrittenCount) < PageBytes && ReadBytes < ReadBytesMax;
 
@@ -75,7 +77,9 @@ internal sealed record KeyRead(
             while (Next is { } next && HasRoom)
             {
                 RecordPositions.Batch? known = positions?.Find(next);
-                bool wantsMany = _done + SingleReadsMax < wanted.Length && wanted[_done + SingleReadsMax].Offset <= known?.Last.Value;
+                // True if more than SingleReadsMax wanted records lie in this batch.
+                bool wantsMany = _passedCount + SingleReadsMax < wanted.Length
+                    && wanted[_passedCount + SingleReadsMax].Offset <= known?.Last.Value;
                 if (!wantsMany && known is { } batch && TryReadRecord(batch, next)) continue;
                 if (!TryReadBatch(next, wantsMany ? null : positions)) return false;
             }
@@ -87,10 +91,10 @@ internal sealed record KeyRead(
 
         private bool TryReadRecord(RecordPositions.Batch batch, KafkaOffset offset)
         {
-            ReadOnlySpan<byte> alone = batch.Read(log, offset, _batches);
-            if (alone.IsEmpty) return false;
-            foreach (RecordView record in new RecordBatchView(alone).BoundedRecords())
-                if (Take(record)) _batches.Advance(alone.Length);
+            ReadOnlySpan<byte> oneRecordBatch = batch.Read(log, offset, _batches);
+            if (oneRecordBatch.IsEmpty) return false;
+            foreach (RecordView record in new RecordBatchView(oneRecordBatch).BoundedRecords())
+                if (Take(record)) _batches.Advance(oneRecordBatch.Length);
             return true;
         }
 
@@ -105,22 +109,24 @@ internal sealed record KeyRead(
             return readTo > offset;
         }
 
-        /// <summary>True if the whole record belongs in the page.</summary>
+        /// <summary>
+        /// Counts a wanted record as found, and collects its key if only keys are wanted. True if the whole record belongs in the page.
+        /// </summary>
         private bool Take(in RecordView record)
         {
             ReadBytes += record.Bytes;
             SkipBefore(record.Offset);
             if (Next != record.Offset) return false;
             LastFound = record.Offset.Value;
-            _done++;
-            _found++;
+            _passedCount++;
+            _foundCount++;
             keys?.Add(timestamp: 0, record.Key.ToArray(), []);
             return keys is null;
         }
 
         private void SkipBefore(KafkaOffset offset)
         {
-            while (_done < wanted.Length && wanted[_done].Offset < offset.Value) _done++;
+            while (_passedCount < wanted.Length && wanted[_passedCount].Offset < offset.Value) _passedCount++;
         }
     }
 }

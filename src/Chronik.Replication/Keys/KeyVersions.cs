@@ -7,24 +7,31 @@ namespace Chronik.Replication;
 /// Decides on the leader whether each record is the next version of its key. The index knows the committed versions, and this class those
 /// that the leader has proposed since. Followers never validate.
 /// </summary>
+/// <remarks>
+/// It also reserves the memory that proposed records will need in the index. The constants in percent say how full that memory may be for a
+/// record to be accepted. A mark is a deletion mark.
+/// </remarks>
 internal sealed class KeyVersions(GroupContext group, StateMachine machine)
 {
     private const int ProposedBytes = 256; // A proposed key: its places in the collections here, and its future place in the index.
     private const int RecordBytes = 16; // A further record of a key in the index.
     private const int KnownKeysPercent = 90;
     private const int MarksPercent = 97; // A key's first deletion mark needs memory, and usually frees more.
-    private const int SpareSlots = 256;
+    private const int IdleCapacity = 256;
 
-    private readonly Dictionary<KeyId, Proposed> _newest = [];
+    private readonly Dictionary<KeyId, Proposed> _newestProposed = [];
     private readonly Dictionary<KeyId, Proposed> _ofBatch = [];
-    private readonly HashSet<KeyId> _counted = []; // The keys of the batch, also those without a version.
+    private readonly HashSet<KeyId> _batchKeys = []; // The keys of the batch, also those without a version.
     private readonly List<(KafkaOffset Batch, long Bytes)> _reserved = [];
     private Queue<(KeyId Key, Proposed Record)> _proposed = new();
     private (Term Term, KafkaOffset From) _validated; // This leadership has validated all records from this offset on.
 
     private KeyMemory Memory => group.Node.KeyMemory;
 
-    /// <summary>Why no version can be validated at the moment; null if they can.</summary>
+    /// <summary>
+    /// Forgets the proposals of earlier terms, and those that the index has. Then returns why appends must be delayed; null if their
+    /// versions can be validated now.
+    /// </summary>
     /// <param name="next">The offset of the next batch.</param>
     public string? Delay(KafkaOffset next)
     {
@@ -51,13 +58,13 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         {
             foreach ((KeyId key, Proposed record) in _ofBatch)
             {
-                _newest[key] = record;
+                _newestProposed[key] = record;
                 _proposed.Enqueue((key, record));
             }
         }
 
         _ofBatch.Clear();
-        _counted.Clear();
+        _batchKeys.Clear();
         Trim();
         return refusal;
     }
@@ -74,32 +81,33 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     public void RollBack(KafkaOffset from)
     {
         _proposed = new(_proposed.Where(proposal => proposal.Record.Offset < from));
-        _newest.Clear();
-        foreach ((KeyId key, Proposed record) in _proposed) _newest[key] = record;
+        _newestProposed.Clear();
+        foreach ((KeyId key, Proposed record) in _proposed) _newestProposed[key] = record;
         while (_reserved is [.., var last] && last.Batch >= from) Unreserve(_reserved.Count - 1, 1);
     }
 
+    /// <summary>Collects the keys' new states in <c>_ofBatch</c>. Reserves memory if the batch is accepted.</summary>
     private BatchRefusal? Validate(in RecordBatchView batch, BatchAppend request, KafkaOffset next)
     {
-        int number = 0;
+        int recordIndex = 0;
         long bytes = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
             long version = VersionHeader.Read(record);
-            if (VersionedRecords.Flaw(group, record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
+            if (VersionedRecords.Flaw(group, record, version, request.Acks) is { } flaw) return BatchRefusal.Of(recordIndex, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
             KeyState? known = StateOf(key);
             KeyState current = known ?? default;
             long? mark = DeletionMark.Read(record);
-            bytes += _counted.Add(key) ? ProposedBytes + GrowthOf(key) : RecordBytes;
+            bytes += _batchKeys.Add(key) ? ProposedBytes + GrowthOf(key) : RecordBytes;
             bool deletesKey = record.IsValueNull && current.Version > 0;
             bool needsMemory = mark is null ? !deletesKey : current.DeletedTo == 0;
             string? obstacle = needsMemory ? Shortage(bytes, isNewKey: known is null, isMark: mark is not null) : null;
             obstacle ??= mark is { } to ? ConflictOfMark(to, known, request.MayRead) : Conflict(version, current.Version, request.MayRead);
-            if (obstacle is not null) return BatchRefusal.Of(number, obstacle, KafkaError.PolicyViolation);
+            if (obstacle is not null) return BatchRefusal.Of(recordIndex, obstacle, KafkaError.PolicyViolation);
             bool changesKey = version != VersionHeader.Missing || mark is not null || known is null;
-            if (changesKey) _ofBatch[key] = new Proposed(next + number, current.After(version, record.IsValueNull, mark));
-            number++;
+            if (changesKey) _ofBatch[key] = new Proposed(next + recordIndex, current.After(version, record.IsValueNull, mark));
+            recordIndex++;
         }
 
         _reserved.Add((next, bytes));
@@ -107,8 +115,10 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         return null;
     }
 
-    /// <summary>A key's array grows by half in one step. A key that is proposed already has reserved that.</summary>
-    private long GrowthOf(KeyId key) => _newest.ContainsKey(key) ? 0 : (machine.Keys!.EntryOf(key)?.ArrayBytes ?? 0) / 2;
+    /// <summary>
+    /// The bytes by which the key's array in the index may grow: half its size. 0 if an earlier proposal has reserved them.
+    /// </summary>
+    private long GrowthOf(KeyId key) => _newestProposed.ContainsKey(key) ? 0 : (machine.Keys!.EntryOf(key)?.ArrayBytes ?? 0) / 2;
 
     private void Unreserve(int first, int count)
     {
@@ -117,14 +127,14 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         Trim();
     }
 
-    /// <summary>No account counts the collections of an idle partition, so they must be small.</summary>
+    /// <summary>Shrinks the collections while nothing is proposed, because no memory limit covers them then.</summary>
     private void Trim()
     {
-        if (_reserved.Count > 0 || _proposed.Count > 0 || Math.Max(_counted.Capacity, _proposed.Capacity) <= 2 * SpareSlots) return;
-        _counted.TrimExcess(SpareSlots);
-        _ofBatch.TrimExcess(SpareSlots);
-        _proposed.TrimExcess(SpareSlots);
-        _newest.TrimExcess(SpareSlots);
+        if (_reserved.Count > 0 || _proposed.Count > 0 || Math.Max(_batchKeys.Capacity, _proposed.Capacity) <= 2 * IdleCapacity) return;
+        _batchKeys.TrimExcess(IdleCapacity);
+        _ofBatch.TrimExcess(IdleCapacity);
+        _proposed.TrimExcess(IdleCapacity);
+        _newestProposed.TrimExcess(IdleCapacity);
     }
 
     private void ForgetIndexed(KafkaOffset end)
@@ -132,7 +142,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         while (_proposed.TryPeek(out (KeyId Key, Proposed Record) oldest) && oldest.Record.Offset < end)
         {
             _proposed.Dequeue();
-            if (_newest.GetValueOrDefault(oldest.Key) == oldest.Record) _newest.Remove(oldest.Key);
+            if (_newestProposed.GetValueOrDefault(oldest.Key) == oldest.Record) _newestProposed.Remove(oldest.Key);
         }
 
         if (end > _validated.From) _validated.From = end;
@@ -145,7 +155,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     private KeyState? StateOf(KeyId key)
     {
         if (_ofBatch.TryGetValue(key, out Proposed inBatch)) return inBatch.State;
-        if (_newest.TryGetValue(key, out Proposed proposed)) return proposed.State;
+        if (_newestProposed.TryGetValue(key, out Proposed proposed)) return proposed.State;
         return machine.Keys!.StateOf(key, machine.LogStartOffset);
     }
 

@@ -23,7 +23,9 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
     private readonly SortedSet<Batch> _batches = new(ByOffsets);
     private readonly Lock _lock = new();
     private long _bytes;
-    private long _nextPosition; // A guess. The indexer passes the batches in their order.
+
+    // Where the next batch probably begins in its file, as the indexer adds the batches in their order.
+    private long _nextPosition;
     private bool _isClosed;
 
     /// <param name="batch">Its checksum must have been checked.</param>
@@ -55,7 +57,7 @@ internal sealed class RecordPositions(RecordPositions.Budget budget)
         }
     }
 
-    /// <summary>A reader may outlast the replica, and must not take memory that is never given back.</summary>
+    /// <summary>Stops caching. A reader may outlast the replica, and must not take memory that is never given back.</summary>
     public void Close()
     {
         lock (_lock) _isClosed = true;

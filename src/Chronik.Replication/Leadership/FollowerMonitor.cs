@@ -56,6 +56,7 @@ internal sealed class FollowerMonitor
     /// <summary>Counts a tick; true when it is time to call <see cref="Check"/>.</summary>
     public bool Tick() => ++_ticks % _ticksPerCheck == 0;
 
+    /// <summary>Updates the in-sync replicas; true if they have changed.</summary>
     public bool Check()
     {
         ImmutableArray<NodeId> voters = _core.Membership.Voters;
@@ -69,7 +70,10 @@ internal sealed class FollowerMonitor
         return _isr.Check(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches);
     }
 
-    /// <summary>The last entry that enough in-sync replicas hold. The group may have been smaller when it was committed.</summary>
+    /// <summary>
+    /// The last entry that at least <c>MinInSync</c> voters hold. A committed entry may be on fewer voters, for example if the group was
+    /// smaller at its commit.
+    /// </summary>
     public LogIndex HeldInSync()
     {
         int wanted = MinInSync;
@@ -83,6 +87,7 @@ internal sealed class FollowerMonitor
         }
 
         held.Sort();
+        // The n-th highest index is held by at least n voters.
         return new LogIndex(held[^wanted]);
     }
 

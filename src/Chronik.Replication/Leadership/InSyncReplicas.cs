@@ -17,6 +17,7 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
 
     private const long Never = long.MinValue;
 
+    // A gap between two checks is a pause of the leader if it exceeds both half the permitted lag and 3 usual intervals.
     private readonly TimeSpan _pauseThreshold = maxLag / 2 > 3 * interval ? maxLag / 2 : 3 * interval;
 
     private readonly Dictionary<NodeId, Follower> _followers = [];
@@ -69,7 +70,7 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
         foreach (Follower follower in _followers.Values)
         {
             if (follower.CaughtUpAt != Never) follower.CaughtUpAt += at - _checkedAt;
-            follower.MarkedAt += at - _checkedAt;
+            follower.GoalSetAt += at - _checkedAt;
         }
 
         _checkedAt = at;
@@ -79,30 +80,31 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     {
         if (!_followers.TryGetValue(match.Node, out Follower? follower))
         {
-            bool isMember = Current.Contains(match.Node);
-            long caughtUpAt = isMember ? match.LostSince ?? at : Never;
-            follower = new Follower { IsInSync = isMember, CaughtUpAt = caughtUpAt };
+            bool startsInSync = Current.Contains(match.Node);
+            long caughtUpAt = startsInSync ? match.LostSince ?? at : Never;
+            follower = new Follower { IsInSync = startsInSync, CaughtUpAt = caughtUpAt };
             _followers.Add(match.Node, follower);
-            follower.Mark(at, end);
+            follower.SetGoal(at, end);
         }
 
         if (match.IsRecovering)
         {
             follower.IsInSync = false;
             follower.CaughtUpAt = Never;
-            follower.Mark(at, end);
+            follower.SetGoal(at, end);
             return;
         }
 
-        // DiscountPause may have advanced the time beyond the loss.
+        // DiscountPause may have moved CaughtUpAt past the moment when the node was lost.
         if (match.LostSince is { } lostAt && follower.CaughtUpAt > lostAt) follower.CaughtUpAt = lostAt;
         bool follows = match.LostSince is null; // A lost replica does not follow, even if it holds everything.
         if (follows && HadAllAt(match.Match, follower, at, end) is { } hadAllAt)
         {
             follower.CaughtUpAt = Math.Max(follower.CaughtUpAt, hadAllAt);
-            follower.Mark(at, end);
+            follower.SetGoal(at, end);
         }
 
+        // A follower stays in the set while its lag is permitted. To join, it must have been caught up at the previous check or later.
         if (follower.CaughtUpAt == Never) follower.IsInSync = false;
         else if (follower.IsInSync) follower.IsInSync = time.GetElapsedTime(follower.CaughtUpAt, at) <= maxLag;
         else follower.IsInSync = follower.CaughtUpAt >= _checkedAt;
@@ -113,7 +115,7 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     {
         if (match >= end) return at;
         if (_checkedAt != Never && match >= _checkedEnd) return _checkedAt;
-        return match >= follower.MarkedEnd ? follower.MarkedAt : null;
+        return match >= follower.GoalEnd ? follower.GoalSetAt : null;
     }
 
     private sealed class Follower
@@ -122,15 +124,15 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
 
         public long CaughtUpAt { get; set; }
 
-        public long MarkedAt { get; set; }
+        public long GoalSetAt { get; set; }
 
-        public LogIndex MarkedEnd { get; private set; }
+        public LogIndex GoalEnd { get; private set; }
 
         /// <summary>Sets the follower's next goal: once it holds this end of the log, it counts as caught up at this time.</summary>
-        public void Mark(long at, LogIndex end)
+        public void SetGoal(long at, LogIndex end)
         {
-            MarkedAt = at;
-            MarkedEnd = end;
+            GoalSetAt = at;
+            GoalEnd = end;
         }
     }
 }

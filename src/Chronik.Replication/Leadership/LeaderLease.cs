@@ -20,7 +20,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
 
     private readonly long[] _tickTimes = new long[TicksRemembered];
     private long _ticks;
-    private long _until;
+    private long _validUntil;
     private Sleepers? _sleepers;
     private bool _mayBeWoken; // True from the start of a sleep until TakeWakeUp has returned true.
 
@@ -31,7 +31,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
         get
         {
             long now = nodes.Now; // Read first: a change during this call must not make an old answer valid.
-            return now < Volatile.Read(ref _until) || now < SleepingLeaseEnd();
+            return now < Volatile.Read(ref _validUntil) || now < SleepingLeaseEnd();
         }
     }
 
@@ -59,30 +59,30 @@ internal sealed class LeaderLease(INodes nodes, long length)
         ImmutableArray<NodeId> voters = core.Membership.Voters;
         bool isAlone = voters.Length == 1 && voters[0] == nodes.Self && !core.Membership.IsJoint;
         if (isAlone) Extend(long.MaxValue);
-        else if (TimeOf(core.ContactTicks) is { } answeredSince)
+        else if (TimestampOfTick(core.ContactTicks) is { } answeredRoundAt)
         {
-            if (!core.IsAsleep) Extend(answeredSince + length);
-            else if (effects.AwakeChanged && TimeOf(core.AskedToSleepTicks) is { } asked)
-                Volatile.Write(ref _sleepers, new Sleepers(Agreed(core), voters.Length, asked));
+            if (!core.IsAsleep) Extend(answeredRoundAt + length);
+            else if (effects.AwakeChanged && TimestampOfTick(core.AskedToSleepTicks) is { } askedToSleepAt)
+                Volatile.Write(ref _sleepers, new Sleepers(Agreed(core), voters.Length, askedToSleepAt));
         }
     }
 
     /// <summary>Extends the lease up to a timestamp; never shortens it.</summary>
     public void Extend(long until)
     {
-        if (until > Volatile.Read(ref _until)) Volatile.Write(ref _until, until);
+        if (until > Volatile.Read(ref _validUntil)) Volatile.Write(ref _validUntil, until);
     }
 
     public void End()
     {
         Volatile.Write(ref _sleepers, null);
-        Volatile.Write(ref _until, 0);
+        Volatile.Write(ref _validUntil, 0);
     }
 
     private ImmutableArray<NodeId> Agreed(RaftCore core) => core.Membership.Voters.RemoveAll(
         voter => voter != nodes.Self && !core.HasAgreedToSleep(voter) && PlantedFault != ReplicaFault.TrustAllVoters);
 
-    private long? TimeOf(long ticksAgo) =>
+    private long? TimestampOfTick(long ticksAgo) =>
         ticksAgo >= 0 && ticksAgo < Math.Min(TicksRemembered, _ticks) ? _tickTimes[(_ticks - ticksAgo) % TicksRemembered] : null;
 
     /// <summary>Keeps the lease from the pings until a majority has answered the first heartbeat, which leaves in this step.</summary>
@@ -93,6 +93,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
         Volatile.Write(ref _sleepers, null);
     }
 
+    /// <summary>The end of the lease that pings give; 0 if the group is awake, or if no majority has confirmed a ping.</summary>
     private long SleepingLeaseEnd()
     {
         if (Volatile.Read(ref _sleepers) is not { } sleepers) return 0;
@@ -102,9 +103,11 @@ internal sealed class LeaderLease(INodes nodes, long length)
         for (int i = 0; i < agreed.Length; i++)
             confirmed[i] = agreed[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(agreed[i], since);
         confirmed.Sort();
+        // The times ascend, so the voters from index (voters - 1) / 2 on are a majority. The planted fault takes the last but one: the
+        // follower with the latest confirmation.
         int majorityIndex = PlantedFault == ReplicaFault.TrustOneFollower ? Math.Max(0, voters - 2) : (voters - 1) / 2;
-        long majority = confirmed[majorityIndex];
-        return majority == 0 ? 0 : majority + length; // No overflow: this node alone is no majority.
+        long majorityConfirmedAt = confirmed[majorityIndex];
+        return majorityConfirmedAt == 0 ? 0 : majorityConfirmedAt + length; // No overflow: this node alone is no majority.
     }
 
     /// <summary>The voters that agreed to sleep, the number of all voters, and a moment before the first of them agreed.</summary>

@@ -13,15 +13,15 @@ internal sealed class Applier(
 {
     private static readonly TimeSpan ShortagePause = TimeSpan.FromSeconds(1);
 
-    private bool _retries; // True when it is time to try again after a shortage.
+    private bool _isRetryDue; // True when it is time to try again after a shortage.
 
     /// <summary>True if there are entries to apply, and no pause after a shortage.</summary>
-    public bool HasWork(RaftEffects effects) => machine.HasShortage ? _retries : effects.Committed.Count > 0;
+    public bool HasWork(RaftEffects effects) => machine.HasShortage ? _isRetryDue : effects.Committed.Count > 0;
 
     public void Apply(RaftEffects effects)
     {
-        bool wasShort = machine.HasShortage;
-        List<LogEntry> committed = wasShort ? group.Core.Unapplied() : effects.Committed;
+        bool hadShortage = machine.HasShortage;
+        List<LogEntry> committed = hadShortage ? group.Core.Unapplied() : effects.Committed;
         if (checkpoints.IsWritingSnapshot)
         {
             // The entries may be gone from the WAL, and the snapshot's state must still describe the log when it is installed.
@@ -41,24 +41,24 @@ internal sealed class Applier(
         }
         else
         {
-            if (!wasShort)
+            if (!hadShortage)
                 group.Effects.Log($"{group.Name}: cannot write committed records to the log, trying again: {machine.Shortage}");
             view.Publish(); // Some of the batches may have fitted.
             RetryLater();
         }
 
-        if (machine.HasShortage != wasShort) outbox.ReplyAgain();
+        if (machine.HasShortage != hadShortage) outbox.ReplyAgain(); // Tells the leader whether this log can be written.
         if (!machine.HasShortage) checkpoints.StartIfWanted();
     }
 
     /// <summary>Tries again after a pause, because disk space or file handles have run out.</summary>
     public void RetryLater()
     {
-        _retries = false;
+        _isRetryDue = false;
         group.Effects.Schedule(ReplicaTask.RetryWrites, ShortagePause);
     }
 
-    public void Retry() => _retries = true;
+    public void Retry() => _isRetryDue = true;
 
     /// <summary>With 0 records, only local records were deleted; the object store still has them.</summary>
     public void LogStartAdvanced(LogIndex index, long records, long bytes)

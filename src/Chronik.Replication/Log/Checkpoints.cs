@@ -5,8 +5,8 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// Has the storage make everything applied so far durable without the WAL, together with batches that are ahead of it
-/// (<see cref="StateMachine.IsAhead"/>). One checkpoint or one snapshot at a time. A checkpoint describes exactly its log.
+/// Starts checkpoints, which make all applied entries durable without the WAL. A checkpoint describes the whole log, including the batches
+/// of an incomplete snapshot (<c>StateMachine.IsAhead</c>). Only one checkpoint or snapshot is written at a time.
 /// </summary>
 internal sealed class Checkpoints(GroupContext group, StateMachine machine)
 {
@@ -37,6 +37,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         IsInProgress = true;
         _receivedBytes = 0;
         _index = core.AppliedIndex;
+        // Only a checkpoint that covers all entries may free the purged segments.
         if (_index == core.LastIndex) machine.Log.Removed.ReleasePurged();
         Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.Describe(core));
     }

@@ -11,7 +11,10 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
 
     private string _reason = ""; // The last reported reason.
 
-    /// <summary>Reports the damage once another replica leads, or if this leader finds no successor.</summary>
+    /// <summary>
+    /// Starts a leadership transfer if this replica leads. Reports the damage to the node once another replica leads, or if this leader
+    /// finds no successor. Until then, it tries again each second.
+    /// </summary>
     public void Report(string reason)
     {
         outbox.NoteDamage();

@@ -5,6 +5,10 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Writes the batches of a large flow to their segment before they are committed, so that the WAL only refers to them.</summary>
+/// <remarks>
+/// Such batches are called placed. A flow is large once its unapplied entries reach <c>DirectBytes</c> (0: never), and stays so while
+/// placed batches wait for their commit.
+/// </remarks>
 internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPayloads held)
 {
     /// <summary>Call this for the entries of a write, which are the last ones of the core's log. Null if they were not placed.</summary>
@@ -22,6 +26,6 @@ internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPay
 
         // The batches of earlier writes come first in the segment.
         List<LogEntry> unapplied = group.Core.Unapplied(through: group.Core.LastIndex);
-        return log.Place(CollectionsMarshal.AsSpan(unapplied), unapplied.Count - entries.Length);
+        return log.Place(CollectionsMarshal.AsSpan(unapplied), earlier: unapplied.Count - entries.Length);
     }
 }

@@ -5,7 +5,7 @@ namespace Chronik.Replication;
 /// <summary>Holds a reference to the payload of every entry that is not applied yet, and releases each exactly once.</summary>
 internal sealed class HeldPayloads
 {
-    private BufferSlice[] _ring = [];
+    private BufferSlice[] _ring = []; // Its length is a power of 2, so "& (Length - 1)" wraps an index around.
     private int _head;
     private int _count;
     private LogIndex _before; // The entry before the first one held.

@@ -15,7 +15,7 @@ internal enum ProducerBatchKind : byte
 internal sealed class ProducerState
 {
     private readonly List<Batch> _batches = new(ProducerStates.Window);
-    private int _applied;
+    private int _appliedCount;
 
     public short Epoch => _batches[^1].Epoch;
 
@@ -23,14 +23,14 @@ internal sealed class ProducerState
 
     public long LastTimestampMs => _batches[^1].TimestampMs;
 
-    public bool HasApplied => _applied > 0;
+    public bool HasApplied => _appliedCount > 0;
 
     /// <summary>The last offset of its latest applied batch with records; unknown if it has none in its present epoch.</summary>
     public KafkaOffset LastAppliedOffset
     {
         get
         {
-            int at = _applied - 1;
+            int at = _appliedCount - 1;
             while (at >= 0 && _batches[at].IsMarker) at--;
             return at < 0 ? KafkaOffset.Unknown : _batches[at].NextOffset + -1;
         }
@@ -58,10 +58,13 @@ internal sealed class ProducerState
     /// <summary>The epoch of the coordinator that last ended a transaction; -1 before.</summary>
     public int CoordinatorEpoch { get; private set; } = -1;
 
-    /// <summary>The last decision whose marker this leader appended, or -1. Not stored: its number is meant for this leader.</summary>
+    /// <summary>
+    /// A coordinator numbers its decisions to commit or abort. This is the number of the last one whose marker this leader appended, or -1.
+    /// It serves to recognise repeated markers, and is not stored.
+    /// </summary>
     public long Decision { get; set; } = -1;
 
-    public bool HasAppliedUpTo(KafkaOffset offset) => HasApplied && _batches[_applied - 1].NextOffset >= offset;
+    public bool HasAppliedUpTo(KafkaOffset offset) => HasApplied && _batches[_appliedCount - 1].NextOffset >= offset;
 
     public void Append(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
@@ -73,24 +76,26 @@ internal sealed class ProducerState
 
     public void Apply(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
-        if (_applied == _batches.Count || _batches[_applied].BaseOffset != baseOffset)
+        // This replica has not appended the batch as a leader, so the batch replaces all unapplied ones.
+        if (_appliedCount == _batches.Count || _batches[_appliedCount].BaseOffset != baseOffset)
         {
             RollBack(KafkaOffset.Zero);
             Append(batch, baseOffset, nextOffset);
         }
 
         if (batch.IsMarker) CoordinatorEpoch = batch.CoordinatorEpoch;
-        _applied++;
-        int old = Math.Max(0, _applied - ProducerStates.Window);
-        while (old < _applied && _batches[old].Epoch != batch.Epoch) old++;
-        Forget(old);
+        _appliedCount++;
+        // Forget the batches that have left the window, and those of earlier producer epochs.
+        int forgetCount = Math.Max(0, _appliedCount - ProducerStates.Window);
+        while (forgetCount < _appliedCount && _batches[forgetCount].Epoch != batch.Epoch) forgetCount++;
+        Forget(forgetCount);
     }
 
     /// <summary>Forgets the oldest batches, but keeps the last marker of the epoch: it shows which transactions have ended.</summary>
     private void Forget(int count)
     {
         int marker = FindLastMarker();
-        bool keepsMarker = marker >= 0 && marker < count && _batches[marker].Epoch == _batches[_applied - 1].Epoch;
+        bool keepsMarker = marker >= 0 && marker < count && _batches[marker].Epoch == _batches[_appliedCount - 1].Epoch;
         if (keepsMarker)
         {
             count--;
@@ -98,12 +103,12 @@ internal sealed class ProducerState
         }
 
         _batches.RemoveRange(0, count);
-        _applied -= count;
+        _appliedCount -= count;
     }
 
     private int FindLastMarker()
     {
-        int at = _applied - 1;
+        int at = _appliedCount - 1;
         while (at >= 0 && !_batches[at].IsMarker) at--;
         return at;
     }
@@ -111,10 +116,10 @@ internal sealed class ProducerState
     /// <summary>Forgets unapplied batches from an offset on; false if nothing is left.</summary>
     public bool RollBack(KafkaOffset from)
     {
-        int kept = _applied;
+        int kept = _appliedCount;
         while (kept < _batches.Count && _batches[kept].BaseOffset < from) kept++;
         bool dropsMarker = _batches.FindIndex(kept, batch => batch.IsMarker) >= 0;
-        if (dropsMarker) Decision--;
+        if (dropsMarker) Decision--; // The coordinator's retry of the dropped marker must not count as a duplicate.
         _batches.RemoveRange(kept, _batches.Count - kept);
         return kept > 0;
     }
@@ -137,10 +142,10 @@ internal sealed class ProducerState
     public void WriteTo(BinaryWriter writer, long id, bool hasTransactions)
     {
         writer.Write(id);
-        writer.Write(_batches[_applied - 1].Epoch);
+        writer.Write(_batches[_appliedCount - 1].Epoch);
         if (hasTransactions) writer.Write(CoordinatorEpoch);
-        writer.Write((byte)_applied);
-        for (int i = 0; i < _applied; i++)
+        writer.Write((byte)_appliedCount);
+        for (int i = 0; i < _appliedCount; i++)
         {
             Batch batch = _batches[i];
             if (hasTransactions) writer.Write((byte)batch.Kind);
@@ -170,7 +175,7 @@ internal sealed class ProducerState
             producer._batches.Add(batch);
         }
 
-        producer._applied = producer._batches.Count;
+        producer._appliedCount = producer._batches.Count;
         return producer;
     }
 

@@ -74,7 +74,7 @@ internal sealed class ProducerStates(int maxProducers)
         original = OriginalBatch.None;
         if (!_producers.TryGetValue(batch.ProducerId, out ProducerState? known)) return SequenceVerdict.Append;
         if (batch.Epoch < known.Epoch) return SequenceVerdict.Fenced;
-        if (batch.FirstSequence < 0) return SequenceVerdict.Append; // Coordinators do not repeat their batches.
+        if (batch.FirstSequence < 0) return SequenceVerdict.Append; // A coordinator's batch: it has no sequence, and is not repeated.
         if (batch.Epoch > known.Epoch) return batch.FirstSequence == 0 ? SequenceVerdict.Append : SequenceVerdict.OutOfOrder;
         if (known.Find(batch.FirstSequence, batch.LastSequence, out original)) return SequenceVerdict.Duplicate;
         return batch.FirstSequence == SequenceAfter(known.LastSequence, 1) ? SequenceVerdict.Append : SequenceVerdict.OutOfOrder;
@@ -99,7 +99,10 @@ internal sealed class ProducerStates(int maxProducers)
         return isConfirmed ? SequenceVerdict.Append : SequenceVerdict.WrongTransaction;
     }
 
-    /// <summary>Checks whether a marker may be appended. A repeated marker is a duplicate.</summary>
+    /// <summary>
+    /// Checks whether a marker may be appended. A repeated marker is a duplicate. <c>isRaised</c> is true if the marker's producer epoch is
+    /// above its transaction's (KIP-890). <c>decision</c> numbers the coordinator's decision to commit or abort; -1 for none.
+    /// </summary>
     public SequenceVerdict ValidateMarker(in ProducerBatch marker, bool isRaised, long decision)
     {
         if (!_producers.TryGetValue(marker.ProducerId, out ProducerState? known)) return SequenceVerdict.Append;
@@ -107,6 +110,7 @@ internal sealed class ProducerStates(int maxProducers)
         if (marker.CoordinatorEpoch < known.CoordinatorEpoch) return SequenceVerdict.CoordinatorFenced;
         if (marker.Epoch < known.Epoch) return SequenceVerdict.Fenced;
         if (!isRaised || marker.Epoch > known.Epoch) return SequenceVerdict.Append;
+        // The producer has the raised epoch already, so this marker was appended before. An open transaction is a later one.
         return known.IsOpen ? SequenceVerdict.Fenced : SequenceVerdict.Duplicate;
     }
 
@@ -120,7 +124,7 @@ internal sealed class ProducerStates(int maxProducers)
 
     public void Record(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset, long decision = -1)
     {
-        ProducerState producer = Of(batch.ProducerId);
+        ProducerState producer = GetOrAdd(batch.ProducerId);
         producer.Append(batch, baseOffset, nextOffset);
         if (decision >= 0) producer.Decision = decision;
     }
@@ -128,7 +132,7 @@ internal sealed class ProducerStates(int maxProducers)
     /// <summary>Called when a batch is applied, whether or not it was recorded before.</summary>
     public void Apply(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
-        Of(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
+        GetOrAdd(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
         if (batch.Kind == ProducerBatchKind.Records) return;
         Transactions = batch.IsMarker
             ? Transactions.End(batch.ProducerId, baseOffset, batch.Kind == ProducerBatchKind.Commit)
@@ -139,7 +143,7 @@ internal sealed class ProducerStates(int maxProducers)
     public void ApplyDeleted(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
         if (_producers.TryGetValue(batch.ProducerId, out ProducerState? known) && known.HasAppliedUpTo(nextOffset)) return;
-        Of(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
+        GetOrAdd(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
         // No records are left for readers to wait for or to skip, so no transaction begins, and none counts as aborted.
         if (batch.IsMarker) Transactions = Transactions.End(batch.ProducerId, baseOffset, isCommit: true);
     }
@@ -205,7 +209,7 @@ internal sealed class ProducerStates(int maxProducers)
         if (hasTransactions) Transactions = TransactionIndex.ReadFrom(reader);
     }
 
-    private ProducerState Of(long id)
+    private ProducerState GetOrAdd(long id)
     {
         if (_producers.TryGetValue(id, out ProducerState? producer)) return producer;
         if (_producers.Count >= maxProducers) ForgetOldest();

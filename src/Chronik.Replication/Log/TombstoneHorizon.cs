@@ -11,13 +11,17 @@ namespace Chronik.Replication;
 /// The leader asks all members, including learners, how far their logs are compacted, and tells them the smallest answer. An answer stays
 /// true until the member loses its log; then a leader that is compacted as far fills it again. So an answer only counts if no member was
 /// filled since the request.
+/// <para>
+/// Requests and answers travel as snapshot messages, whose <c>Transfer</c> holds the number of the round. Each request also carries the
+/// last result. A request of round 0 only announces that result.
+/// </para>
 /// </remarks>
 internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine, Leadership leadership, OutgoingSnapshots sending)
 {
     private readonly Dictionary<NodeId, KafkaOffset> _answers = [];
     private Membership? _askedMembers; // Null while no answer is expected.
     private long _round;
-    private long _snapshots; // Snapshots begun before the request.
+    private long _snapshotsAtRequest; // Snapshots begun before the request.
 
     /// <summary>Asks the members if this one leads and is compacted further than the last result.</summary>
     public void Ask()
@@ -29,8 +33,8 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
         _askedMembers = core.Membership;
         _answers.Clear();
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;
-        _snapshots = sending.Begun;
-        _round = Math.Max(_round, core.Term.Value << 32) + 1; // No number is used twice, not even by another leader.
+        _snapshotsAtRequest = sending.Begun;
+        _round = Math.Max(_round, core.Term.Value << 32) + 1; // With the term in the upper half, no two leaders share a number.
         Broadcast(SnapshotPart.CleanedOffsetRequest, _round);
         TryAdvance();
     }
@@ -58,7 +62,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
     private void TryAdvance()
     {
         Membership members = group.Core.Membership;
-        bool hasSentSnapshot = sending.IsSending || sending.Begun != _snapshots;
+        bool hasSentSnapshot = sending.IsSending || sending.Begun != _snapshotsAtRequest;
         if (!leadership.IsServing || !members.Equals(_askedMembers) || hasSentSnapshot)
         {
             _askedMembers = null;

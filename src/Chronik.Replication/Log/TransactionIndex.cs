@@ -116,6 +116,8 @@ public sealed class TransactionIndex
             if (!all.TryGetValue(transaction.LastOffset, out AbortedTransaction known) || transaction.FirstOffset < known.FirstOffset)
                 all[transaction.LastOffset] = transaction;
         AbortedTransaction[] aborted = [.. all.Values];
+        // Recompute each StableOffset, from the last marker backwards. laterBegin is the lowest first offset of the transactions that end
+        // later or are still open.
         KafkaOffset laterBegin = StableBelow(new KafkaOffset(long.MaxValue));
         for (int i = aborted.Length - 1; i >= 0; i--)
         {

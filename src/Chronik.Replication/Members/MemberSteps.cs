@@ -22,7 +22,7 @@ internal enum MemberStep
 internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, KafkaOffset> followedBy)
 {
     /// <summary>A member has caught up if its round took at most this long (thesis, 4.2.1). Commits wait for it no longer.</summary>
-    private static readonly TimeSpan CatchUpRound = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan QuickRoundMax = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<NodeId, Round> _rounds = [];
 
@@ -33,9 +33,9 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
     public void Acknowledged(RaftCore core, NodeId node)
     {
         if (!_rounds.TryGetValue(node, out Round round) || !core.TryGetProgress(node, out PeerProgress progress)
-            || progress.Match < round.Mark) return;
+            || progress.Match < round.Goal) return;
         long now = time.GetTimestamp();
-        _rounds[node] = new Round(core.LastIndex, now, time.GetElapsedTime(round.BeganAt, now) <= CatchUpRound);
+        _rounds[node] = new Round(core.LastIndex, now, time.GetElapsedTime(round.BeganAt, now) <= QuickRoundMax);
     }
 
     /// <param name="isConfirmed">See <see cref="TargetMembers.IsConfirmedBy"/>. Nothing is proposed before.</param>
@@ -79,6 +79,7 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
         return areAllNewReady && ready > wanted.Voters.Length / 2;
     }
 
+    /// <summary>Also starts a round for a member that is behind, and drops the round of one that does not replicate.</summary>
     private bool HasCaughtUp(RaftCore core, NodeId node)
     {
         if (!core.TryGetProgress(node, out PeerProgress progress) || progress.IsLost || progress.IsRecovering
@@ -89,11 +90,14 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
         }
 
         if (progress.Match >= core.LastIndex) return true;
-        if (_rounds.TryGetValue(node, out Round round)) return round.FollowsQuickOne && time.GetElapsedTime(round.BeganAt) <= CatchUpRound;
-        _rounds.Add(node, new Round(core.LastIndex, time.GetTimestamp(), FollowsQuickOne: false));
+        if (_rounds.TryGetValue(node, out Round round)) return round.WasLastQuick && time.GetElapsedTime(round.BeganAt) <= QuickRoundMax;
+        _rounds.Add(node, new Round(core.LastIndex, time.GetTimestamp(), WasLastQuick: false));
         return false;
     }
 
-    /// <summary>A member's way to <paramref name="Mark"/>, where the log ended when the round began.</summary>
-    private readonly record struct Round(LogIndex Mark, long BeganAt, bool FollowsQuickOne);
+    /// <summary>
+    /// One round of catching up. It ends when the member holds <c>Goal</c>, the last entry at the round's start. <c>WasLastQuick</c> is
+    /// true if the previous round took at most <c>QuickRoundMax</c>.
+    /// </summary>
+    private readonly record struct Round(LogIndex Goal, long BeganAt, bool WasLastQuick);
 }

@@ -71,10 +71,11 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
                 group.Effects.Log($"{group.Name}: changing the members from {current} to {target}");
                 break;
             case MemberStep.Claim:
-                if (IsDue(ref _claimedAt)) group.Effects.Report(new IsrUpdate(group.Id, epoch, followers.InSync) { IsClaim = true });
+                if (TryStartReport(ref _claimedAt))
+                    group.Effects.Report(new IsrUpdate(group.Id, epoch, followers.InSync) { IsClaim = true });
                 break;
             case MemberStep.Reached when wanted.IsMove:
-                if (IsDue(ref _reportedAt)) group.Effects.Report(new MembersReached(group.Id, epoch, wanted.Move, target.Voters));
+                if (TryStartReport(ref _reportedAt)) group.Effects.Report(new MembersReached(group.Id, epoch, wanted.Move, target.Voters));
                 break;
             case MemberStep.Reached:
                 _isSettled = true;
@@ -82,8 +83,11 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
         }
     }
 
-    /// <summary>A report to the metadata is repeated once a second until it is recorded.</summary>
-    private bool IsDue(ref long reportedAt)
+    /// <summary>
+    /// A report to the metadata is repeated once a second until it is recorded. If it is due, this stores the present time in
+    /// <c>reportedAt</c> (0: never reported), and returns true.
+    /// </summary>
+    private bool TryStartReport(ref long reportedAt)
     {
         long time = group.Node.Time.GetTimestamp();
         if (reportedAt != 0 && group.Node.Time.GetElapsedTime(reportedAt, time) < RepeatInterval) return false;

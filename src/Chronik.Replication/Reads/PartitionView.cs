@@ -42,7 +42,10 @@ public sealed record PartitionView
 
     internal DeliveryStates Deliveries { get; init; } = DeliveryStates.Empty;
 
-    /// <summary>The object store must have both the old and the new record, or a restored cluster might have neither.</summary>
+    /// <summary>
+    /// Compaction stops here. In a copied topic, a record may replace an older one only once the object store has both. Otherwise a
+    /// restored cluster might have neither.
+    /// </summary>
     internal KafkaOffset CompactionLimit => Config.IsCopied && Remote.End < LastStableOffset ? Remote.End : LastStableOffset;
 
     /// <summary>Null for a topic without key.index. Unlike the view, it changes.</summary>

@@ -35,10 +35,11 @@ internal static class ShownOffsets
     public static KafkaOffset? KeepingStoredJump(this StateMachine machine, KafkaOffset start)
     {
         if (machine.KeepingJump(start) is not { } kept) return null;
+        // True if the records before the new start are only in the store, and the partition has records after it.
         bool mayPrecedeRecords = kept <= machine.Log.LogStartOffset && kept != machine.KeepingJump(machine.Log.NextOffset);
         while (mayPrecedeRecords && machine.Remote.FindFrom(new KafkaOffset(kept.Value - 1)) is { } range)
         {
-            if (kept - range.First < RecoveryGaps.Offsets) break;
+            if (kept - range.First < RecoveryGaps.Offsets) break; // Too few offsets to hold a jump.
             kept = range.First;
         }
 
@@ -48,6 +49,10 @@ internal static class ShownOffsets
     private static KafkaOffset? BeforeJump(PartitionView view, KafkaOffset limit) =>
         BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit);
 
+    /// <summary>
+    /// The start of the jump before <c>limit</c> if no record lies between the two; otherwise <c>limit</c>. Null if the disk cannot be read
+    /// now.
+    /// </summary>
     private static KafkaOffset? BeforeJump(WholeLog log, KafkaOffset limit)
     {
         KafkaOffset localStart = log.Local.LogStartOffset;
@@ -68,8 +73,9 @@ internal static class ShownOffsets
     }
 
     /// <summary>
-    /// The start of a jump that only the object store has, found without a request. A jump begins an object or an epoch. No object holds a
-    /// billion records, so a whole number of gaps from there leaves no room for one.
+    /// The start of a jump that ends at <c>end</c> and that only the object store has, found without a request. A jump begins an object or
+    /// an epoch, and skips a multiple of a billion offsets. No object holds a billion records. So if the distance from such a beginning is
+    /// an exact multiple, no record lies in between.
     /// </summary>
     private static KafkaOffset? StoredJumpTo(WholeLog log, KafkaOffset end)
     {

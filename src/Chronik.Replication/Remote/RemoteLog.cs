@@ -52,7 +52,9 @@ public sealed class RemoteLog
     /// <summary>With key.erase.ms: the ranges have no record that a record before this offset erases.</summary>
     internal KafkaOffset ErasedTo { get; private init; }
 
-    /// <summary>The highest <see cref="RemoteRange.TransactionsTo"/>, also of ranges that were deleted or replaced since.</summary>
+    /// <summary>
+    /// The offset after the last copied record or marker of a transaction, even if its range was deleted or replaced since.
+    /// </summary>
     internal KafkaOffset TransactionsTo { get; private init; }
 
     internal bool HasRewrites => Ranges.Exists(range => range.IsRewritten);
@@ -111,6 +113,7 @@ public sealed class RemoteLog
         if (change.ExpectedEnd != End) return this;
         ImmutableList<RemoteRange> ranges = change.Forgets ? [] : Ranges;
         KafkaOffset erasedTo = change.Forgets ? KafkaOffset.Zero : ErasedTo;
+        // A rewrite replaces all ranges from its first one on.
         if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..])
         {
             ranges = ranges.GetRange(0, IndexOf(first.First));
@@ -162,10 +165,10 @@ public sealed class RemoteLog
     {
         KafkaOffset end = new(reader.ReadInt64());
         byte flags = reader.ReadByte();
-        bool isComplete = (flags & WithLogStart) != 0;
-        KafkaOffset logStart = isComplete ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
+        bool hasStartAndSizes = (flags & WithLogStart) != 0;
+        KafkaOffset logStart = hasStartAndSizes ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
         bool hasTransactions = (flags & WithTransactions) != 0;
-        RemoteRange[] ranges = ReadRanges(reader, isComplete, (flags & WithRewrites) != 0, hasTransactions);
+        RemoteRange[] ranges = ReadRanges(reader, hasStartAndSizes, (flags & WithRewrites) != 0, hasTransactions);
         return new RemoteLog([.. ranges], end, (flags & Restored) != 0, logStart)
         {
             ErasedTo = new KafkaOffset((flags & WithErasure) != 0 ? reader.ReadInt64() : 0),
@@ -190,6 +193,7 @@ public sealed class RemoteLog
         }
     }
 
+    /// <summary><c>areComplete</c> is false for the oldest format, whose ranges have no size and no timestamp.</summary>
     internal static RemoteRange[] ReadRanges(
         BinaryReader reader, bool areComplete, bool withRewrites = false, bool withTransactions = false)
     {

@@ -15,8 +15,10 @@ public sealed record RemoteLogChange
     /// <summary>The change has no effect unless the ranges end here.</summary>
     public required KafkaOffset ExpectedEnd { get; init; }
 
+    /// <summary>Where the ranges end after the change.</summary>
     public required KafkaOffset End { get; init; }
 
+    /// <summary>True if the change drops all ranges that are listed so far.</summary>
     public bool Forgets { get; init; }
 
     /// <summary>True if a restored partition now has everything, and may serve clients.</summary>
@@ -43,7 +45,7 @@ public sealed record RemoteLogChange
     /// <summary>Where the schedule of a restored partition continues. It becomes an entry of its own.</summary>
     internal ScheduleCursor? Cursor { get; init; }
 
-    /// <summary>True if the change fills an empty <see cref="RemoteLog"/>.</summary>
+    /// <summary>True if the change has content, and so can be the first one of an empty <see cref="RemoteLog"/>.</summary>
     internal bool MayBeFirst => Added.Count > 0 || CompletesRestore;
 
     /// <summary>Where a log begins that consists of the added ranges.</summary>

@@ -6,6 +6,10 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>The records in a schedule's open delivery. They can still be cancelled while the target does not take them.</summary>
+/// <remarks>
+/// A delivery is open while it may not have reached its target. Offsets here are those in the schedule's own log. Each outgoing record
+/// names its offset in a header, after the partition and an "@".
+/// </remarks>
 /// <param name="readTo">The cancellations before this offset were known when the delivery was made.</param>
 internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long readTo)
 {
@@ -65,7 +69,7 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
         foreach (RecordView outgoing in batch.BoundedRecords())
         {
             if (!Index.Offsets.Contains(SourceOffsetOf(outgoing))) continue;
-            if (outgoing.IsValueSkipped) return open;
+            if (outgoing.IsValueSkipped) return open; // The value is too large to decompress here, so the batch cannot be rebuilt.
             rewriter.Begin(outgoing);
             foreach (RecordHeaderView header in outgoing.Headers) rewriter.AddHeader(header);
             rest.AddEncoded(batch.MaxTimestamp, rewriter[rewriter.End()]);

@@ -9,15 +9,20 @@ namespace Chronik.Replication;
 /// A cache of the records that are due next, already rewritten for their delivery. Without it, a delivery would decompress a whole batch
 /// for each record. As in a merge sort, each batch gives one run at a time: as many of its next records as the memory allows.
 /// </summary>
+/// <remarks>
+/// A run is the records of one batch that are cached together. A record's place is its due time and offset, which give the order of
+/// delivery. The candidates are the waiting records of the batch that is being read.
+/// </remarks>
+/// <param name="marksSpent">True if a delivered record gets a header that marks its due time and its id as used.</param>
 internal sealed class ReadyRecords(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
 {
     private const int RecordsMin = 8; // A smaller batch is cheap to read again.
     private const int EntryBytes = 56;
     private const int SpareBatches = 1_024;
     private const long ReadAheadMs = 15_000; // Longer than the senders' timer.
-    private const long FarthestMs = TimeSpan.MillisecondsPerHour;
+    private const long CacheAheadMaxMs = TimeSpan.MillisecondsPerHour;
 
-    private readonly string _source = $"{group.Name}@";
+    private readonly string _sourceHeaderPrefix = $"{group.Name}@";
     private readonly Dictionary<long, (Run Run, Range Range)> _cached = [];
     private readonly PriorityQueue<Run, WaitingRecord> _runs = new(); // By their last record.
     private readonly List<(WaitingRecord Place, int Bytes)> _candidates = [];
@@ -26,14 +31,16 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     private long _readBytes;
     private bool _isInOrder; // The last run ends before the next batch begins. Such batches are needed one by one, and are not read early.
 
-    private long Share => group.Node.ScheduleMemory.ShareOfCache(waiting.Bytes);
+    /// <summary>This partition's part of the node's cache, in bytes.</summary>
+    private long CacheQuota => group.Node.ScheduleMemory.ShareOfCache(waiting.Bytes);
 
-    private long Room => Math.Min(Share - _bytes, group.Node.ScheduleMemory.Cache.Limit - group.Node.ScheduleMemory.Cache.Used);
+    private long Room => Math.Min(CacheQuota - _bytes, group.Node.ScheduleMemory.Cache.Limit - group.Node.ScheduleMemory.Cache.Used);
 
     /// <summary>Notes a batch by its first waiting record.</summary>
     public void Add(WaitingRecord first, int records)
     {
         if (records < RecordsMin) return;
+        // Once most queued batches are stale, drop those whose first record no longer waits.
         if (_batches.Count > (2 * waiting.Count) + SpareBatches)
             _batches = new(_batches.UnorderedItems.Where(item => waiting.Contains(item.Priority.Offset)));
         _batches.Enqueue(default, first);
@@ -43,7 +50,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
     {
         rewriter.Begin(record);
         ScheduleHeaders.Copy(record, rewriter, marksSpent);
-        rewriter.AddHeader(ScheduleHeaders.Source, _source, record.Offset.Value);
+        rewriter.AddHeader(ScheduleHeaders.Source, _sourceHeaderPrefix, record.Offset.Value);
         return rewriter.End();
     }
 
@@ -54,12 +61,16 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
         Free(waiting.Next(1) is [var first] ? first : null);
         if (_isInOrder && _runs.Count > 0) return false;
         bool isBatchDueSoon = _batches.TryPeek(out _, out WaitingRecord next) && next.DueMs <= nowMs + ReadAheadMs;
-        if (!isBatchDueSoon || Room <= Share / 3) return false;
+        // Reading ahead stops when only a third of the quota is free.
+        if (!isBatchDueSoon || Room <= CacheQuota / 3) return false;
         ReadRun(nowMs);
         return true;
     }
 
-    /// <summary>Reads the runs that begin up to a record. False if this step has read enough.</summary>
+    /// <summary>
+    /// Caches the runs that begin at or before a record. False if it stops early, because 4 times <c>ScanBytes</c> were read since
+    /// <c>Prepare</c>.
+    /// </summary>
     public bool TryReach(WaitingRecord record, long nowMs)
     {
         while (_batches.TryPeek(out _, out WaitingRecord next) && next.CompareTo(record) <= 0)
@@ -111,10 +122,10 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
             try
             {
                 ListCandidates(batch, first);
-                int count = CountRun(nowMs + FarthestMs);
+                int count = CountRun(nowMs + CacheAheadMaxMs);
                 if (count > 0) CacheRun(batch, count);
                 // Records without room in the cache are skipped: their delivery reads them from the log.
-                bool lacksRoom = count == 0 && !IsOnlyDistant(nowMs);
+                bool lacksRoom = count == 0 && !AreAllDueMuchLater(nowMs);
                 int next = lacksRoom ? DeliveryBatch.RecordsMax : count;
                 if (next < _candidates.Count) _batches.Enqueue(default, _candidates[next].Place);
             }
@@ -129,7 +140,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
         });
     }
 
-    private bool IsOnlyDistant(long nowMs) => _candidates is [var first, ..] && first.Place.DueMs > nowMs + FarthestMs;
+    private bool AreAllDueMuchLater(long nowMs) => _candidates is [var first, ..] && first.Place.DueMs > nowMs + CacheAheadMaxMs;
 
     private void ListCandidates(in RecordBatchView batch, WaitingRecord first)
     {
@@ -146,11 +157,14 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
         _candidates.Sort((left, right) => left.Place.CompareTo(right.Place));
     }
 
-    /// <summary>One run of each batch fills a third of the share. A run is longer if no other batch is needed before its end.</summary>
+    /// <summary>
+    /// How many candidates form the next run. A third of the quota is divided among the batches, by their number of waiting records. A run
+    /// may exceed its batch's part while no record of another batch is due first.
+    /// </summary>
     private int CountRun(long untilMs)
     {
         long room = Room;
-        long fairBytes = Share / 3 * _candidates.Count / Math.Max(1, waiting.Count);
+        long fairBytes = CacheQuota / 3 * _candidates.Count / Math.Max(1, waiting.Count);
         bool hasOther = _batches.TryPeek(out _, out WaitingRecord other);
         int count = 0;
         long bytes = 0;

@@ -8,7 +8,10 @@ internal readonly record struct WaitingRecord(long DueMs, long Offset) : ICompar
     public int CompareTo(WaitingRecord other) => DueMs != other.DueMs ? DueMs.CompareTo(other.DueMs) : Offset.CompareTo(other.Offset);
 }
 
-/// <summary>Says which records of a schedule are delivered: those below the mark that do not come after the last one.</summary>
+/// <summary>
+/// Says which records of a schedule are delivered: those with an offset below <c>Mark</c> that are not after <c>Last</c> in the order of
+/// delivery. To resume is to set the cursor back to the time in schedule.resume.at, so that records are delivered again.
+/// </summary>
 /// <param name="Oldest">No record before this offset waits, so a new leader reads from here.</param>
 /// <param name="Mark">The records from this offset on are not delivered, whatever their due time.</param>
 /// <param name="Last">The last delivered record, in the order of due times.</param>
@@ -18,8 +21,8 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
     public static readonly ScheduleCursor Start = new(0, 0, default, 0);
 
     /// <summary>
-    /// An earlier cursor with a later time, as after a step of the clock or a long transaction. Its records are delivered too. It is
-    /// dropped when the deliveries reach its time.
+    /// A previous cursor that had reached a later due time than this one, as after the clock was set back or a long transaction ended. The
+    /// records that it covers also count as delivered. It is dropped when the deliveries reach its due time.
     /// </summary>
     public ScheduleCursor? Ahead { get; init; }
 
@@ -84,6 +87,7 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
         Ahead?.WriteTo(writer, isExtended);
     }
 
+    /// <summary>Offset -1 puts the cursor before all records that are due at that time.</summary>
     private ScheduleCursor BackTo(long timeMs) =>
         Last.DueMs < timeMs ? this with { Ahead = Ahead?.BackTo(timeMs) } : this with { Last = new(timeMs, -1), Ahead = null };
 }

@@ -30,6 +30,7 @@ internal sealed class ScheduleMemory(long limit)
             if (bytes > 0) _sizes[holder] = bytes;
             else _sizes.Remove(holder);
             Account.Add(holder.Topic, bytes - before);
+            // The memory has just become full, or one more partition shares the full memory.
             bool haveSharesShrunk = IsFull && bytes > before && (!wasFull || before == 0);
             if (haveSharesShrunk) WakeLarge();
         }
@@ -41,7 +42,7 @@ internal sealed class ScheduleMemory(long limit)
         lock (_lock) return IsFull && bytes * _sizes.Count >= Account.Percent(HeldPercent);
     }
 
-    /// <summary>The bytes of <see cref="ReadyRecords"/> that a partition of this size may keep.</summary>
+    /// <summary>The bytes of <see cref="ReadyRecords"/> that a partition of this size may keep, in proportion to its size.</summary>
     public long ShareOfCache(long bytes) => (long)((double)Cache.Limit * bytes / Math.Max(bytes + 1, Account.Used));
 
     private void WakeLarge()

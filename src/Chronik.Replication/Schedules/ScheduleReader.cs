@@ -5,6 +5,11 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Reads a schedule's log into the records that still wait, within the node's memory, and keeps the cursor.</summary>
+/// <remarks>
+/// The cursor says which records are delivered. When memory is short, the later half of the waiting records is left out: they are only
+/// counted, and the first of them is the horizon. The log is read again when the deliveries reach the horizon, and now and then to see
+/// whether all records fit (a recount). The tail is the log after the last stable offset.
+/// </remarks>
 internal sealed class ScheduleReader
 {
     private const int UncountedBytesMax = 64 << 10;
@@ -18,7 +23,7 @@ internal sealed class ScheduleReader
     private bool _isExtended; // The cursor may have the parts of level 6.
     private long _countedBytes;
     private long _halvedAt;
-    private bool _isRecounted; // A recount may meet the same peak again, so only the first one is early.
+    private bool _hasRecounted; // A recount may run out of memory again, so only the first one comes early.
 
     public ScheduleReader(GroupContext group, StateMachine machine)
     {
@@ -68,7 +73,7 @@ internal sealed class ScheduleReader
     /// <summary>The records that are left out may fit by now, or be replaced.</summary>
     private bool ShouldRecount => Waiting.LeftOut > 0 && HasReadStable && _group.Node.Time.GetElapsedTime(_halvedAt) > RecountAfter;
 
-    private TimeSpan RecountAfter => WouldAllFit && !_isRecounted ? TimeSpan.FromSeconds(10) : TimeSpan.FromMinutes(10);
+    private TimeSpan RecountAfter => WouldAllFit && !_hasRecounted ? TimeSpan.FromSeconds(10) : TimeSpan.FromMinutes(10);
 
     private bool WouldAllFit => _group.Node.ScheduleMemory.Account.Admits(
         _group.Name.Topic, Waiting.LeftOut * (WaitingRecords.RecordBytes + WaitingIds.RecordBytes));
@@ -97,7 +102,7 @@ internal sealed class ScheduleReader
         Tail.ReadMore(_readTo);
         FitMemory();
         HasCounted |= HasReadStable;
-        if (HasReadStable && Waiting.LeftOut == 0) _isRecounted = false;
+        if (HasReadStable && Waiting.LeftOut == 0) _hasRecounted = false;
         return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
     }
 
@@ -120,6 +125,7 @@ internal sealed class ScheduleReader
 
     private void Begin()
     {
+        // Treats all stable records that were due before now as delivered. ReadMore then goes back to schedule.resume.at.
         ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
         ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Deliveries.Cursor ?? ScheduleCursor.Start;
         if (_machine.Deliveries.Open.TryGetValue(DeliveryChange.Schedule, out Delivery? open)) InFlight = new(open, _hash, cursor.Mark);
@@ -132,7 +138,8 @@ internal sealed class ScheduleReader
         Cursor = cursor;
         Waiting = into ?? new();
         _readTo = new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value));
-        _isExtended |= MayExtendCursor && into is null; // A horizon holds only for the order in which it was drawn.
+        // An extended cursor changes the order of delivery. So do not switch when continuing from a horizon, which assumes the old order.
+        _isExtended |= MayExtendCursor && into is null;
         Ready.End();
         Ready = new ReadyRecords(_group, _machine, Waiting, marksSpent: _isExtended);
         Tail.End();
@@ -141,10 +148,11 @@ internal sealed class ScheduleReader
 
     private void Recount()
     {
-        _isRecounted = true;
+        _hasRecounted = true;
         ReadAgain(Cursor!);
     }
 
+    /// <summary>Below level 6: true if the cursor has passed the due time of this undelivered record. Such records go first.</summary>
     private bool IsBehind(WaitingRecord record) => !_isExtended && Cursor!.HasPassed(record);
 
     private void FitMemory()
@@ -190,9 +198,9 @@ internal sealed class ScheduleReader
     /// <summary>True if the record waits.</summary>
     private bool Add(in Instruction record)
     {
-        int held = Waiting.Count;
+        int waitingBefore = Waiting.Count;
         ApplyRemovals(record);
-        if (record.IsCancellation && Waiting.Count == held) Waiting.AssumeOneCancelled();
+        if (record.IsCancellation && Waiting.Count == waitingBefore) Waiting.AssumeOneCancelled();
         bool isDelivered = _group.Has(ReplicaFault.SkipBehind) ? Cursor!.HasPassed(record.Place) : Cursor!.IsDelivered(record.Place);
         if (record.IsCancellation || isDelivered || Tail.Removes(record.Id, record.Place.Offset)) return false;
         Waiting.Add(record, IsBehind(record.Place));
@@ -202,6 +210,8 @@ internal sealed class ScheduleReader
     private void ApplyRemovals(in Instruction later)
     {
         if (!later.Removes) return;
+        // After a resume, records are delivered again. An old record may have reused the id of one that was delivered by then. It must not
+        // replace that one now.
         bool sparesDue = !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo;
         Waiting.ApplyRemovals(later, sparesDue);
         if (!sparesDue) InFlight?.ApplyRemovals(later);

@@ -33,18 +33,18 @@ internal static class ScheduleRules
         if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
-        int added = DeliveryBatch.Overhead + SourceBytes + group.Name.Topic.Length;
+        int addedBytes = DeliveryBatch.Overhead + SourceBytes + group.Name.Topic.Length;
         DeliverySizeLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.DeliveryBytes);
         int level = group.Node.Level();
         bool isClockDisputed = group.Node.IsClockDisputed();
-        long room = ExpandedMax(group.Config);
+        long expandedBytesLeft = ExpandedMax(group.Config);
         int recordIndex = -1;
         long memory = 0;
         foreach (RecordView record in batch.BoundedRecords())
         {
             recordIndex++;
-            room -= record.Bytes;
-            if (room < 0)
+            expandedBytesLeft -= record.Bytes;
+            if (expandedBytesLeft < 0)
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
             if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(recordIndex, flaw);
@@ -58,8 +58,8 @@ internal static class ScheduleRules
                 return BatchRefusal.Of(recordIndex, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
                 return BatchRefusal.Of(recordIndex, $"{schedule.Target} is compacted, and needs a key");
-            if (record.Bytes + added > limit.Bytes)
-                return BatchRefusal.Of(recordIndex, $"its copy has {record.Bytes + added} bytes, but {limit}");
+            if (record.Bytes + addedBytes > limit.Bytes)
+                return BatchRefusal.Of(recordIndex, $"its copy has {record.Bytes + addedBytes} bytes, but {limit}");
         }
 
         return memory == 0 ? null : Shortage(group, current, memory);

@@ -5,22 +5,22 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// The ids and cancellations behind an open transaction. Those records cannot be delivered yet. But a cancellation outside of
-/// transactions is acknowledged, and so counts at once.
+/// The ids and cancellations in a schedule's log after the last stable offset. Those records cannot be delivered until an open transaction
+/// ends. But a cancellation outside of transactions is certain: it cannot be aborted, and so counts at once.
 /// </summary>
 /// <param name="applyRemovals">Gets each record that removes earlier ones for certain.</param>
 internal sealed class UnstableTail(GroupContext group, StateMachine machine, Action<Instruction> applyRemovals)
 {
     private const int EntryBytes = 200;
-    private const int AlwaysAllowed = 5_000; // Entries, even if other partitions have filled the memory.
+    private const int EntriesAlwaysAllowed = 5_000; // Even if other partitions have filled the memory.
     private const int FullPercent = 88; // Above the limit for new records, and below the one at which partitions must shrink.
 
     private readonly KeyHash _hash = Instruction.HashOf(group.Id.Topic);
     private readonly Queue<Entry> _entries = new();
-    private readonly Dictionary<KeyId, long> _removedAt = new(WaitingIds.Comparer);
+    private readonly Dictionary<KeyId, long> _lastRemovalOffsetById = new(WaitingIds.Comparer);
     private readonly HashSet<long> _removedOffsets = [];
     private KafkaOffset _readTo;
-    private int _counted;
+    private int _accountedEntries;
 
     private readonly record struct Entry(long Offset, KeyId Id, long? RemovedOffset);
 
@@ -28,13 +28,15 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     public bool IsRead => Next >= machine.Log.NextOffset;
 
-    public bool IsFull => _entries.Count > AlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0, FullPercent);
+    public bool IsFull =>
+        _entries.Count > EntriesAlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0, FullPercent);
 
     private KafkaOffset Next => new(Math.Max(_readTo.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
 
     private LogScanner Scanner => field ??= new(group, machine, Read);
 
-    public bool Removes(KeyId id, long offset) => _removedOffsets.Contains(offset) || _removedAt.GetValueOrDefault(id) > offset;
+    /// <summary>True if a record of the tail cancels or replaces the record with this id and offset.</summary>
+    public bool Removes(KeyId id, long offset) => _removedOffsets.Contains(offset) || _lastRemovalOffsetById.GetValueOrDefault(id) > offset;
 
     /// <summary>Reads a part of the new records. It waits until all stable records are read.</summary>
     public void ReadMore(KafkaOffset stableReadTo)
@@ -57,21 +59,21 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
         {
             _entries.Dequeue();
             Ids.Remove(entry.Id, entry.Offset);
-            if (_removedAt.GetValueOrDefault(entry.Id) == entry.Offset) _removedAt.Remove(entry.Id);
+            if (_lastRemovalOffsetById.GetValueOrDefault(entry.Id) == entry.Offset) _lastRemovalOffsetById.Remove(entry.Id);
             if (entry.RemovedOffset is { } removed) _removedOffsets.Remove(removed);
         }
 
-        if (_entries.Count > 0 || _entries.Capacity <= AlwaysAllowed) return;
+        if (_entries.Count > 0 || _entries.Capacity <= EntriesAlwaysAllowed) return;
         _entries.TrimExcess();
-        _removedAt.TrimExcess();
+        _lastRemovalOffsetById.TrimExcess();
         _removedOffsets.TrimExcess();
         Ids.Shrink();
     }
 
     private void CountMemory(int entries)
     {
-        group.Node.ScheduleMemory.Account.Add(group.Name.Topic, (long)EntryBytes * (entries - _counted));
-        _counted = entries;
+        group.Node.ScheduleMemory.Account.Add(group.Name.Topic, (long)EntryBytes * (entries - _accountedEntries));
+        _accountedEntries = entries;
     }
 
     private long Read(in RecordBatchView batch, bool isVisible)
@@ -100,7 +102,7 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
         _entries.Enqueue(new Entry(offset, record.Id, removed));
         if (!record.IsCancellation) Ids.Add(record.Id, record.Named with { Replaces = isCertain && record.RemovesId });
         if (!isCertain) return;
-        if (record.RemovesId) _removedAt[record.Id] = offset;
+        if (record.RemovesId) _lastRemovalOffsetById[record.Id] = offset;
         if (removed is not null) _removedOffsets.Add(removed.Value);
         applyRemovals(record);
     }

@@ -10,6 +10,10 @@ namespace Chronik.Replication;
 /// When memory is short, the records from a horizon on are only counted. They stay in the log, and the schedule reads it again when it has
 /// delivered all before the horizon.
 /// </para>
+/// <para>
+/// A record's place is its due time and offset. The schedule's cursor holds the place of the last delivered record, and a mark: the offset
+/// from which on no record is delivered.
+/// </para>
 /// </remarks>
 internal sealed class WaitingRecords
 {
@@ -21,11 +25,11 @@ internal sealed class WaitingRecords
 
     private readonly Dictionary<long, KeyId> _idByOffset = []; // All records; default for those without an id.
     private readonly List<NamedRecord> _found = [];
-    private Queue<WaitingRecord> _behind = new(); // A removed record leaves the queues when it is met.
-    private PriorityQueue<ValueTuple, WaitingRecord> _ahead = new();
+    private Queue<WaitingRecord> _behind = new(); // Removed records stay in both queues until they reach the front, or until Shrink.
+    private PriorityQueue<ValueTuple, WaitingRecord> _byDueTime = new();
     private long _oldest;
     private long? _oldestLeftOut;
-    private (WaitingRecord Horizon, long ReadTo) _finished; // The records before both are delivered or cancelled.
+    private (WaitingRecord Horizon, long ReadTo) _finished; // A record before this place and this offset no longer waits.
 
     public WaitingIds Ids { get; } = new();
 
@@ -54,13 +58,13 @@ internal sealed class WaitingRecords
         _idByOffset.Add(record.Offset, added.Id);
         Ids.Add(added.Id, added.Named);
         if (isBehind) _behind.Enqueue(record);
-        else _ahead.Enqueue(default, record);
+        else _byDueTime.Enqueue(default, record);
     }
 
     public bool Contains(long offset) => _idByOffset.ContainsKey(offset);
 
     /// <summary>Removes the records that a later one replaces or cancels.</summary>
-    /// <param name="sparesDue">A record that was due by then only loses its id: it was probably delivered, and is to be repeated.</param>
+    /// <param name="sparesDue">If true, a record that was due when the later one was appended stays, and only loses its id.</param>
     public void ApplyRemovals(in Instruction later, bool sparesDue)
     {
         if (later.RemovedOffset is { } offset) Remove(offset);
@@ -77,7 +81,8 @@ internal sealed class WaitingRecords
     public void Remove(long offset)
     {
         if (_idByOffset.Remove(offset, out KeyId id) && id != default) Ids.Remove(id, offset);
-        if (_behind.Count + _ahead.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
+        // Clean up once half of the queues, or two thirds of the dictionary, are unused.
+        if (_behind.Count + _byDueTime.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
     }
 
     /// <summary>A cancellation has found no record in memory, so it probably means one that is left out.</summary>
@@ -91,7 +96,7 @@ internal sealed class WaitingRecords
     {
         List<WaitingRecord> places = new(Count);
         places.AddRange(_behind.Select(PlaceBehind).Where(Waits));
-        places.AddRange(_ahead.UnorderedItems.Select(item => item.Priority).Where(Waits));
+        places.AddRange(_byDueTime.UnorderedItems.Select(item => item.Priority).Where(Waits));
         places.Sort();
         Horizon = places[places.Count / 2];
         foreach (WaitingRecord place in places.Skip(places.Count / 2))
@@ -102,7 +107,8 @@ internal sealed class WaitingRecords
     }
 
     /// <summary>
-    /// An empty set for reading the log again. It passes the finished records, or cancelled ones would fill it each time.
+    /// An empty set for reading the log again. It ignores the records before the horizon that were read already. Otherwise cancelled
+    /// records would fill the memory each time, before their cancellations are read.
     /// </summary>
     public WaitingRecords FromHorizon(long readTo) => new() { _finished = (Horizon!.Value, readTo) };
 
@@ -136,13 +142,14 @@ internal sealed class WaitingRecords
         int firstNotDue = next.FindIndex(record => record.DueMs > untilMs);
         if (firstNotDue >= 0) return next[..firstNotDue];
         int behind = next.Count;
-        while (next.Count < count && _ahead.TryPeek(out _, out WaitingRecord record) && record.DueMs <= untilMs)
+        while (next.Count < count && _byDueTime.TryPeek(out _, out WaitingRecord record) && record.DueMs <= untilMs)
         {
-            _ahead.Dequeue();
+            _byDueTime.Dequeue();
             if (Waits(record)) next.Add(record);
         }
 
-        for (int i = behind; i < next.Count; i++) _ahead.Enqueue(default, next[i]);
+        // A priority queue shows its order only by dequeuing, so the records are put back.
+        for (int i = behind; i < next.Count; i++) _byDueTime.Enqueue(default, next[i]);
         return next;
     }
 
@@ -159,7 +166,7 @@ internal sealed class WaitingRecords
     private void Shrink()
     {
         _behind = new(_behind.Where(Waits));
-        _ahead = new(_ahead.UnorderedItems.Where(item => Waits(item.Priority)));
+        _byDueTime = new(_byDueTime.UnorderedItems.Where(item => Waits(item.Priority)));
         _idByOffset.TrimExcess();
         Ids.Shrink();
     }

@@ -4,6 +4,10 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>Makes a letter for each dead record of one share group (KIP-1191).</summary>
+/// <remarks>
+/// A record is dead if a member has rejected it, or if it has reached the delivery limit. Its letter has headers that say where the record
+/// is and why it failed. The group's settings may also ask for a copy of the record.
+/// </remarks>
 internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IDeliverySource
 {
     /// <summary>A new leader's metadata may not have the group's setting yet.</summary>
@@ -55,6 +59,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
     private void Fill(DeliveryBatch batch, ShareRange[] dead, DeadLetterConfig config)
     {
         bool copiesRecords = config.CopiesRecords && group.Node.Targets.MayCopy(config, group.Name.Topic);
+        // The remark for a letter that ends up without a copy, although the group wants one.
         string? whyNoCopy = null;
         if (copiesRecords) whyNoCopy = "The record is no longer on the broker.";
         else if (config.CopiesRecords) whyNoCopy = "The user who configured the group's letters may not read this topic.";
@@ -65,7 +70,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         {
             letters.Begin(record, dropped: DeadLetterHeaders.Prefix);
             letters.AddHeader(DeadLetterHeaders.Copied, "true");
-            return End(letters, toCopy[record.Offset.Value], remark: null);
+            return FinishLetter(letters, toCopy[record.Offset.Value], remark: null);
         });
         foreach (ShareRange record in dead)
         {
@@ -81,11 +86,11 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
             letters.BeginEmpty();
             letters.AddHeader(DeadLetterHeaders.TopicId, _topicId);
-            if (!batch.TryAdd(letters[End(letters, record, remark)], picker.Compression)) return;
+            if (!batch.TryAdd(letters[FinishLetter(letters, record, remark)], picker.Compression)) return;
         }
     }
 
-    private Range End(RecordRewriter letter, ShareRange record, string? remark)
+    private Range FinishLetter(RecordRewriter letter, ShareRange record, string? remark)
     {
         string cause = record.Death == ShareDeath.Rejected ? DeadLetterHeaders.Rejected : DeadLetterHeaders.DeliveredTooOften;
         letter.AddHeader(DeadLetterHeaders.Topic, group.Name.Topic);

@@ -9,6 +9,7 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
 
     public bool IsFinished { get; init; }
 
+    /// <summary>Why these records wait for a dead letter; none if they do not.</summary>
     public ShareDeath Death { get; init; }
 
     /// <summary>Null if no member holds these records.</summary>

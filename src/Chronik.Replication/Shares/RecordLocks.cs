@@ -36,11 +36,12 @@ public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Nex
 ///     ^                |  '--rejected, or at the delivery limit--> dead --letter--^
 ///     '---- pause -----'  released, or the lock is over; no pause if the member is gone
 /// </code>
+/// <para>A part is a sequence of neighbouring records in the same state. A dead record waits for its dead letter.</para>
 /// </remarks>
 internal sealed class RecordLocks
 {
     private List<LockedRange> _parts = []; // From Start to End, without gaps. Neighbours are in different states.
-    private List<LockedRange> _changed = []; // Empty between calls.
+    private List<LockedRange> _nextParts = []; // Change builds the new list here. Empty between calls.
     private KafkaOffset _logStart = KafkaOffset.Zero;
 
     public RecordLocks(ShareState state)
@@ -53,7 +54,7 @@ internal sealed class RecordLocks
         }
     }
 
-    /// <summary>Every record before it is finished, and that is written.</summary>
+    /// <summary>Every record before it is finished, and that is proposed to the log.</summary>
     public KafkaOffset Start { get; private set; }
 
     /// <summary>No record from here on was delivered.</summary>
@@ -129,10 +130,10 @@ internal sealed class RecordLocks
         foreach (FoundBatch batch in found)
         {
             if (count >= maxRecords) break;
-            bool isWhole = ExtendTo(batch, ref inFlight);
+            bool isWholeBatchAdded = ExtendTo(batch, ref inFlight);
             while (at < _parts.Count && _parts[at].Next <= batch.First) at++;
             if (!batch.HasRecords) taken.Add(new ShareRange(batch.First, batch.Next, 0, IsFinished: true));
-            else if (!Choose(batch, at, taken, ref count, maxRecords, isExact) || !isWhole) break;
+            else if (!Choose(batch, at, taken, ref count, maxRecords, isExact) || !isWholeBatchAdded) break;
         }
 
         Change(taken, (part, range) =>
@@ -200,6 +201,7 @@ internal sealed class RecordLocks
         KafkaOffset next = batch.Next;
         if (batch.HasRecords)
         {
+            // While the limit is not reached, one batch may exceed it, by adding up to MaxInFlight records.
             long maxRecords = inFlight < Terms.MaxInFlight ? Terms.MaxInFlight : 0;
             if (next - End > maxRecords) next = End + maxRecords;
             inFlight += next - End;
@@ -210,11 +212,11 @@ internal sealed class RecordLocks
     }
 
     /// <summary>
-    /// Chooses free records of a batch. One of those that come back again and again may be what makes the members fail. So from half the
-    /// delivery limit on, each attempt gets half as many records, and nothing else. The last attempt gets a single one, so the others
-    /// survive the bad record.
+    /// Adds free records of a batch to <c>taken</c>. Records that come back again and again are suspicious: one of them may make the
+    /// members fail. So from half the delivery limit on, each attempt gets half as many of them, and nothing else. The last attempt gets a
+    /// single record, so the others survive the bad one.
     /// </summary>
-    /// <param name="at">The first part that has some of them.</param>
+    /// <param name="at">The index of the first part that overlaps the batch.</param>
     /// <returns>False if the member gets nothing else.</returns>
     private bool Choose(FoundBatch batch, int at, List<ShareRange> taken, ref long count, int maxRecords, bool isExact)
     {
@@ -267,27 +269,27 @@ internal sealed class RecordLocks
             for (LockedRange rest = whole; rest.First < rest.Next;)
             {
                 while (at < ranges.Count && ranges[at].Next <= rest.First) at++;
-                bool isIn = at < ranges.Count && ranges[at].First <= rest.First;
+                bool isInRange = at < ranges.Count && ranges[at].First <= rest.First;
                 KafkaOffset end = rest.Next;
-                if (at < ranges.Count) end = isIn ? ranges[at].Next : ranges[at].First;
+                if (at < ranges.Count) end = isInRange ? ranges[at].Next : ranges[at].First;
                 if (end > rest.Next) end = rest.Next;
                 LockedRange part = rest with { Next = end };
-                Add(isIn ? change(part, ranges[at]) : part);
+                Add(isInRange ? change(part, ranges[at]) : part);
                 rest = rest with { First = end };
             }
         }
 
-        (_parts, _changed) = (_changed, _parts);
-        _changed.Clear();
+        (_parts, _nextParts) = (_nextParts, _parts);
+        _nextParts.Clear();
     }
 
     /// <summary>Adds a changed part, and joins it with its neighbour if both are in the same state.</summary>
     private void Add(LockedRange part)
     {
         HasChanges |= part.IsUnwritten;
-        bool hasSameState = _changed.Count > 0 && _changed[^1] with { First = part.First, Next = part.Next } == part;
+        bool hasSameState = _nextParts.Count > 0 && _nextParts[^1] with { First = part.First, Next = part.Next } == part;
         if (hasSameState)
-            _changed[^1] = _changed[^1] with { Next = part.Next };
-        else _changed.Add(part);
+            _nextParts[^1] = _nextParts[^1] with { Next = part.Next };
+        else _nextParts.Add(part);
     }
 }

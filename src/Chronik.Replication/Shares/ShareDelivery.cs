@@ -7,20 +7,25 @@ namespace Chronik.Replication;
 /// Delivers the partition's records to share groups while this replica leads. Locks stay in its memory. What became of the records goes
 /// through the partition's log, so the next leader knows it (<see cref="ShareStates"/>).
 /// </summary>
+/// <remarks>
+/// A reader fetches for one member. The leader offers it the first free offset; the reader reads the log from there, and then acquires
+/// (locks) the records. A dead record waits for its dead letter. <c>group</c> is the Raft group, and <c>_groups</c> are the share groups.
+/// </remarks>
 internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, IStepper raft)
 {
     private readonly Dictionary<string, GroupDelivery> _groups = [];
     private readonly List<ShareChange> _coordinatorChanges = []; // Not proposed yet.
     private readonly HashSet<GroupDelivery> _changed = []; // Groups whose records have changed since the last proposal.
-    private readonly List<Action<KafkaError>> _unproposed = []; // Answers to requests whose change is not proposed yet.
+    private readonly List<Action<KafkaError>> _unproposedAnswers = []; // Answers to requests whose change is not proposed yet.
     private readonly Queue<(LogIndex Index, Action<KafkaError> Answer)> _committing = new();
     private Term? _term; // Set while this replica delivers.
-    private bool _isProposing;
+    private bool _isProposalScheduled;
     private bool _awaitsTransfer;
     private bool _hasLoggedLimit;
-    private (KafkaOffset Start, KafkaOffset End) _offeredLog; // When readers last heard of new records.
+    private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
 
+    /// <summary>Monotonic time, not the time of day.</summary>
     private long NowMs => (long)group.Node.Time.GetElapsedTime(0).TotalMilliseconds;
 
     public void Take(ShareInput input)
@@ -43,7 +48,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
-        NoteDeadLetters(records);
+        RefreshDeadLetterSetting(records);
         Take(input, records);
         AfterChange(records);
     }
@@ -64,7 +69,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         long now = NowMs;
         foreach (GroupDelivery records in _groups.Values)
         {
-            NoteDeadLetters(records);
+            RefreshDeadLetterSetting(records);
             records.Locks.Expire(now);
             AfterChange(records);
         }
@@ -73,7 +78,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     /// <summary>Proposes all changes since the last call together.</summary>
     public void Propose()
     {
-        _isProposing = false;
+        _isProposalScheduled = false;
         if (!leadership.IsServing) return;
         if (group.Core.IsHandingOver)
         {
@@ -92,8 +97,8 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _coordinatorChanges.Clear();
         _changed.Clear();
         LogIndex last = group.Core.LastIndex + entries.Count;
-        foreach (Action<KafkaError> answer in _unproposed) _committing.Enqueue((last, answer));
-        _unproposed.Clear();
+        foreach (Action<KafkaError> answer in _unproposedAnswers) _committing.Enqueue((last, answer));
+        _unproposedAnswers.Clear();
         if (entries.Count > 0) Invariant.Require(raft.Step(RaftInput.Propose(entries)));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();
         AnswerCommitted();
@@ -136,12 +141,12 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         foreach (GroupDelivery records in _groups.Values) records.Refuse(error);
         foreach ((LogIndex _, Action<KafkaError> answer) in _committing) answer(error);
-        foreach (Action<KafkaError> answer in _unproposed) answer(error);
+        foreach (Action<KafkaError> answer in _unproposedAnswers) answer(error);
         _groups.Clear();
         _coordinatorChanges.Clear();
         _changed.Clear();
         _committing.Clear();
-        _unproposed.Clear();
+        _unproposedAnswers.Clear();
         _awaitsTransfer = false;
     }
 
@@ -160,7 +165,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     };
 
     /// <summary>The setting also counts for the records that members hold already.</summary>
-    private void NoteDeadLetters(GroupDelivery records) =>
+    private void RefreshDeadLetterSetting(GroupDelivery records) =>
         records.Locks.Terms = records.Locks.Terms with { HasDeadLetters = DeadLetters.ConfigOf(group, records.GroupId) is not null };
 
     private void Take(ShareInput input, GroupDelivery records)
@@ -172,7 +177,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
                 records.Configure(TermsOf(wait), NowMs);
                 records.Add(wait.Reader);
                 Offer(records);
-                if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, null);
+                if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, from: null); // Nothing to offer yet.
                 break;
             case WithdrawReader withdrawn:
                 records.Remove(withdrawn.Reader);
@@ -201,6 +206,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         long now = NowMs;
+        // The planted fault ends all locks, so that the member gets records that others hold.
         if (group.Has(ReplicaFault.DeliverHeld)) records.Locks.Expire(long.MaxValue);
         acquire.Answer(records.Locks.Acquire(acquire.Member, acquire.Found, acquire.Most, acquire.IsExact, now));
     }
@@ -269,7 +275,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void AnswerLater(Action<KafkaError> answer)
     {
         if (group.Has(ReplicaFault.AcceptBeforeCommit)) answer(KafkaError.None);
-        else _unproposed.Add(answer);
+        else _unproposedAnswers.Add(answer);
         ProposeSoon();
     }
 
@@ -303,8 +309,8 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void ProposeSoon(GroupDelivery? changed = null)
     {
         if (changed is not null) _changed.Add(changed);
-        if (_isProposing || _awaitsTransfer) return;
-        _isProposing = true;
+        if (_isProposalScheduled || _awaitsTransfer) return;
+        _isProposalScheduled = true;
         group.Effects.Schedule(ReplicaTask.ProposeShares);
     }
 

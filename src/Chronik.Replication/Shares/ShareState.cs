@@ -36,7 +36,7 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
     internal ShareState With(KafkaOffset logStart, IReadOnlyList<ShareRange> changed)
     {
         KafkaOffset start = logStart > Start ? logStart : Start;
-        KafkaOffset mergedTo = start; // All records before it are settled.
+        KafkaOffset mergedTo = start; // The result has the state of all records before this offset.
         ImmutableArray<ShareRange>.Builder ranges = ImmutableArray.CreateBuilder<ShareRange>();
         int oldIndex = 0;
         foreach (ShareRange change in changed)
@@ -63,7 +63,7 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
             if (range.First < mergedTo) range = range with { First = mergedTo };
             if (range.First >= range.Next) return;
             mergedTo = range.Next;
-            if (range is { IsFinished: false, Deliveries: 0 }) return;
+            if (range is { IsFinished: false, Deliveries: 0 }) return; // The initial state needs no range.
             ShareRange last = ranges.Count > 0 ? ranges[^1] : default;
             bool continuesLast = last.Next == range.First && last with { First = range.First, Next = range.Next } == range;
             if (range.IsFinished && range.First == start) start = range.Next;

@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// </remarks>
 internal sealed class InFlightEstimator(TimeProvider time)
 {
-    /// <summary>A quicker acknowledgement shows the other node's work, not the distance. The window suffices for it.</summary>
+    /// <summary>A shorter round trip measures the other node's work, not the distance. Such a link counts as holding no bytes.</summary>
     private static readonly TimeSpan LocalRoundTrip = TimeSpan.FromMilliseconds(10);
 
     private TimeSpan _minRoundTrip = TimeSpan.MaxValue;

@@ -4,12 +4,13 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>Fills a replica from the object store; the leader only names the objects, and sends the rest if the store fails.</summary>
+/// <remarks>An object is appended in pieces of about <c>SnapshotChunkBytes</c>, while the next object is being read.</remarks>
 /// <param name="point">The leader's position when it named the objects.</param>
 /// <param name="ranges">The objects, in order, without a gap.</param>
 internal sealed class ObjectStoreCatchUp(
     SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaServices node, ISnapshotEffects effects)
 {
-    private const long MinAverageBytes = 512 << 10; // Reading smaller objects takes longer than the leader.
+    private const long MinAverageBytes = 512 << 10; // Reading smaller objects takes longer than getting them from the leader.
     private const int MaxTimeouts = 60;
 
     private ReadOnlyMemory<byte> _batches; // The rest of the object that is being appended.
@@ -30,7 +31,9 @@ internal sealed class ObjectStoreCatchUp(
         RequestNextObject();
     }
 
-    /// <summary>Called now and then. False if the store has taken too long.</summary>
+    /// <summary>
+    /// Called at each timeout of the receiver, which it counts while an object is awaited. False if the store has taken too long.
+    /// </summary>
     public bool Waits()
     {
         if (!_isWaiting) return true;
@@ -38,7 +41,7 @@ internal sealed class ObjectStoreCatchUp(
         return _timeouts < MaxTimeouts;
     }
 
-    /// <summary>Takes the requested object. True if the next piece waits for it.</summary>
+    /// <summary>Takes the requested object. True if appending has waited for this object, so that the caller must continue it.</summary>
     public bool Take(StoredBatches stored)
     {
         _timeouts = 0;
@@ -51,7 +54,7 @@ internal sealed class ObjectStoreCatchUp(
     /// <summary>Appends the next piece, if it has arrived.</summary>
     /// <param name="end">Where the replica's log ends, before and after the call.</param>
     /// <param name="tombstonesTo">Below it, tombstones may be missing.</param>
-    /// <returns>The bytes of the piece; -1 if the leader must continue.</returns>
+    /// <returns>The bytes of the piece; 0 while its object is being read; -1 if the leader must continue.</returns>
     public int Append(ref KafkaOffset end, KafkaOffset tombstonesTo)
     {
         KafkaOffset from = end > point.LogStartOffset ? end : point.LogStartOffset;
@@ -112,7 +115,7 @@ internal sealed class ObjectStoreCatchUp(
             {
                 RecordBatchView batch = new(_batches.Span[end..]);
                 end += (int)batch.Size;
-                if (batch.NextOffset <= from) begin = end;
+                if (batch.NextOffset <= from) begin = end; // The replica has this batch already.
             }
 
             ReadOnlyMemory<byte> piece = _batches[begin..end];

@@ -10,11 +10,15 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
     private readonly List<NodeId> _unsent = []; // Members that cannot get a snapshot at the moment.
     private long _transfers;
 
-    /// <summary>The object store may have values whose tombstones have left a compacted log. A member must not get both parts.</summary>
+    /// <summary>
+    /// True if a member must not be filled partly from the object store: the store may have values whose tombstones have left this
+    /// compacted log.
+    /// </summary>
     private bool MayDifferFromStore => machine.Log.Cleaning.ChangedTo > machine.Log.LogStartOffset || machine.Remote.HasRewrites;
 
     public bool IsSending => _sending.Count > 0;
 
+    /// <summary>How many snapshots this replica has begun to send. Here, a transfer is the sending of one snapshot.</summary>
     public long Begun => _transfers;
 
     public void Start(List<NodeId> peers)

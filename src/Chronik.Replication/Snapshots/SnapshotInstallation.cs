@@ -10,6 +10,9 @@ namespace Chronik.Replication;
 /// log and only gets the batches after its end. A <see cref="SnapshotReceiver"/> talks to the sender. This class appends the batches, then
 /// makes the rest of the state durable and takes it over.
 /// </summary>
+/// <remarks>
+/// Here, a transfer is the sending of one snapshot, and has a number. A reference is a counted reference to a pooled buffer.
+/// </remarks>
 internal sealed class SnapshotInstallation(
     GroupContext group, StateMachine machine, ViewPublisher view, HeldPayloads held, WriteBarrier writes, Checkpoints checkpoints,
     Applier applier, DamagedLog damage, IStepper raft)
@@ -107,18 +110,18 @@ internal sealed class SnapshotInstallation(
     /// <summary>Appends the batches that the log lacks; false if they do not continue the log.</summary>
     private bool TryAppend(SnapshotMessage message, KafkaOffset tombstonesTo)
     {
-        PooledBuffer? cut = null;
+        PooledBuffer? shortenedHole = null;
         try
         {
-            return TryAppend(message, tombstonesTo, ref cut);
+            return TryAppend(message, tombstonesTo, ref shortenedHole);
         }
         finally
         {
-            cut?.Release();
+            shortenedHole?.Release();
         }
     }
 
-    private bool TryAppend(SnapshotMessage message, KafkaOffset tombstonesTo, ref PooledBuffer? cut)
+    private bool TryAppend(SnapshotMessage message, KafkaOffset tombstonesTo, ref PooledBuffer? shortenedHole)
     {
         KafkaOffset next = machine.Log.NextOffset;
         KafkaOffset? restartAt = null;
@@ -131,25 +134,27 @@ internal sealed class SnapshotInstallation(
             {
                 // The sender may have deleted records that this log lacks. Then the log begins again after the gap.
                 bool isGap = batches.Count == 0 && batch.BaseOffset > next && batch.BaseOffset <= message.Point.LogStartOffset;
-                bool isHoleFromBefore = batches.Count == 0 && batch.BaseOffset < next && batch.IsHole;
-                if (batch.BaseOffset != next && !isGap && !isHoleFromBefore) return false;
+                bool logEndsInHole = batches.Count == 0 && batch.BaseOffset < next && batch.IsHole;
+                if (batch.BaseOffset != next && !isGap && !logEndsInHole) return false;
                 if (isGap) restartAt = batch.BaseOffset;
-                if (isHoleFromBefore)
+                if (logEndsInHole)
                 {
                     // The sender has compacted its log, and this log ends within a larger hole there. Append the rest of that hole.
-                    cut = group.Node.Buffers.Rent(EmptyBatch.Bytes);
-                    EmptyBatch.WriteHole(cut.Span, next, batch.LastOffset, batch.LeaderEpoch);
+                    shortenedHole = group.Node.Buffers.Rent(EmptyBatch.Bytes);
+                    EmptyBatch.WriteHole(shortenedHole.Span, next, batch.LastOffset, batch.LeaderEpoch);
                 }
 
                 next = batch.NextOffset;
-                batches.Add(isHoleFromBefore
-                    ? cut!.Slice(0, EmptyBatch.Bytes) : new BufferSlice(message.Payload.Buffer, message.Payload.Start + at, size));
+                batches.Add(logEndsInHole
+                    ? shortenedHole!.Slice(0, EmptyBatch.Bytes)
+                    : new BufferSlice(message.Payload.Buffer, message.Payload.Start + at, size));
             }
 
             at += size;
         }
 
         if (restartAt is { } start) machine.Log.StartAnewAt(start);
+        // Tell compaction that the next batches may lack tombstones below this offset.
         machine.Log.Compaction.GoOnWith(tombstonesTo);
         machine.AppendAhead(batches);
         view.Publish();
@@ -162,7 +167,7 @@ internal sealed class SnapshotInstallation(
         SnapshotPoint point = end.Point;
         if (point.Index <= _core.CommitIndex)
         {
-            Finish(receiving); // The leader's entries were faster.
+            FinishWithoutInstalling(receiving); // Normal replication has reached the snapshot's index meanwhile.
             return null;
         }
 
@@ -182,8 +187,9 @@ internal sealed class SnapshotInstallation(
         int level = ReplicaState.LevelOfParts(end.State);
         if (level > group.Node.Level()) return $"its state needs feature level {level}, of which this node has not heard yet";
         PartitionLog log = machine.Log;
-        bool isAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
-        if (isAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots)
+        // True if the sender's log or this one has batches after the snapshot's last entry.
+        bool hasBatchesAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
+        if (hasBatchesAhead && group.Node.Level() < FeatureLevel.ResumableSnapshots)
             return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";
         new ReplacedRecords(group, machine).BeforeSnapshot(point, epochs);
         if (log.NextOffset < point.LogEnd)
@@ -222,7 +228,7 @@ internal sealed class SnapshotInstallation(
         receiving.Install = new SnapshotEnd(point, state);
         checkpoints.IsInstalling = true;
         raft.Step(RaftInput.Installing(point.Index, point.Term));
-        receiving.InstallAfter = writes.Latest;
+        receiving.AwaitedWrite = writes.Latest;
         MakeDurable();
         return null;
     }
@@ -231,12 +237,12 @@ internal sealed class SnapshotInstallation(
     public void MakeDurable()
     {
         if (_receiving is not { Install: { } install } receiving || checkpoints.IsInProgress || checkpoints.IsWritingSnapshot) return;
-        if (receiving.InstallAfter > writes.Durable && !group.Has(ReplicaFault.InstallAtOnce)) return;
+        if (receiving.AwaitedWrite > writes.Durable && !group.Has(ReplicaFault.InstallAtOnce)) return;
         SnapshotPoint point = install.Point;
         if (point.Index <= _core.CommitIndex)
         {
             // The leader's entries were faster, and the log has grown: the producers of the snapshot no longer describe it.
-            Finish(receiving);
+            FinishWithoutInstalling(receiving);
             return;
         }
 
@@ -270,7 +276,7 @@ internal sealed class SnapshotInstallation(
         receiving.Receiver.Tell(SnapshotIsDurable.Instance);
     }
 
-    private void Finish(IncomingSnapshot receiving)
+    private void FinishWithoutInstalling(IncomingSnapshot receiving)
     {
         _receiving = null;
         checkpoints.IsInstalling = false;
@@ -286,8 +292,8 @@ internal sealed class SnapshotInstallation(
         /// <summary>Set once everything has arrived.</summary>
         public SnapshotEnd? Install { get; set; }
 
-        /// <summary>The snapshot must not be durable before this write.</summary>
-        public ulong InstallAfter { get; set; }
+        /// <summary>The number of the WAL write that must be durable before the snapshot's checkpoint begins.</summary>
+        public ulong AwaitedWrite { get; set; }
 
         public bool IsInstalling => Install is not null;
 

@@ -3,14 +3,17 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>The ranges that a receiver is about to get, after its own end. Little endian; the first byte is the format's version.</summary>
+/// <summary>
+/// Announces the batches that a snapshot's receiver is about to get. Here, a range is the part of the sender's log in one segment. Little
+/// endian; the first byte is the format's version.
+/// </summary>
 /// <param name="Ranges">The ranges at this moment. Batches that are committed later are sent, too.</param>
 internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IReadOnlyList<LogRange> Ranges)
 {
     private const byte Version = 1;
-    private const byte VersionWithTombstones = 2; // Only written if some may be gone.
+    private const byte VersionWithTombstones = 2; // Only written if tombstones may be missing.
     private const byte VersionWithStored = 3; // Only written if objects are listed.
-    private const byte VersionWithTransactions = 4; // Only written if their names show transactions, so from level 7 on.
+    private const byte VersionWithTransactions = 4; // Only written if the objects' names show transactions, so from level 7 on.
 
     /// <summary>Below it, tombstones may be missing in the sender's log.</summary>
     public KafkaOffset TombstonesTo { get; init; } = KafkaOffset.Zero;

@@ -37,7 +37,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private uint _checksum;
     private int _timeouts;
     private bool _isThrottled; // The sender waits for an acknowledgement.
-    private bool _isHandedOver;
+    private bool _isInstalling; // The whole snapshot has arrived, and was passed to the replica.
     private ObjectStoreCatchUp? _storeCatchUp; // Set while the object store is read. Messages of the sender are skipped then.
     private bool _hasTriedStore;
 
@@ -80,11 +80,11 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
                 break;
             case SnapshotAppended appended:
-                if (_isHandedOver) break;
+                if (_isInstalling) break;
                 if (appended.End > _end) _end = appended.End;
                 _appended = appended.End;
-                _node.Storage.AwaitDisk(); // Writes for other partitions must not wait behind all of this.
-                ResetTimeout(); // Its messages may still wait to be read.
+                _node.Storage.AwaitDisk(); // Writes for other partitions must not queue behind the snapshot's writes.
+                ResetTimeout(); // The sender's messages may still wait to be read.
                 if (_storeCatchUp is not null) ContinueFromStore();
                 else if (UsesOldProtocol) Ask();
                 else Acknowledge();
@@ -107,7 +107,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         switch (task)
         {
-            case var _ when _isHandedOver:
+            case var _ when _isInstalling:
                 break;
             case SnapshotTask.Continue when _storeCatchUp is not null:
                 ContinueFromStore();
@@ -137,8 +137,8 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         switch (message.Part)
         {
-            case SnapshotPart.Offer when _isHandedOver:
-                if (!UsesOldProtocol) Reply(SnapshotPart.Received, _end); // The disk needs its time.
+            case SnapshotPart.Offer when _isInstalling:
+                if (!UsesOldProtocol) Reply(SnapshotPart.Received, _end); // Keeps the sender waiting during the installation.
                 break;
             case SnapshotPart.Offer when _isThrottled || _storeCatchUp is not null:
                 Reply(SnapshotPart.Received, _acknowledged);
@@ -146,15 +146,15 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case SnapshotPart.Offer:
                 Ask(); // The request was lost.
                 break;
-            case var _ when _isHandedOver:
+            case var _ when _isInstalling:
                 break;
             case SnapshotPart.Manifest when _storeCatchUp is null: // Otherwise it is requested again, after the stored objects.
                 TakeManifest(message);
                 break;
-            case SnapshotPart.Batches when Follows(message):
+            case SnapshotPart.Batches when FollowsOrAskAgain(message):
                 TakeBatches(message);
                 break;
-            case SnapshotPart.State when Follows(message):
+            case SnapshotPart.State when FollowsOrAskAgain(message):
                 TakeState(message);
                 break;
         }
@@ -169,6 +169,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             throw new InvalidDataException($"it is one of cluster {manifest.ClusterId}, this node belongs to {cluster}");
         if (manifest.From > _end) return; // This replica never asked for that offset.
         KafkaOffset removedTo = manifest.TombstonesTo;
+        // The sender has removed tombstones after this log's end, while this log keeps records that those tombstones may delete.
         bool hasMissedTombstones = removedTo > _tombstonesTo && removedTo > _end && message.Point.LogStartOffset < _end;
         if (hasMissedTombstones)
         {
@@ -202,7 +203,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// <summary>Appends the next piece from the object store. When none is left, the sender continues from there.</summary>
     private void ContinueFromStore()
     {
-        if (MustThrottle()) return;
+        if (PostponeIfThrottled()) return;
         int bytes = _storeCatchUp!.Append(ref _end, _tombstonesTo ?? KafkaOffset.Zero);
         if (bytes < 0)
         {
@@ -216,9 +217,9 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
     /// <summary>
     /// True if a message is the next one of the stream, or follows records that the sender has deleted. An earlier message was sent before
-    /// the stream began. A later one means that something was lost.
+    /// the stream began. A later one means that something was lost, so this asks for a new stream.
     /// </summary>
-    private bool Follows(SnapshotMessage message)
+    private bool FollowsOrAskAgain(SnapshotMessage message)
     {
         if (UsesOldProtocol) return true;
         if (_streamAt == KafkaOffset.Unknown || message.Offset < _streamAt) return false;
@@ -232,7 +233,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         BufferSlice raw = SnapshotChunk.Unpack(message.Payload, message.RawBytes, _node.Buffers);
         try
         {
-            if (!UsesOldProtocol) Check(message, raw);
+            if (!UsesOldProtocol) AdvanceAndVerifyChecksum(message, raw);
             KafkaOffset end = SnapshotChunk.EndOf(raw.Span, message.Offset);
             if (!UsesOldProtocol) _streamAt = end;
             if (end > _end) _end = end;
@@ -250,30 +251,30 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
     private void TakeState(SnapshotMessage message)
     {
-        if (!UsesOldProtocol) Check(message, message.Payload);
-        _isHandedOver = true;
+        if (!UsesOldProtocol) AdvanceAndVerifyChecksum(message, message.Payload);
+        _isInstalling = true;
         SnapshotEnd end = new(message.Point, message.Payload.Span.ToArray());
         _effects.Tell(new SnapshotEnding(_source.From, _source.Transfer, end));
     }
 
-    private void Check(SnapshotMessage message, in BufferSlice raw)
+    private void AdvanceAndVerifyChecksum(SnapshotMessage message, in BufferSlice raw)
     {
         _checksum = Crc32C.Append(_checksum, raw.Span);
         if (_checksum != message.Checksum) throw new InvalidDataException($"the data for offset {message.Offset} is damaged");
     }
 
-    /// <summary>The sender then sends as much again. If this broker is above its rate limit, the sender must wait.</summary>
+    /// <summary>Reports the appended batches, so that the sender sends more. Postponed while this broker is above its rate limit.</summary>
     private void Acknowledge()
     {
-        if (MustThrottle()) return;
+        if (PostponeIfThrottled()) return;
         _acknowledged = _appended;
         Reply(SnapshotPart.Received, _acknowledged);
     }
 
     /// <summary>True if this broker has received more than its limit allows. Then it schedules the next try.</summary>
-    private bool MustThrottle()
+    private bool PostponeIfThrottled()
     {
-        TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero;
+        TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero; // Takes no bytes; only asks how long to wait.
         _isThrottled = wait > TimeSpan.Zero;
         if (_isThrottled) _effects.Schedule(SnapshotTask.Continue, wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return _isThrottled;
