@@ -11,6 +11,7 @@ internal sealed class WriteBarrier
     private readonly Queue<(ulong Write, RaftMessage Message)> _waiting = new();
     private ulong _lastAwaited; // The write for which the newest message waits.
 
+    /// <summary>The number of the newest write, which may still be pending.</summary>
     public ulong Latest { get; set; }
 
     public ulong Durable { get; private set; }
@@ -18,7 +19,9 @@ internal sealed class WriteBarrier
     /// <summary>Called when the oldest pending write is durable; returns its number.</summary>
     public ulong Complete() => ++Durable;
 
-    /// <summary>Holds a message, and retains its payloads. It replaces one that it repeats and that waits for the same write.</summary>
+    /// <summary>
+    /// Holds a message, and retains its payloads. If it repeats an older message for the same write, the older one is dropped.
+    /// </summary>
     public void Hold(ulong write, in RaftMessage message)
     {
         if (write == _lastAwaited) DropRepeated(write, message);
@@ -30,10 +33,10 @@ internal sealed class WriteBarrier
     /// <summary>Takes the next message that may leave. The caller must release it (<see cref="Release"/>).</summary>
     public bool TryTake(out RaftMessage message)
     {
-        bool isFree = _waiting.TryPeek(out (ulong Write, RaftMessage Message) next) && next.Write <= Durable;
+        bool isDurable = _waiting.TryPeek(out (ulong Write, RaftMessage Message) next) && next.Write <= Durable;
         message = next.Message;
-        if (isFree) _waiting.Dequeue();
-        return isFree;
+        if (isDurable) _waiting.Dequeue();
+        return isDurable;
     }
 
     public static void Release(in RaftMessage message)

@@ -14,9 +14,9 @@ namespace Chronik.Replication;
 /// </code>
 /// The sender reads batches from the log up to its end at that moment; any thread may do so. Batches that are committed meanwhile are sent,
 /// too, so that the member is close behind at the end. Only then does the sender ask for the rest of the state. The receiver does not get
-/// records that retention deletes meanwhile. Several chunks are under way at once, to fill the link: this transfer's share of the node's
-/// window to the member, plus the bytes that travel on a long link, and at least one chunk. A member of level 1 asks for one chunk at a
-/// time.
+/// records that retention deletes meanwhile. A chunk is one message with batches. Several chunks are in flight at once, to fill the link.
+/// The window limits their bytes: it is this transfer's share of the node's limit for the member, plus an estimate of the bytes that the
+/// link itself holds. One chunk is always allowed. In the old protocol (level 1), the member asks for one chunk at a time.
 /// </remarks>
 internal sealed class SnapshotSender : SnapshotEndpoint
 {
@@ -36,15 +36,15 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private readonly Queue<SentChunk> _inFlight = new();
     private readonly InFlightEstimator _estimator;
     private SnapshotProgress? _progress;
-    private bool _waits; // True while the sender waits for time or room.
-    private Chunk? _ready; // Read, but not sent: time or room is missing.
+    private bool _isWaiting; // True while the sender is paused, until SnapshotTask.Continue is due.
+    private Chunk? _unsentChunk; // Read from the log, but held back by a rate limit or a full transport.
     private SnapshotEnd? _end;
-    private KafkaOffset _next = KafkaOffset.Unknown; // Unknown until the member asks.
+    private KafkaOffset _sentTo = KafkaOffset.Unknown; // Exclusive. Unknown until the member asks for an offset.
     private long _bytesInFlight;
-    private uint _checksum;
+    private uint _checksum; // Covers all batches that were sent since the last Ask or manifest.
     private bool _manifestIsDue;
-    private KafkaOffset _tombstonesTo; // As named in the last manifest.
-    private bool _isEndWanted;
+    private KafkaOffset _tombstonesTo; // The last manifest said that compaction has dropped tombstones up to here.
+    private bool _isEndRequested;
     private bool _isEndSent;
     private int _timeouts;
 
@@ -59,7 +59,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
     private bool UsesOldProtocol => _request.Level < FeatureLevel.ResumableSnapshots;
 
-    private bool HasWindow
+    private bool HasRoomInWindow
     {
         get
         {
@@ -73,9 +73,10 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     /// <summary>Where the batches of the snapshot end.</summary>
     private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _request.Log.NextOffset;
 
+    /// <summary>Queues the transfer, because a node sends only a few at once. <c>HasTurn</c> is called when this one may begin.</summary>
     public override void Start() => _progress = _node.Snapshots.Send(_request.Name, _request.To, _effects.HasTurn);
 
-    public override void Take(ISnapshotInput input) => Try(() =>
+    public override void Take(ISnapshotInput input) => RunOrAbort(() =>
     {
         switch (input)
         {
@@ -104,16 +105,16 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         }
     });
 
-    public override void TaskDue(SnapshotTask task) => Try(() =>
+    public override void TaskDue(SnapshotTask task) => RunOrAbort(() =>
     {
         switch (task)
         {
             case SnapshotTask.Begin:
                 _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
-                Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
+                Send(NewMessage(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
             case SnapshotTask.Continue:
-                _waits = false;
+                _isWaiting = false;
                 SendMore();
                 break;
             case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts || !_node.Nodes.IsAlive(_request.To):
@@ -121,19 +122,20 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 break;
             case SnapshotTask.CheckTimeout:
                 _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
-                if (_timeouts > 1) Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
+                // Each answer resets the count, so above 1 the member has been silent for a whole timeout.
+                if (_timeouts > 1) Send(NewMessage(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
         }
     });
 
     public override void Dispose()
     {
-        _ready?.Message.Release();
-        _ready = null;
+        _unsentChunk?.Message.Release();
+        _unsentChunk = null;
         _progress?.Dispose();
     }
 
-    private void Try(Action action)
+    private void RunOrAbort(Action action)
     {
         try
         {
@@ -173,94 +175,96 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     /// <summary>The member's log ends here. Everything sent after this offset is lost or out of date.</summary>
     private void ResumeAt(KafkaOffset offset)
     {
-        bool isFirst = _next == KafkaOffset.Unknown;
-        _next = offset;
+        bool isFirstAsk = _sentTo == KafkaOffset.Unknown;
+        _sentTo = offset;
         _inFlight.Clear();
         _bytesInFlight = 0;
-        _ready?.Message.Release();
-        _ready = null;
+        _unsentChunk?.Message.Release();
+        _unsentChunk = null;
         _checksum = 0;
         _isEndSent = false;
         _manifestIsDue = !UsesOldProtocol;
-        if (isFirst && UsesOldProtocol) _progress!.SetRemaining(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
+        if (isFirstAsk && UsesOldProtocol) _progress!.SetRemaining(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
         if (UsesOldProtocol || offset >= LogEnd || _end is null) return;
         _end = null; // A later state is requested once all batches are sent.
-        _isEndWanted = false;
+        _isEndRequested = false;
     }
 
     private void SendMore()
     {
-        if (_next == KafkaOffset.Unknown || _waits) return;
+        if (_sentTo == KafkaOffset.Unknown || _isWaiting) return;
         if (_manifestIsDue && !TrySendManifest()) return;
-        while (HasWindow)
+        while (HasRoomInWindow)
         {
-            _ready ??= Read();
-            if (_ready is null)
+            _unsentChunk ??= ReadChunk();
+            if (_unsentChunk is null)
             {
-                if (First < LogEnd) Wait(SendRetryDelay); // The log counts these batches already; they are readable in a moment.
+                if (NextToSend < LogEnd) PauseFor(SendRetryDelay); // The log counts these batches already; they are readable in a moment.
                 else SendEnd();
                 return;
             }
 
             if (!UsesOldProtocol && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
             {
-                // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it has the
-                // deleted records.
-                _ready.Message.Release();
-                _ready = null;
+                // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it still has
+                // records that these tombstones deleted, so it gets a new manifest.
+                _unsentChunk.Message.Release();
+                _unsentChunk = null;
                 _checksum = 0;
                 if (!TrySendManifest()) return;
                 continue;
             }
 
-            if (!_ready.HasQuota && !TryAcquireQuota(_ready.Message)) return;
-            _ready.HasQuota = true;
-            if (!TrySend(_ready.Message)) return;
-            _bytesInFlight += _ready.Bytes;
-            _inFlight.Enqueue(new SentChunk(_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
-            _next = _ready.End;
-            _checksum = _ready.Message.Checksum;
-            _ready.Message.Release(); // The transport has its own reference.
-            _ready = null;
+            if (!_unsentChunk.HasQuota && !TryAcquireQuota(_unsentChunk.Message)) return;
+            _unsentChunk.HasQuota = true;
+            if (!TrySend(_unsentChunk.Message)) return;
+            _bytesInFlight += _unsentChunk.Bytes;
+            _inFlight.Enqueue(new SentChunk(_unsentChunk.End, _unsentChunk.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
+            _sentTo = _unsentChunk.End;
+            _checksum = _unsentChunk.Message.Checksum;
+            _unsentChunk.Message.Release(); // The transport has its own reference.
+            _unsentChunk = null;
         }
     }
 
+    /// <summary>Sends the manifest, which announces the offsets and bytes that will follow. Pauses the sender on failure.</summary>
     private bool TrySendManifest()
     {
         _tombstonesTo = _request.Log.Cleaning.TombstonesTo;
-        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _next, _request.Log.RangesFrom(_next))
+        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _sentTo, _request.Log.RangesFrom(_sentTo))
         {
             TombstonesTo = _tombstonesTo,
             HasVote = _request.HasVote,
-            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : _request.Remote.CoveringFrom(First),
+            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : _request.Remote.CoveringFrom(NextToSend),
         };
         _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
-        bool isSent = TrySend(Make(SnapshotPart.Manifest, _next) with { Payload = payload, Checksum = Crc32C.Compute(payload.Span) });
+        bool isSent =
+            TrySend(NewMessage(SnapshotPart.Manifest, _sentTo) with { Payload = payload, Checksum = Crc32C.Compute(payload.Span) });
         payload.Release();
         _manifestIsDue = !isSent;
         return isSent;
     }
 
     /// <summary>The next offset to send: the end of the last chunk, or the start of the log if records there were deleted.</summary>
-    private KafkaOffset First => _next < LogStart ? LogStart : _next;
+    private KafkaOffset NextToSend => _sentTo < LogStart ? LogStart : _sentTo;
 
     /// <summary>Reads and packs the next chunk; null if there is none, or not yet.</summary>
-    private Chunk? Read()
+    private Chunk? ReadChunk()
     {
-        while (First < LogEnd)
+        while (NextToSend < LogEnd)
         {
-            KafkaOffset first = First;
+            KafkaOffset first = NextToSend;
             BufferSlice raw = _request.Log.ReadBatches(first, LogEnd, _node.SnapshotChunkBytes);
-            if (raw.Length == 0 && first == First) return null;
+            if (raw.Length == 0 && first == NextToSend) return null;
             if (raw.Length == 0) continue; // Retention has just deleted these records.
             try
             {
                 KafkaOffset end = SnapshotChunk.EndOf(raw.Span, first);
                 uint checksum = Crc32C.Append(_checksum, raw.Span);
                 (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _compressor.Pack(raw);
-                if (UsesOldProtocol) raw.Retain();
-                SnapshotMessage message = Make(SnapshotPart.Batches, first) with
+                if (UsesOldProtocol) raw.Retain(); // The message keeps the buffer that is released below.
+                SnapshotMessage message = NewMessage(SnapshotPart.Batches, first) with
                 {
                     Payload = payload,
                     Checksum = checksum,
@@ -270,7 +274,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             }
             catch (InvalidDataException)
             {
-                _request.Log.Distrust(first);
+                _request.Log.Distrust(first); // Tells the log that the batches at this offset are damaged.
                 throw;
             }
             finally
@@ -288,14 +292,14 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         if (_isEndSent) return;
         if (_end is not { } end)
         {
-            if (!_isEndWanted) _effects.Tell(new SnapshotEndRequested(_request.To, _request.Number));
-            _isEndWanted = true;
+            if (!_isEndRequested) _effects.Tell(new SnapshotEndRequested(_request.To, _request.Number));
+            _isEndRequested = true;
             return;
         }
 
         BufferSlice payload = _node.Buffers.Copy(end.State);
-        // The member may have come further already, under another leader.
-        SnapshotMessage message = Make(SnapshotPart.State, _next > end.Point.LogEnd ? _next : end.Point.LogEnd) with
+        // The member's log may already reach beyond the snapshot's end, with batches from another leader.
+        SnapshotMessage message = NewMessage(SnapshotPart.State, _sentTo > end.Point.LogEnd ? _sentTo : end.Point.LogEnd) with
         {
             Point = end.Point with { LogStartOffset = LogStart },
             Payload = payload,
@@ -305,9 +309,12 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         payload.Release();
     }
 
-    /// <summary>Applies the rate limits. False if the message must wait.</summary>
+    /// <summary>
+    /// Charges the message to this transfer's throttle and the node's rate limit, or pauses the sender and returns false.
+    /// </summary>
     private bool TryAcquireQuota(SnapshotMessage message)
     {
+        // Taking 0 bytes only asks for the throttle's delay. The throttle is charged once the node's limit has allowed the message, too.
         TokenBucket? throttle = _effects.Throttle;
         TimeSpan wait = throttle?.Take(0) ?? TimeSpan.Zero;
         if (wait == TimeSpan.Zero) wait = _node.Snapshots.Rate.Take(message.Payload.Length);
@@ -317,7 +324,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             return true;
         }
 
-        Wait(wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
+        PauseFor(wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return false;
     }
 
@@ -325,21 +332,22 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool TrySend(SnapshotMessage message)
     {
         bool isSent = Send(message);
-        if (!isSent) Wait(SendRetryDelay);
+        if (!isSent) PauseFor(SendRetryDelay);
         return isSent;
     }
 
-    private void Wait(TimeSpan time)
+    private void PauseFor(TimeSpan time)
     {
-        _waits = true;
+        _isWaiting = true;
         _effects.Schedule(SnapshotTask.Continue, time);
     }
 
     /// <summary>Where the log begins at this moment. The receiver may lack records before it, but no others.</summary>
     private KafkaOffset LogStart => _request.Log.LogStartOffset < LogEnd ? _request.Log.LogStartOffset : LogEnd;
 
-    private SnapshotMessage Make(SnapshotPart part, KafkaOffset offset)
+    private SnapshotMessage NewMessage(SnapshotPart part, KafkaOffset offset)
     {
+        // Retention may have moved the log start beyond the point at which the transfer began. The point then moves to the log start.
         SnapshotPoint point = _request.Point;
         KafkaOffset logStart = LogStart;
         if (UsesOldProtocol && logStart > point.NextOffset) point = point with { NextOffset = logStart };

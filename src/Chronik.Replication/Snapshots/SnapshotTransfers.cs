@@ -4,32 +4,37 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>Shared by all snapshot transfers of a node: turns, rate limit, progress and metrics. Thread-safe.</summary>
+/// <remarks>
+/// A node sends only a few snapshots at once. The others wait for their turn, oldest first. The window is the limit for the bytes that are
+/// sent to one peer and not yet acknowledged.
+/// </remarks>
 internal sealed class SnapshotTransfers : IDisposable
 {
     private static readonly KeyValuePair<string, object?> Sent = new("direction", "sent");
     private static readonly KeyValuePair<string, object?> Received = new("direction", "received");
 
     private readonly Meter _meter;
-    private readonly CounterFamily _count;
+    private readonly CounterFamily _endedTransfers;
     private readonly CounterSeries _bytesSent;
     private readonly CounterSeries _bytesReceived;
     private readonly Histogram<double> _duration;
     private readonly Lock _lock = new();
     private readonly List<SnapshotProgress> _all = [];
     private readonly List<SnapshotProgress> _sending = []; // The few whose turn has come.
-    private readonly int _atOnce;
-    private readonly int _window;
+    private readonly int _maxSending;
+    private readonly int _windowBytes;
 
     public SnapshotTransfers(NodeMeters node, PartitionLimits limits, TimeProvider time)
     {
         _meter = node.Create("Chronik.Snapshots");
-        _atOnce = limits.SnapshotsAtOnce;
-        _window = limits.SnapshotWindow;
+        _maxSending = limits.SnapshotsAtOnce;
+        _windowBytes = limits.SnapshotWindow;
         Time = time;
         Rate = new TokenBucket(limits.SnapshotRate, time);
-        _count = new CounterFamily(
+        _endedTransfers = new CounterFamily(
             _meter, "chronik.snapshot.transfers", "{transfer}", "Snapshots sent and received that have ended, by outcome: done, cut-off.",
             "direction", "outcome");
+        // Creates every series, so that each is reported as 0 from the start.
         foreach (bool isSending in (bool[])[true, false])
             foreach (bool isDone in (bool[])[true, false]) Counter(isSending, isDone);
         CounterFamily bytes = new(
@@ -63,7 +68,7 @@ internal sealed class SnapshotTransfers : IDisposable
     /// <summary>A transfer's share of <see cref="PartitionLimits.SnapshotWindow"/>. A single chunk is always allowed.</summary>
     public int ShareOf(NodeId peer)
     {
-        lock (_lock) return _window / Math.Max(1, _sending.Count(other => other.Peer == peer));
+        lock (_lock) return _windowBytes / Math.Max(1, _sending.Count(other => other.Peer == peer));
     }
 
     /// <summary>Running and waiting transfers, oldest first.</summary>
@@ -76,7 +81,7 @@ internal sealed class SnapshotTransfers : IDisposable
 
     /// <summary>
     /// Registers a transfer to another node. Calls <paramref name="turn"/> when its turn comes, at once or later, on any thread; the call
-    /// must only hand over. Dispose the result to end the transfer, whether or not its turn has come.
+    /// must only notify the sender, and not block. Dispose the result to end the transfer, whether or not its turn has come.
     /// </summary>
     public SnapshotProgress Send(TopicPartition partition, NodeId to, Action turn)
     {
@@ -88,11 +93,11 @@ internal sealed class SnapshotTransfers : IDisposable
 
     /// <summary>
     /// Registers a transfer from another node, which has waited for its turn there. Transfers to this node need no limit of their own: each
-    /// peer sends only a few at once, and of each, only a window of data is here that is not on disk yet.
+    /// peer sends only a few at once, and the window limits the data that waits here to be written to disk.
     /// </summary>
     public SnapshotProgress Receive(TopicPartition partition, NodeId from)
     {
-        SnapshotProgress progress = new(this, partition, from, null);
+        SnapshotProgress progress = new(this, partition, from, turn: null);
         lock (_lock) _all.Add(progress);
         return progress;
     }
@@ -141,7 +146,7 @@ internal sealed class SnapshotTransfers : IDisposable
         {
             foreach (SnapshotProgress progress in _all)
             {
-                if (_sending.Count >= _atOnce) break;
+                if (_sending.Count >= _maxSending) break;
                 if (!progress.IsWaiting) continue;
                 progress.Begin();
                 _sending.Add(progress);
@@ -153,7 +158,7 @@ internal sealed class SnapshotTransfers : IDisposable
     }
 
     private CounterSeries Counter(bool isSending, bool isDone) =>
-        _count.Of(isSending ? "sent" : "received", isDone ? "done" : "cut-off");
+        _endedTransfers.Of(isSending ? "sent" : "received", isDone ? "done" : "cut-off");
 
     private int Running(bool isSending) => All.Count(transfer => transfer.IsSending == isSending && !transfer.IsWaiting);
 
@@ -166,9 +171,9 @@ internal sealed class SnapshotProgress : IDisposable
 {
     private readonly SnapshotTransfers _transfers;
     private readonly TopicPartition _partition;
-    private long _beganAt;
-    private long _done;
-    private long _total;
+    private long _beganAt; // 0 while the transfer waits for its turn, so Begin stores at least 1.
+    private long _bytesDone;
+    private long _bytesTotal;
 
     public SnapshotProgress(SnapshotTransfers transfers, TopicPartition partition, NodeId peer, Action? turn)
     {
@@ -179,6 +184,7 @@ internal sealed class SnapshotProgress : IDisposable
         if (turn is null) Begin();
     }
 
+    /// <summary>Called when an outgoing transfer may begin. Null for an incoming transfer, which begins at once.</summary>
     public Action? Turn { get; }
 
     public NodeId Peer { get; }
@@ -186,7 +192,7 @@ internal sealed class SnapshotProgress : IDisposable
     public bool IsSending => Turn is not null;
 
     /// <summary>As far as known.</summary>
-    public long BytesLeft => Math.Max(0, Volatile.Read(ref _total) - Volatile.Read(ref _done));
+    public long BytesLeft => Math.Max(0, Volatile.Read(ref _bytesTotal) - Volatile.Read(ref _bytesDone));
 
     public bool IsWaiting => Volatile.Read(ref _beganAt) == 0;
 
@@ -198,8 +204,8 @@ internal sealed class SnapshotProgress : IDisposable
         get
         {
             long began = Volatile.Read(ref _beganAt);
-            long done = Volatile.Read(ref _done);
-            long total = Math.Max(done, Volatile.Read(ref _total));
+            long done = Volatile.Read(ref _bytesDone);
+            long total = Math.Max(done, Volatile.Read(ref _bytesTotal));
             TimeSpan elapsed = began == 0 ? TimeSpan.Zero : _transfers.Time.GetElapsedTime(began);
             TimeSpan? remaining = done > 0 && total > 0 ? elapsed * ((double)(total - done) / done) : null;
             return new SnapshotTransferStatus(_partition, Peer, IsSending, began == 0, done, total, elapsed, remaining);
@@ -208,11 +214,11 @@ internal sealed class SnapshotProgress : IDisposable
 
     public void Begin() => Volatile.Write(ref _beganAt, Math.Max(1, _transfers.Time.GetTimestamp()));
 
-    public void SetRemaining(long bytes) => Volatile.Write(ref _total, _done + bytes);
+    public void SetRemaining(long bytes) => Volatile.Write(ref _bytesTotal, _bytesDone + bytes);
 
     public void Advance(long bytes)
     {
-        Volatile.Write(ref _done, _done + bytes);
+        Volatile.Write(ref _bytesDone, _bytesDone + bytes);
         _transfers.CountBytes(this, bytes);
     }
 

@@ -1,15 +1,15 @@
 namespace Chronik.Replication;
 
 /// <summary>
-/// Limits the bytes per second. If any bytes are available, a caller may take as many as it needs; later callers wait until that is made up
-/// for. So a single message may be larger than the bucket. Thread-safe.
+/// Limits the bytes per second. Unless the balance of bytes is negative, a caller may take as many as it needs, so a single message may be
+/// larger than the bucket. Later callers wait until the balance has grown back to 0. Thread-safe.
 /// </summary>
 internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
 {
     private const double BurstSeconds = 0.1; // Bytes that are not used within this time expire.
 
     private readonly Lock _lock = new();
-    private double _left = bytesPerSecond * BurstSeconds;
+    private double _balance = bytesPerSecond * BurstSeconds;
     private long _filledAt = time.GetTimestamp();
     private long _rate = bytesPerSecond;
 
@@ -26,7 +26,7 @@ internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
         lock (_lock)
         {
             TimeSpan wait = Fill();
-            if (wait == TimeSpan.Zero) _left -= bytes;
+            if (wait == TimeSpan.Zero) _balance -= bytes;
             return wait;
         }
     }
@@ -34,7 +34,7 @@ internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
     /// <summary>Takes bytes that have been sent already. Later callers wait until they are made up for.</summary>
     public void Charge(int bytes)
     {
-        lock (_lock) _left -= bytes;
+        lock (_lock) _balance -= bytes;
     }
 
     /// <summary>Adds the bytes that have become available. Returns how long to wait until bytes may be taken.</summary>
@@ -44,8 +44,8 @@ internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
         long now = time.GetTimestamp();
         double gathered = time.GetElapsedTime(_filledAt, now).TotalSeconds * rate;
         _filledAt = now;
-        _left = rate <= 0 ? 0 : Math.Min(_left + gathered, rate * BurstSeconds);
-        // Rounded up to a time that a timer supports.
-        return _left >= 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Ceiling(-_left / rate * 1_000) + 1);
+        _balance = rate <= 0 ? 0 : Math.Min(_balance + gathered, rate * BurstSeconds);
+        // The time until the balance is 0 again. Timers count whole milliseconds, so it is rounded up, with 1 ms to spare.
+        return _balance >= 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Ceiling(-_balance / rate * 1_000) + 1);
     }
 }

@@ -24,12 +24,13 @@ public static class CopiedLog
         }
         catch (StorageException damage) when (damage.IsDamage && skipsDamage)
         {
-            // There is no other replica: the batches before the damage must do.
+            // No other replica can repair the damage, so the rest of the segments is skipped.
         }
 
         ForEachNewBatch(storage, group, found, reader);
     }
 
+    /// <summary>Passes the batches of the WAL's entries, which follow the checkpoint, to a reader.</summary>
     internal static void ForEachNewBatch(NodeStorage storage, PartitionId partitionId, RecoveredGroup found, BatchReader reader)
     {
         foreach (LogEntry entry in found.Entries)

@@ -18,39 +18,45 @@ public static class TakeOver
     /// </summary>
     public const int OffsetsLeftOut = RecoveryGaps.Offsets;
 
-    /// <summary>The old cluster may have had elections unknown here, and clients ignore a leader with a lower epoch.</summary>
+    /// <summary>
+    /// Each partition skips at least so many epochs. The old cluster may have had elections that this node missed, and clients ignore a
+    /// leader with a lower epoch than they have seen.
+    /// </summary>
     public const int EpochsLeftOut = RecoveryGaps.Epochs;
 
     /// <summary>False without metadata: the partitions would belong to no topic, and be deleted.</summary>
     public static bool IsPossible(NodeStorage storage) =>
-        storage.Recovered.TryGetValue(PartitionId.Metadata, out RecoveredGroup? found)
-        && (found.Entries.Count > 0 || found.Checkpoint is { Index.Value: > 0 });
+        storage.Recovered.TryGetValue(PartitionId.Metadata, out RecoveredGroup? recovered)
+        && (recovered.Entries.Count > 0 || recovered.Checkpoint is { Index.Value: > 0 });
 
     /// <summary>
-    /// Returns checkpoints for partitions that were being filled when the cluster was lost. Their logs hold committed batches without
-    /// entries. The checkpoints cover these batches, so that later members get them, too. Write them before the entries, and open
-    /// the storage again in between. No checkpoint is returned a second time.
+    /// Returns checkpoints for partitions that were receiving a snapshot when the cluster was lost. Their logs hold committed batches that
+    /// no Raft entry stands for. The checkpoints cover these batches, so that later members get them, too. Write the checkpoints, reopen
+    /// the storage, and only then call <c>Writes</c>. A checkpoint that was written is not returned again.
     /// </summary>
     public static IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> Checkpoints(
         NodeStorage storage, Func<PartitionId, bool> isPartition)
     {
         List<(PartitionId, Checkpoint)> filled = [];
-        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
-            if (isPartition(partitionId) && found.Checkpoint is { } checkpoint && checkpoint.LogEndOffset > checkpoint.NextOffset)
-                filled.Add((partitionId, Covering(found, checkpoint)));
+        foreach ((PartitionId partitionId, RecoveredGroup recovered) in storage.Recovered)
+            if (isPartition(partitionId) && recovered.Checkpoint is { } checkpoint && checkpoint.LogEndOffset > checkpoint.NextOffset)
+                filled.Add((partitionId, CoverAllBatches(recovered, checkpoint)));
         return filled;
     }
 
-    /// <summary>The replicas differ in age, so a marker may be missing in one. The coordinator may know that marker.</summary>
+    /// <summary>
+    /// Finds the transactions that have no marker in this node's replicas. Some replicas lag more than others, so such a transaction may
+    /// have ended all the same. The coordinator's log may know its outcome.
+    /// </summary>
     public static IReadOnlyList<CopiedTransaction> FindOpenTransactions(NodeStorage storage, Func<PartitionId, bool> isPartition)
     {
         List<CopiedTransaction> open = [];
-        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup recovered) in storage.Recovered)
         {
             if (!isPartition(partitionId)) continue;
             ProducerStates producers = new(int.MaxValue);
-            ReplicaState.Read(found.Checkpoint?.State ?? default, producers);
-            CopiedLog.ForEachNewBatch(storage, partitionId, found, (in RecordBatchView batch) =>
+            ReplicaState.Read(recovered.Checkpoint?.State ?? default, producers);
+            CopiedLog.ForEachNewBatch(storage, partitionId, recovered, (in RecordBatchView batch) =>
             {
                 ProducerBatch producer = ProducerBatch.Of(batch, nowMs: 0);
                 if (producer.IsIdempotent) producers.Apply(producer, batch.BaseOffset, batch.NextOffset);
@@ -73,9 +79,9 @@ public static class TakeOver
     /// <summary>False if the node has received nothing of a partition, so that it cannot tell which offsets were in use.</summary>
     internal static bool HasCopy(NodeStorage storage, PartitionId partitionId)
     {
-        if (!storage.Recovered.TryGetValue(partitionId, out RecoveredGroup? found)) return false;
-        if (found.Entries.Count > 0) return true;
-        return found.Checkpoint is { } checkpoint && (checkpoint.Index.Value > 0 || checkpoint.LogEndOffset.Value > 0);
+        if (!storage.Recovered.TryGetValue(partitionId, out RecoveredGroup? recovered)) return false;
+        if (recovered.Entries.Count > 0) return true;
+        return recovered.Checkpoint is { } checkpoint && (checkpoint.Index.Value > 0 || checkpoint.LogEndOffset.Value > 0);
     }
 
     /// <summary>The checkpoint of a log without records.</summary>
@@ -96,22 +102,22 @@ public static class TakeOver
         Membership alone = new([storage.Identity.NodeId]);
         ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(txn => txn.Partition);
         List<WalWrite> writes = [];
-        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup recovered) in storage.Recovered)
         {
-            if (!isPartition(partitionId) || IsWritten(storage, partitionId, found, alone)) continue;
+            if (!isPartition(partitionId) || IsWritten(storage, partitionId, recovered, alone)) continue;
             int gaps = gapsOf(partitionId);
-            Term term = NextTerm(found, gaps);
-            EntryWriter entries = new(found, term);
+            Term term = NextTerm(recovered, gaps);
+            EntryWriter entries = new(recovered, term);
             entries.Add(EntryKind.Membership, alone.ToBytes());
-            if (partitionId != PartitionId.Metadata) // Metadata records are counted, and no consumer continues in them.
+            if (partitionId != PartitionId.Metadata) // The metadata skips no offsets: they count its records, and it has no consumers.
             {
                 entries.AddHole((long)gaps * OffsetsLeftOut);
                 foreach (CopiedTransaction txn in open[partitionId])
                     entries.AddBatch(TransactionMarkers.Build(txn.ProducerId, txn.Epoch, txn.IsCommitted, coordinatorEpoch: 0, nowMs));
             }
 
-            // All transactions have ended, so the transaction log can start empty. A producer with an unknown transactional id gets a new
-            // producer id, which no partition has seen. An old replica could give it an epoch below the one that the partitions know.
+            // All transactions have ended, so the transaction log can start empty. Each transactional id then gets a new producer id, which
+            // no partition has seen. If the outdated log were kept, a producer could get a lower epoch than the partitions know.
             if (transactions.Logs.Contains(partitionId)) entries.AddLogStart();
             writes.Add(new WalWrite
             {
@@ -124,21 +130,24 @@ public static class TakeOver
         return writes;
     }
 
-    private static Checkpoint Covering(RecoveredGroup found, Checkpoint checkpoint)
+    /// <summary>Advances a checkpoint to the end of the batches that an unfinished snapshot has brought.</summary>
+    private static Checkpoint CoverAllBatches(RecoveredGroup recovered, Checkpoint checkpoint)
     {
-        // Entries may have caught up with the batches that came ahead of them. Then later entries count, too.
+        // If an entry ends where the snapshot's batches end, the checkpoint moves to that entry, and later entries stay valid.
         (Membership? _, EpochHistory epochs) = ReplicaState.Read(checkpoint.State, new ProducerStates(1));
-        foreach (LogEntry entry in found.Entries)
+        foreach (LogEntry entry in recovered.Entries)
         {
             if (entry.Kind != EntryKind.Batch || entry.NextOffset != checkpoint.LogEndOffset) continue;
             if (entry.Term.ToLeaderEpoch() != epochs.Starts[^1].Epoch) break; // An entry of another leader that was never committed.
-            return checkpoint with { Index = entry.Index, Term = entry.Term, NextOffset = entry.NextOffset, HardState = found.HardState };
+            HardState hardState = recovered.HardState;
+            return checkpoint with { Index = entry.Index, Term = entry.Term, NextOffset = entry.NextOffset, HardState = hardState };
         }
 
-        Term term = NextTerm(found);
+        // No entry matches, so the checkpoint gets an index after all entries, and replaces them.
+        Term term = NextTerm(recovered);
         return checkpoint with
         {
-            Index = (found.Entries.Count > 0 ? found.Entries[^1].Index : checkpoint.Index).Next,
+            Index = (recovered.Entries.Count > 0 ? recovered.Entries[^1].Index : checkpoint.Index).Next,
             Term = term,
             NextOffset = checkpoint.LogEndOffset,
             HardState = new HardState(term, NodeId.None),
@@ -146,13 +155,14 @@ public static class TakeOver
     }
 
     /// <summary>
-    /// True if an interrupted start has written the entries. Only a take-over begins a term with a change of members; a leader begins with
-    /// a no-op. The members alone do not tell, because an old backup of a single broker needs the gaps, too.
+    /// True if an interrupted start has written the take-over's entries: the first entry of the current term makes this node the only
+    /// member. An elected leader would begin its term with a no-op. It is not enough that this node is the only member: that also holds for
+    /// an old backup of a single broker, which must still skip offsets and epochs.
     /// </summary>
-    private static bool IsWritten(NodeStorage storage, PartitionId partitionId, RecoveredGroup found, Membership alone)
+    private static bool IsWritten(NodeStorage storage, PartitionId partitionId, RecoveredGroup recovered, Membership alone)
     {
-        if (found.Checkpoint?.Term == found.HardState.Term) return false;
-        foreach (LogEntry entry in found.Entries.Where(entry => entry.Term == found.HardState.Term))
+        if (recovered.Checkpoint?.Term == recovered.HardState.Term) return false;
+        foreach (LogEntry entry in recovered.Entries.Where(entry => entry.Term == recovered.HardState.Term))
         {
             if (entry.Kind != EntryKind.Membership) break;
             BufferSlice payload = storage.Wal.Read(partitionId, entry.Index);
@@ -164,41 +174,42 @@ public static class TakeOver
         return false;
     }
 
-    private static Term NextTerm(RecoveredGroup found, int gaps = 1)
+    private static Term NextTerm(RecoveredGroup recovered, int gaps = 1)
     {
-        Term last = found.Entries.Count > 0 ? found.Entries[^1].Term : found.Checkpoint?.Term ?? Term.Zero;
-        long highest = Math.Max(last.Value, found.HardState.Term.Value);
+        Term last = recovered.Entries.Count > 0 ? recovered.Entries[^1].Term : recovered.Checkpoint?.Term ?? Term.Zero;
+        long highest = Math.Max(last.Value, recovered.HardState.Term.Value);
         return new Term(highest + (gaps * EpochsLeftOut) + 1);
     }
 
-    private sealed class EntryWriter(RecoveredGroup found, Term term)
+    private sealed class EntryWriter(RecoveredGroup recovered, Term term)
     {
         private readonly BufferPool _pool = new(keepBytes: 0);
-        private LogIndex _last = found.Entries.Count > 0 ? found.Entries[^1].Index : found.Checkpoint?.Index ?? LogIndex.Zero;
-        private KafkaOffset _next =
-            found.Entries.Count > 0 ? found.Entries[^1].NextOffset : found.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
+        private LogIndex _lastIndex =
+            recovered.Entries.Count > 0 ? recovered.Entries[^1].Index : recovered.Checkpoint?.Index ?? LogIndex.Zero;
+        private KafkaOffset _nextOffset =
+            recovered.Entries.Count > 0 ? recovered.Entries[^1].NextOffset : recovered.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
 
         public List<LogEntry> Entries { get; } = [];
 
         public void Add(EntryKind kind, ReadOnlySpan<byte> payload)
         {
-            _last = _last.Next;
-            Entries.Add(new LogEntry(_last, term, kind, _next, _pool.Copy(payload)));
+            _lastIndex = _lastIndex.Next;
+            Entries.Add(new LogEntry(_lastIndex, term, kind, _nextOffset, _pool.Copy(payload)));
         }
 
         public void AddBatch(byte[] batch)
         {
-            RecordBatchStamp.Place(batch, _next, term.ToLeaderEpoch());
-            _next = new RecordBatchView(batch).NextOffset;
+            RecordBatchStamp.Place(batch, _nextOffset, term.ToLeaderEpoch());
+            _nextOffset = new RecordBatchView(batch).NextOffset;
             Add(EntryKind.Batch, batch);
         }
 
         public void AddHole(long offsets)
         {
-            foreach (byte[] hole in RecoveryEnd.Holes(_next, _next + offsets, term.ToLeaderEpoch())) AddBatch(hole);
+            foreach (byte[] hole in RecoveryEnd.Holes(_nextOffset, _nextOffset + offsets, term.ToLeaderEpoch())) AddBatch(hole);
         }
 
         /// <summary>Advances the start of the log to its present end.</summary>
-        public void AddLogStart() => Add(EntryKind.LogStart, LogStartEntry.ToBytes(_next));
+        public void AddLogStart() => Add(EntryKind.LogStart, LogStartEntry.ToBytes(_nextOffset));
     }
 }
