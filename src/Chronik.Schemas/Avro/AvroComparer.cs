@@ -7,17 +7,17 @@ namespace Chronik.Schemas;
 /// </remarks>
 internal sealed class AvroComparer(Comparison comparison)
 {
-    private readonly Dictionary<(AvroType Reader, AvroType Writer, bool IsTrial), bool> _verdicts = [];
+    private readonly Dictionary<(AvroType Reader, AvroType Writer, bool IsAttempt), bool> _verdicts = [];
     private readonly Dictionary<AvroUnion, ILookup<string, AvroType>> _branchesByName = [];
     private readonly List<Incompatibility> _problems = [];
     private readonly List<string> _path = [];
     private readonly AvroDefaults _defaults = new();
     private int _steps;
 
-    /// <summary>Above 0 while one of several branches is tried. Its problems are not reported, since another one may fit.</summary>
-    private int _trials;
+    /// <summary>Above 0 while a branch of a union is tried. The branch's problems are not reported, since another branch may fit.</summary>
+    private int _openAttempts;
 
-    private bool IsReporting => _trials == 0 && _problems.Count < SchemaLimits.Problems;
+    private bool IsReporting => _openAttempts == 0 && _problems.Count < SchemaLimits.Problems;
 
     public static List<Incompatibility> Compare(AvroType reader, AvroType writer, Comparison comparison)
     {
@@ -52,19 +52,20 @@ internal sealed class AvroComparer(Comparison comparison)
         if (reader == writer) return true;
         if (writer is AvroUnion written) return written.Branches.Values.Count(branch => !CanRead(reader, branch)) == 0;
         if (reader is AvroUnion union) return HasBranch(union, writer);
-        if (reader.Kind != writer.Kind) return IsPromotion(reader.Kind, writer.Kind) || Mismatch("TYPE_MISMATCH", reader, writer);
+        if (reader.Kind != writer.Kind)
+            return IsPromotion(reader.Kind, writer.Kind) || ReportMismatch("TYPE_MISMATCH", reader, writer);
         if (reader is AvroCollection collection) return CanReadAt("[]", collection.Items, ((AvroCollection)writer).Items);
         if (!reader.IsNamed) return true;
 
         // A pair counts as fitting while it is being compared, which ends cycles.
-        (AvroType, AvroType, bool) pair = (reader, writer, _trials > 0);
-        if (_verdicts.TryAdd(pair, true)) _verdicts[pair] = HasName(reader, writer) & HasContent(reader, writer);
+        (AvroType, AvroType, bool) pair = (reader, writer, _openAttempts > 0);
+        if (_verdicts.TryAdd(pair, true)) _verdicts[pair] = NameFits(reader, writer) & ContentFits(reader, writer);
         return _verdicts[pair];
     }
 
-    private bool HasContent(AvroType reader, AvroType writer) => reader switch
+    private bool ContentFits(AvroType reader, AvroType writer) => reader switch
     {
-        AvroRecord record => record.Fields.Values.Count(field => !HasValue(field, (AvroRecord)writer)) == 0,
+        AvroRecord record => record.Fields.Values.Count(field => !CanFillField(field, (AvroRecord)writer)) == 0,
         AvroEnum enumeration => HasSymbols(enumeration, (AvroEnum)writer),
         _ => reader.Size == writer.Size || Report(
             "FIXED_SIZE_MISMATCH",
@@ -76,10 +77,10 @@ internal sealed class AvroComparer(Comparison comparison)
     {
         AvroType[] candidates = Candidates(reader, writer);
         if (candidates is [AvroType only]) return CanRead(only, writer);
-        _trials++;
+        _openAttempts++;
         bool fits = candidates.Any(branch => CanRead(branch, writer));
-        _trials--;
-        return fits || Mismatch("MISSING_UNION_BRANCH", reader, writer);
+        _openAttempts--;
+        return fits || ReportMismatch("MISSING_UNION_BRANCH", reader, writer);
     }
 
     /// <summary>Finds branches by name, so that large unions cost linear time. Those without a name are filed under "".</summary>
@@ -99,7 +100,7 @@ internal sealed class AvroComparer(Comparison comparison)
         return [.. found.Where(branch => branch.Kind == writer.Kind || IsPromotion(branch.Kind, writer.Kind))];
     }
 
-    private bool HasName(AvroType reader, AvroType writer)
+    private bool NameFits(AvroType reader, AvroType writer)
     {
         Spend(reader.Attributes.Aliases.Length);
         return reader.SimpleName == writer.SimpleName || reader.Attributes.Aliases.Contains(writer.Name) || Report(
@@ -108,7 +109,7 @@ internal sealed class AvroComparer(Comparison comparison)
             comparison.IsReaderNew ? $"Keep the old name, or add \"{writer.Name}\" to the type's aliases." : "Keep the old name.");
     }
 
-    private bool HasValue(AvroField field, AvroRecord writer)
+    private bool CanFillField(AvroField field, AvroRecord writer)
     {
         Spend(1 + field.Attributes.Aliases.Length);
         string[] sources = [.. field.Attributes.Aliases.Prepend(field.Name).Where(writer.Fields.ContainsKey)];
@@ -143,7 +144,7 @@ internal sealed class AvroComparer(Comparison comparison)
             comparison.IsReaderNew ? "Keep them, or give the enum a default." : "First register a version that gives the enum a default.");
     }
 
-    private bool Mismatch(string rule, AvroType reader, AvroType writer) => IsReporting && Report(
+    private bool ReportMismatch(string rule, AvroType reader, AvroType writer) => IsReporting && Report(
         rule,
         $"The type {reader} of {comparison.Reader} cannot read {writer} of {comparison.Writer}.",
         comparison.IsReaderNew ? $"Keep {writer}, alone or in a union." : "Keep the old type, and add another field for the new one.");
@@ -155,6 +156,7 @@ internal sealed class AvroComparer(Comparison comparison)
         return false;
     }
 
+    /// <summary>Counts work, and throws at the limit. Also lets the caller pause or cancel the comparison.</summary>
     private void Spend(int steps)
     {
         Checkpoint.Pass();

@@ -17,7 +17,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
     private AvroReader _reader = new(data);
     private long _emptyValuesLeft = EmptyValuesFree + ((long)EmptyValuesPerByte * data.Length);
 
-    /// <summary>Built on the way back from a problem.</summary>
+    /// <summary>The path to the value that does not fit. After a failure, each level of the recursion prepends its part.</summary>
     private string _path = "";
 
     /// <summary>Returns where and why the data does not fit; null if it fits.</summary>
@@ -27,20 +27,20 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
     {
         // Confluent's serializers write bytes at the top level without a length.
         if (root.Kind == AvroKind.Bytes) ReadBytes(root, _reader.Remaining);
-        else ReadValue(root, 0);
+        else ReadValue(root, depth: 0);
         if (_reader.Remaining > 0) _reader.Fail($"The data goes on after the value; bytes left over: {_reader.Remaining:N0}.");
-        ReserveOutput(0);
+        OutputWithRoomFor(0); // Fails the reader if the JSON is too long already.
         return _reader.HasFailed ? $"{root.SimpleName}{_path}: {_reader.Problem}" : null;
     }
 
     private void ReadValue(AvroType type, int depth)
     {
         if (depth > SchemaLimits.Depth) _reader.Fail(AvroText.TooDeep("The data"));
-        ReserveOutput(0);
+        OutputWithRoomFor(0); // Fails the reader if the JSON is too long already.
         if (_reader.HasFailed) return;
         _values++;
-        if (_values % ValuesPerCheckpoint == 0) Checkpoint.Pass();
-        int before = _reader.Remaining;
+        if (_values % ValuesPerCheckpoint == 0) Checkpoint.Pass(); // Lets the caller pause or cancel the work.
+        int remainingBefore = _reader.Remaining;
         switch (type)
         {
             case AvroRecord record:
@@ -57,7 +57,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
                 break;
         }
 
-        if (_reader.Remaining != before) return;
+        if (_reader.Remaining != remainingBefore) return;
         _emptyValuesLeft--;
         if (_emptyValuesLeft < 0)
             _reader.Fail($"Values of zero bytes exceed the limit of {EmptyValuesFree:N0}, plus {EmptyValuesPerByte} per byte of data.");
@@ -87,7 +87,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
                 break;
             case AvroKind.String:
                 ReadOnlySpan<byte> text = _reader.ReadString();
-                ReserveOutput(text.Length)?.WriteStringValue(text);
+                OutputWithRoomFor(text.Length)?.WriteStringValue(text);
                 break;
             case AvroKind.Enum:
                 string[] symbols = ((AvroEnum)type).Symbols;
@@ -104,7 +104,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         ReadOnlySpan<byte> bytes = _reader.Take(length);
         if (type.Decimal is not null && length > AvroDecimal.BytesMax)
             _reader.Fail($"The decimal exceeds the limit of {AvroDecimal.BytesMax} bytes.");
-        if (ReserveOutput(bytes.Length) is not Utf8JsonWriter output) return;
+        if (OutputWithRoomFor(bytes.Length) is not Utf8JsonWriter output) return;
         if (type.Decimal is not null) JsonElement.Parse(type.Decimal.Format(bytes)).WriteTo(output);
         else if (type.IsUuid) output.WriteStringValue(new Guid(bytes, bigEndian: true));
         else output.WriteStringValue(Encoding.Latin1.GetString(bytes));
@@ -134,18 +134,18 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         long index = 0;
         while (_reader.ReadBlock(out long? size) is > 0 and long count)
         {
-            int before = _reader.Remaining;
+            int remainingBefore = _reader.Remaining;
             for (; count > 0; count--, index++)
             {
                 ReadOnlySpan<byte> key = isMap ? _reader.ReadString() : default;
-                if (isMap) ReserveOutput(key.Length)?.WritePropertyName(key);
+                if (isMap) OutputWithRoomFor(key.Length)?.WritePropertyName(key);
                 ReadValue(type.Items, depth + 1);
                 if (!_reader.HasFailed) continue;
                 _path = key.IsEmpty ? $"[{index}]{_path}" : $".{AvroText.Show(Encoding.UTF8.GetString(key))}{_path}";
                 return;
             }
 
-            int read = before - _reader.Remaining;
+            int read = remainingBefore - _reader.Remaining;
             if (size is not null && size != read) _reader.Fail($"A block states a size of {size:N0} bytes, but has {read:N0}.");
         }
 
@@ -164,21 +164,28 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         if (!_reader.HasFailed) wrapper?.WriteEndObject();
     }
 
-    /// <summary>Whether the encoder could take the bare value for another branch, or for a wrapper.</summary>
+    /// <summary>
+    /// True if a union's value needs a wrapper that names its branch, as in <c>{"int":1}</c>. Without it, the encoder could choose another
+    /// branch, or mistake an object with one property for a wrapper.
+    /// </summary>
+    /// <param name="ahead">A copy of the reader, so reading from it consumes nothing.</param>
     private static bool IsAmbiguous(AvroUnion union, AvroType branch, AvroReader ahead)
     {
         if (union.ByJsonKind[branch.JsonKind].Count() > 1) return true;
         if (branch is AvroRecord record) return record.Fields.Count == 1 && union.Branches.ContainsKey(record.Fields.GetAt(0).Key);
         if (branch.Kind == AvroKind.Map)
             return ahead.ReadBlock(out _) == 1 && union.Branches.ContainsKey(Encoding.UTF8.GetString(ahead.ReadString()));
+        // Two values change their kind of JSON: a time out of range is written as a number, and NaN or infinity as a string.
         if (branch.Time is not null)
             return union.ByJsonKind.Contains(JsonValueKind.Number) && branch.Time.Format(ahead.ReadInteger(branch.Kind)) is null;
         if (branch.Kind is not (AvroKind.Float or AvroKind.Double)) return false;
         return union.ByJsonKind.Contains(JsonValueKind.String) && !double.IsFinite(ahead.ReadReal(branch.Kind));
     }
 
-    /// <summary>Checks that the JSON has room for more bytes. Returns the writer, or null if there is none or reading has failed.</summary>
-    private Utf8JsonWriter? ReserveOutput(int bytes)
+    /// <summary>
+    /// Fails the reader if so many more bytes make the JSON too long. Returns the writer, if any; null after any failure.
+    /// </summary>
+    private Utf8JsonWriter? OutputWithRoomFor(int bytes)
     {
         if (json is null) return null;
         if (json.BytesCommitted + json.BytesPending - _jsonStart + bytes > SchemaLimits.DecodedBytes)

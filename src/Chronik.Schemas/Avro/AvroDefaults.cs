@@ -6,13 +6,15 @@ namespace Chronik.Schemas;
 /// <summary>Tells whether readers can use the default of a field. As in Avro 1.12, it may fit any branch of a union.</summary>
 internal sealed class AvroDefaults
 {
+    private const int BytesPerStep = 256;
+
     private int _steps;
 
     public bool IsUsable(AvroField field) => field.Default is { } value && Fits(field.Type, value);
 
     private bool Fits(AvroType type, JsonElement value)
     {
-        Spend(1 + (AvroText.Length(value) / 256));
+        Spend(1 + (AvroText.Length(value) / BytesPerStep));
         return (type.Kind, value.ValueKind) switch
         {
             (AvroKind.Union, _) => ((AvroUnion)type).Branches.Values.Any(branch => Fits(branch, value)),
@@ -38,6 +40,7 @@ internal sealed class AvroDefaults
             field => given.TryGetValue(field.Name, out JsonElement value) ? Fits(field.Type, value) : field.Default is not null);
     }
 
+    /// <summary>Counts work, and throws at the limit. Also lets the caller pause or cancel the check.</summary>
     private void Spend(int steps)
     {
         Checkpoint.Pass();

@@ -4,7 +4,12 @@ using System.Text.Json;
 
 namespace Chronik.Schemas;
 
-/// <summary>Turns JSON into Avro. A value that does not fit is returned, not thrown, since a union then tries its next branch.</summary>
+/// <summary>Turns JSON into Avro. A mismatch is returned, not thrown, since a union then tries its next branch.</summary>
+/// <remarks>
+/// A wrapper is an object that names a union's branch, as in <c>{"int":1}</c>. If no branch fits, the union reports the mismatch with the
+/// highest progress. Progress is a score for how likely the user meant that branch: a known field or a wrapper adds 2; any other step into
+/// the value, or the right kind of JSON, adds 1.
+/// </remarks>
 internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
 {
     // Nested unions and defaults can multiply the work. A step is a value, a name, or 16 bytes of either.
@@ -12,7 +17,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
     private const int BytesPerStep = 16;
 
     private long _steps;
-    private int _openDefaults;
+    private int _openDefaults; // Above 0 while a field's default is written in place of the user's JSON.
 
     public static byte[] Encode(AvroType root, JsonElement value)
     {
@@ -21,7 +26,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         using MemoryStream bytes = new();
         using BinaryWriter output = new(bytes);
         AvroEncoder encoder = new(output, StepsFree + (long)AvroText.Length(value));
-        if (encoder.Write(root, value, 0) is Mismatch mismatch) throw new SchemaException(root.SimpleName + mismatch.Describe());
+        if (encoder.Write(root, value, depth: 0) is Mismatch mismatch) throw new SchemaException(root.SimpleName + mismatch.Describe());
         if (root.Kind != AvroKind.Bytes) return bytes.ToArray();
 
         // Confluent's serializers write bytes at the top level without a length.
@@ -42,7 +47,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
             (AvroRecord record, JsonValueKind.Object) => WriteRecord(record, value, depth + 1),
             (AvroCollection { Kind: AvroKind.Map } map, JsonValueKind.Object) => WriteMap(map.Items, value, depth + 1),
             (AvroCollection { Kind: AvroKind.Array } array, JsonValueKind.Array) => WriteArray(array.Items, value, depth + 1),
-            _ => AvroScalars.TryWrite(output, type, value, _openDefaults > 0) ? null : WrongValue(type, value),
+            _ => AvroScalars.TryWrite(output, type, value, isDefault: _openDefaults > 0) ? null : WrongValue(type, value),
         };
         if (output.BaseStream.Length <= SchemaLimits.DecodedBytes) return mismatch;
         throw new SchemaException($"As Avro, the value exceeds the limit of {SchemaLimits.DecodedBytes:N0} bytes.");
@@ -53,7 +58,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         Dictionary<string, JsonElement> given = [];
         foreach (JsonProperty property in value.EnumerateObject())
         {
-            string name = NameOf(property);
+            string name = SpendOnName(property);
             if (_openDefaults == 0 && !record.Fields.ContainsKey(name))
                 return new Mismatch(0, () => $": The {record} has no such field. It has: {AvroText.List(record.Fields.Keys)}.").At(name);
             if (!given.TryAdd(name, property.Value)) return new Mismatch(1, () => ": The field is given twice.").At(name);
@@ -84,12 +89,12 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         if (value.GetPropertyCount() > 0) AvroScalars.WriteLong(output, value.GetPropertyCount());
         foreach (JsonProperty property in value.EnumerateObject())
         {
-            string key = NameOf(property);
+            string key = SpendOnName(property);
             AvroScalars.WriteBytes(output, Encoding.UTF8.GetBytes(key));
             if (Write(items, property.Value, depth) is Mismatch mismatch) return mismatch.At(key);
         }
 
-        AvroScalars.WriteLong(output, 0);
+        AvroScalars.WriteLong(output, 0); // A block of 0 items ends the collection.
         return null;
     }
 
@@ -101,7 +106,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
             if (Write(items, item, depth) is Mismatch mismatch) return mismatch.At(index);
         }
 
-        AvroScalars.WriteLong(output, 0);
+        AvroScalars.WriteLong(output, 0); // A block of 0 items ends the collection.
         return null;
     }
 
@@ -127,22 +132,24 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
         if (_openDefaults > 0)
         {
             // A default has no wrapper, and belongs to the first branch that takes it.
-            foreach (AvroType branch in union.Branches.Values) yield return new(branch, value, 0);
+            foreach (AvroType branch in union.Branches.Values) yield return new(branch, value, Progress: 0);
             yield break;
         }
 
+        // ByJsonKind lists both booleans under True.
         JsonValueKind kind = value.ValueKind == JsonValueKind.False ? JsonValueKind.True : value.ValueKind;
         if (kind == JsonValueKind.Object && value.GetPropertyCount() == 1)
         {
             JsonProperty wrapper = value.EnumerateObject().First();
-            if (union.Branches.TryGetValue(NameOf(wrapper), out AvroType? named)) yield return new(named, wrapper.Value, 2);
+            if (union.Branches.TryGetValue(SpendOnName(wrapper), out AvroType? named)) yield return new(named, wrapper.Value, Progress: 2);
         }
 
-        foreach (AvroType branch in union.ByJsonKind[kind]) yield return new(branch, value, 1);
-        foreach (AvroType branch in union.Branches.Values.Where(each => each.JsonKind != kind)) yield return new(branch, value, 0);
+        foreach (AvroType branch in union.ByJsonKind[kind]) yield return new(branch, value, Progress: 1);
+        foreach (AvroType branch in union.Branches.Values.Where(each => each.JsonKind != kind))
+            yield return new(branch, value, Progress: 0);
     }
 
-    private string NameOf(JsonProperty property)
+    private string SpendOnName(JsonProperty property)
     {
         string name = property.Name;
         Spend(name.Length);

@@ -3,15 +3,19 @@ using Members = System.Collections.Generic.OrderedDictionary<string, System.Text
 
 namespace Chronik.Schemas;
 
-/// <summary>Turns the JSON of one schema into types. Each step removes the properties that it knows; the rest are kept.</summary>
+/// <summary>
+/// Turns the JSON of one schema into types. The <c>Take</c> methods remove the properties that they read; the remaining properties become
+/// attributes. <c>space</c> is the Avro namespace in which names are resolved.
+/// </summary>
 /// <remarks>Defaults are not checked here, since other registries have stored many that do not fit their type.</remarks>
 internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> referenced)
 {
-    /// <summary>Nested types repeat their namespace, so its length multiplies.</summary>
+    /// <summary>Names are limited, because the full name of each nested type repeats the namespace.</summary>
     private const int NameLengthMax = 500;
+    private const int UuidBytes = 16;
 
     private readonly Dictionary<string, AvroType> _defined = [];
-    private readonly List<string> _path = [];
+    private readonly List<string> _path = []; // For error messages: the outermost named type, then the names of the fields.
 
     public IEnumerable<AvroType> Defined => _defined.Values;
 
@@ -49,7 +53,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
             Size = size,
             Time = AvroTime.Find(logical, kind),
             Decimal = isDecimal ? AvroDecimal.Find(rest) : null,
-            IsUuid = logical == "uuid" && (kind == AvroKind.String || size == 16),
+            IsUuid = logical == "uuid" && (kind == AvroKind.String || size == UuidBytes),
         };
     }
 
@@ -74,15 +78,16 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
 
     private AvroType ParseObject(Members json, string space, int depth)
     {
-        string word = TakeText(json, "type");
-        if (word is "record" or "error" or "enum" or "fixed") return ParseNamed(word, json, space, depth);
-        string itemsKey = word == "map" ? "values" : "items";
-        AvroType? items = word is "array" or "map" ? Parse(Take(json, itemsKey), space, depth + 1) : null;
+        string typeName = TakeText(json, "type");
+        if (typeName is "record" or "error" or "enum" or "fixed") return ParseNamed(typeName, json, space, depth);
+        string itemsKey = typeName == "map" ? "values" : "items";
+        AvroType? items = typeName is "array" or "map" ? Parse(Take(json, itemsKey), space, depth + 1) : null;
         DropReserved(json);
-        AvroAttributes attributes = Attributes(json, null, []);
-        if (items is not null) return new AvroCollection(word == "map" ? AvroKind.Map : AvroKind.Array, items) { Attributes = attributes };
-        AvroType type = Find(word, space);
-        return type.IsNamed || json.Count == 0 ? type : Scalar(type.Kind, type.Name, 0, json, attributes);
+        AvroAttributes attributes = Attributes(json, doc: null, aliases: []);
+        if (items is not null)
+            return new AvroCollection(typeName == "map" ? AvroKind.Map : AvroKind.Array, items) { Attributes = attributes };
+        AvroType type = Find(typeName, space);
+        return type.IsNamed || json.Count == 0 ? type : Scalar(type.Kind, type.Name, size: 0, json, attributes);
     }
 
     /// <summary>Java's parser drops Avro's own words where they have no meaning, so they must not make a schema differ.</summary>
@@ -92,7 +97,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
         foreach (string key in reserved) json.Remove(key);
     }
 
-    private AvroType ParseNamed(string word, Members json, string outerSpace, int depth)
+    private AvroType ParseNamed(string typeName, Members json, string outerSpace, int depth)
     {
         string name = TakeFullName(json, outerSpace);
         string space = AvroType.NamespaceOf(name);
@@ -100,15 +105,15 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
         if (startsPath) _path.Add(AvroType.SimpleNameOf(name));
         string? doc = TakeOptionalText(json, "doc");
         string[] aliases = [.. TakeAliases(json).Select(alias => Qualify(alias, space).TrimStart('.')).Distinct()];
-        string? defaultSymbol = word == "enum" ? TakeOptionalText(json, "default") : null;
-        JsonElement body = Take(json, word switch { "enum" => "symbols", "fixed" => "size", _ => "fields" });
+        string? defaultSymbol = typeName == "enum" ? TakeOptionalText(json, "default") : null;
+        JsonElement body = Take(json, typeName switch { "enum" => "symbols", "fixed" => "size", _ => "fields" });
         DropReserved(json);
         AvroAttributes attributes = Attributes(json, doc, aliases);
-        AvroType type = word switch
+        AvroType type = typeName switch
         {
             "enum" => new AvroEnum(name, ParseSymbols(body, defaultSymbol), defaultSymbol) { Attributes = attributes },
             "fixed" => Scalar(AvroKind.Fixed, name, ParseSize(body), json, attributes),
-            _ => new AvroRecord(name, word == "error") { Attributes = attributes },
+            _ => new AvroRecord(name, typeName == "error") { Attributes = attributes },
         };
         if (!_defined.TryAdd(name, type)) throw Invalid($"The type {name} is defined twice. Use only its name the second time.");
         if (type is AvroRecord record)

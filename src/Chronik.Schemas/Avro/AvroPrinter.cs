@@ -4,7 +4,10 @@ using System.Text.Json;
 
 namespace Chronik.Schemas;
 
-/// <summary>Prints a schema in the order of Java's Avro library. It quotes by itself, since .NET's JSON writer escapes emoji.</summary>
+/// <summary>
+/// Prints a schema with its properties in the order of Java's Avro library. It quotes strings itself, since .NET's JSON writer escapes
+/// emoji. <c>space</c> is the enclosing Avro namespace.
+/// </summary>
 /// <param name="mayDefine">False for the named types that appear by their name only.</param>
 internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted = false, bool hasDocs = true)
 {
@@ -21,7 +24,7 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
 
     public string Print(AvroType type)
     {
-        Write(type, "", 0);
+        Write(type, space: "", depth: 0);
         return _text.ToString();
     }
 
@@ -37,11 +40,12 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         if (_text.Length > SchemaLimits.DecodedBytes)
             throw new SchemaException($"The schema with its references exceeds the limit of {SchemaLimits.DecodedBytes:N0} characters.");
         if (type is AvroUnion union) List('[', union.Branches.Values, branch => Write(branch, space, depth), ']');
-        else if (NeedsDefinition(type)) Define(type, space, depth);
+        else if (TryClaimDefinition(type)) Define(type, space, depth);
         else Quote(Shorten(type.Name, space));
     }
 
-    private bool NeedsDefinition(AvroType type)
+    /// <summary>True if the type must be written in full here. Records a named type as printed, so later uses get only its name.</summary>
+    private bool TryClaimDefinition(AvroType type)
     {
         if (type.IsNamed) return mayDefine(type) && _printed.Add(type.Name); // Only at its first use.
         return type is AvroCollection || type.Attributes.Properties.Length > 0;
@@ -52,10 +56,10 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         string space = type.IsNamed ? AvroType.NamespaceOf(type.Name) : outerSpace;
         _text.Append("{\"type\":");
         Quote(type is AvroRecord { IsError: true } ? "error" : AvroType.WordFor(type.Kind));
-        if (type.IsNamed) Text("name", type.SimpleName);
-        if (space != outerSpace) Text("namespace", space);
+        if (type.IsNamed) WriteIfPresent("name", type.SimpleName);
+        if (space != outerSpace) WriteIfPresent("namespace", space);
         bool dropsDoc = !hasDocs || (isSorted && type.Attributes.Doc == "");
-        if (!dropsDoc) Text("doc", type.Attributes.Doc);
+        if (!dropsDoc) WriteIfPresent("doc", type.Attributes.Doc);
         switch (type)
         {
             case AvroCollection collection:
@@ -66,15 +70,16 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
                 break;
             case AvroEnum enumeration:
                 Key("symbols").List('[', enumeration.Symbols, Quote, ']');
-                Text("default", enumeration.Default);
+                WriteIfPresent("default", enumeration.Default);
                 break;
             case { Kind: AvroKind.Fixed }:
                 Key("size")._text.Append(type.Size);
                 break;
         }
 
-        Properties(type.Attributes, isLogical: type.Time is not null || type.Decimal is not null || type.IsUuid);
-        Aliases(type.Attributes, alias => space != "" && !alias.Contains('.') ? $".{alias}" : Shorten(alias, space));
+        WriteProperties(type.Attributes, isLogical: type.Time is not null || type.Decimal is not null || type.IsUuid);
+        // A leading dot keeps an alias without a namespace from inheriting the type's namespace.
+        WriteAliases(type.Attributes, alias => space != "" && !alias.Contains('.') ? $".{alias}" : Shorten(alias, space));
         _text.Append('}');
     }
 
@@ -83,29 +88,30 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         _text.Append("{\"name\":");
         Quote(field.Name);
         Key("type").Write(field.Type, space, depth + 1);
-        if (hasDocs) Text("doc", field.Attributes.Doc);
+        if (hasDocs) WriteIfPresent("doc", field.Attributes.Doc);
         if (field.Default is JsonElement value) Key("default").Write(value);
-        Text("order", field.Order);
-        Aliases(field.Attributes, alias => alias);
-        Properties(field.Attributes, isLogical: false);
+        WriteIfPresent("order", field.Order);
+        WriteAliases(field.Attributes, alias => alias);
+        WriteProperties(field.Attributes, isLogical: false);
         _text.Append('}');
     }
 
-    private void Aliases(AvroAttributes attributes, Func<string, string> spell)
+    private void WriteAliases(AvroAttributes attributes, Func<string, string> spell)
     {
-        if (attributes.Aliases is not []) Key("aliases").List('[', Sort(attributes.Aliases, alias => alias).Select(spell), Quote, ']');
+        if (attributes.Aliases is not [])
+            Key("aliases").List('[', SortIfWanted(attributes.Aliases, alias => alias).Select(spell), Quote, ']');
     }
 
-    private void Properties(AvroAttributes attributes, bool isLogical)
+    private void WriteProperties(AvroAttributes attributes, bool isLogical)
     {
-        IEnumerable<KeyValuePair<string, JsonElement>> properties = Sort(attributes.Properties, each => each.Key);
+        IEnumerable<KeyValuePair<string, JsonElement>> properties = SortIfWanted(attributes.Properties, each => each.Key);
         if (isSorted && isLogical) properties = properties.OrderByDescending(each => each.Key is "logicalType" or "precision" or "scale");
         foreach ((string key, JsonElement value) in properties) Key(key).Write(value);
     }
 
     private void Write(JsonElement value)
     {
-        if (value.ValueKind == JsonValueKind.Object) List('{', Sort(AvroText.Properties(value), each => each.Key), Write, '}');
+        if (value.ValueKind == JsonValueKind.Object) List('{', SortIfWanted(AvroText.Properties(value), each => each.Key), Write, '}');
         else if (value.ValueKind == JsonValueKind.Array) List('[', value.EnumerateArray(), Write, ']');
         else if (value.ValueKind == JsonValueKind.String) Quote(value.GetString()!);
         else _text.Append(UnifiesNumbers && value.ValueKind == JsonValueKind.Number ? Unified(value) : value.GetRawText());
@@ -127,7 +133,7 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         Write(property.Value);
     }
 
-    private IEnumerable<T> Sort<T>(IEnumerable<T> items, Func<T, string> key) =>
+    private IEnumerable<T> SortIfWanted<T>(IEnumerable<T> items, Func<T, string> key) =>
         isSorted ? items.OrderBy(key, StringComparer.Ordinal) : items;
 
     private void List<T>(char open, IEnumerable<T> items, Action<T> write, char close)
@@ -142,11 +148,12 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         _text.Append(close);
     }
 
-    private void Text(string key, string? value)
+    private void WriteIfPresent(string key, string? value)
     {
         if (value is not null) Key(key).Quote(value);
     }
 
+    /// <summary>Writes a comma and a property's name. Returns this printer, on which the caller writes the value.</summary>
     private AvroPrinter Key(string key)
     {
         _text.Append(',');

@@ -70,16 +70,19 @@ internal ref struct AvroReader(ReadOnlySpan<byte> data)
     /// <summary>Reads how many items of an array or a map follow, and their size in bytes if the writer gave it.</summary>
     public long ReadBlock(out long? size)
     {
+        // A negated count says that a size follows. Math.Max excludes long.MinValue, for which Math.Abs throws.
         long count = ReadLong();
         size = count < 0 ? ReadLong() : null;
         return Math.Abs(Math.Max(count, -long.MaxValue));
     }
 
+    /// <summary>Reads a varint: 7 bits per byte, lowest first. Its values 0, 1, 2, 3 stand for 0, -1, 1, -2, and so on.</summary>
     private long ReadZigzag(int bits)
     {
         ulong value = 0;
         for (int shift = 0; Take(1) is [byte next]; shift += 7)
         {
+            // The last possible byte may use only the bits that the number has left.
             if (bits - shift < 7 && next >> (bits - shift) != 0)
             {
                 Fail($"A number has more than {bits} bits.");

@@ -7,6 +7,7 @@ namespace Chronik.Schemas;
 /// <summary>Encodes the JSON values of types that hold no other type.</summary>
 internal static class AvroScalars
 {
+    /// <summary>Writes a zigzag varint.</summary>
     public static void WriteLong(BinaryWriter output, long value) => output.Write7BitEncodedInt64((value << 1) ^ (value >> 63));
 
     public static void WriteBytes(BinaryWriter output, byte[] bytes)
@@ -15,7 +16,7 @@ internal static class AvroScalars
         output.Write(bytes);
     }
 
-    /// <param name="isDefault">A default is written for the type beneath a logical type.</param>
+    /// <param name="isDefault">True for a field's default. Its text is not parsed as a decimal or a UUID, but taken as it is.</param>
     public static bool TryWrite(BinaryWriter output, AvroType type, JsonElement value, bool isDefault)
     {
         string? text = value.ValueKind == JsonValueKind.String ? value.GetString() : null;

@@ -27,10 +27,13 @@ internal sealed class AvroSchema : ParsedSchema
 
     public override string Normalized => field ??= Print(isSorted: true);
 
-    public override int LookUpHash => Meaning.GetHashCode(StringComparison.Ordinal);
+    public override int LookUpHash => MeaningHash.GetHashCode(StringComparison.Ordinal);
 
-    /// <summary>A hash, because the text with all references may be far larger than the schema.</summary>
-    private string Meaning => field ??= Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(PrintMeaning().AsSpan())));
+    /// <summary>
+    /// Equal for schemas that differ only in spelling. It is a hash of the sorted text with all references written out, because that text
+    /// may be far larger than the schema.
+    /// </summary>
+    private string MeaningHash => field ??= Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(PrintMeaning().AsSpan())));
 
     /// <exception cref="SchemaException">The schema is invalid, or exceeds a limit.</exception>
     public static AvroSchema Parse(string text, IReadOnlyList<ResolvedReference> references)
@@ -44,9 +47,9 @@ internal sealed class AvroSchema : ParsedSchema
 
     /// <exception cref="SchemaException">With its references inlined, the schema exceeds a limit.</exception>
     public override string? InFormat(string format) =>
-        format.Equals("resolved", StringComparison.OrdinalIgnoreCase) ? new AvroPrinter(_ => true).Print(_root) : null;
+        format.Equals("resolved", StringComparison.OrdinalIgnoreCase) ? new AvroPrinter(mayDefine: _ => true).Print(_root) : null;
 
-    public override bool IsSpellingOf(ParsedSchema stored) => stored is AvroSchema other && other.Meaning == Meaning;
+    public override bool IsSpellingOf(ParsedSchema stored) => stored is AvroSchema other && other.MeaningHash == MeaningHash;
 
     public override IEnumerable<string> Flaws()
     {
@@ -62,7 +65,7 @@ internal sealed class AvroSchema : ParsedSchema
         ? AvroComparer.Compare(_root, other._root, comparison)
         : throw new SchemaException("An Avro schema can only be compared with another Avro schema.");
 
-    public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => AvroDecoder.Read(_root, data, null);
+    public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => AvroDecoder.Read(_root, data, json: null);
 
     public override void Decode(ReadOnlySpan<byte> data, ReadOnlySpan<int> message, Utf8JsonWriter json)
     {
@@ -84,12 +87,12 @@ internal sealed class AvroSchema : ParsedSchema
     {
         Dictionary<string, AvroType> types = [];
         HashSet<AvroSchema> seen = [];
-        Queue<AvroSchema> open = new(references.Where(seen.Add));
-        while (open.TryDequeue(out AvroSchema? schema))
+        Queue<AvroSchema> unvisited = new(references.Where(seen.Add));
+        while (unvisited.TryDequeue(out AvroSchema? schema))
         {
             if (seen.Count > SchemaLimits.References)
                 throw new SchemaException($"The schema exceeds the limit of {SchemaLimits.References:N0} references.");
-            foreach (AvroSchema next in schema._references.Where(seen.Add)) open.Enqueue(next);
+            foreach (AvroSchema next in schema._references.Where(seen.Add)) unvisited.Enqueue(next);
             foreach (AvroType type in schema._defined)
             {
                 if (types.TryAdd(type.Name, type) || AvroPrinter.Outline(type) == AvroPrinter.Outline(types[type.Name])) continue;
@@ -112,5 +115,5 @@ internal sealed class AvroSchema : ParsedSchema
         }
     }
 
-    private string Print(bool isSorted) => new AvroPrinter(_defined.ToHashSet().Contains, isSorted).Print(_root);
+    private string Print(bool isSorted) => new AvroPrinter(mayDefine: _defined.ToHashSet().Contains, isSorted).Print(_root);
 }

@@ -8,7 +8,7 @@ namespace Chronik.Schemas;
 /// <summary>Reads JSON text strictly, and shortens users' text for messages.</summary>
 internal static class AvroText
 {
-    /// <summary>One level of types takes up to four levels of JSON: record, fields, field and union.</summary>
+    /// <summary>One level of types takes up to four levels of JSON: record, fields, field and union. The 2 is a margin.</summary>
     private const int JsonDepth = 4 * (SchemaLimits.Depth + 2);
     private const int ShownCharacters = 60;
     private const int ShownNames = 8;
@@ -46,7 +46,7 @@ internal static class AvroText
             while (reader.Read())
             {
                 if (reader.CurrentDepth >= JsonDepth) throw new SchemaException(TooDeep("The JSON"));
-                if (reader.ValueIsEscaped) reader.GetString();
+                if (reader.ValueIsEscaped) reader.GetString(); // Throws if an escape is half of a surrogate pair.
             }
         }
         catch (InvalidOperationException)

@@ -11,7 +11,7 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     private const string Clock = "HH:mm:ss";
     private const string Timestamp = $"{Date}'T'{Clock}";
 
-    private readonly long _perSecond = (long)Math.Pow(10, digits);
+    private readonly long _unitsPerSecond = (long)Math.Pow(10, digits);
 
     public string Example => Format(0)!;
 
@@ -32,11 +32,12 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
     /// <summary>Null outside the years 1 to 9999, and for a time outside the day.</summary>
     public string? Format(long value)
     {
-        (long seconds, long fraction) = pattern == Date ? (value * TimeSpan.SecondsPerDay, 0) : Math.DivRem(value, _perSecond);
+        (long seconds, long fraction) = pattern == Date ? (value * TimeSpan.SecondsPerDay, 0) : Math.DivRem(value, _unitsPerSecond);
+        // Before 1970 the remainder is negative, but the printed fraction must count forward from a whole second.
         if (fraction < 0)
         {
             seconds--;
-            fraction += _perSecond;
+            fraction += _unitsPerSecond;
         }
 
         if (pattern == Clock && seconds is < 0 or >= TimeSpan.SecondsPerDay) return null;
@@ -56,27 +57,30 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
 
         // The fraction is read apart, since .NET's times have no nanoseconds.
         string fraction = "";
-        int point = pattern == Clock ? Clock.Length : Date.Length + 1 + Clock.Length;
-        if (text.Length > point && text[point] == '.')
+        int pointIndex = pattern == Clock ? Clock.Length : Date.Length + 1 + Clock.Length; // The 1 is the T between date and time.
+        if (text.Length > pointIndex && text[pointIndex] == '.')
         {
-            fraction = string.Concat(text.Skip(point + 1).TakeWhile(char.IsAsciiDigit));
-            text = text.Remove(point, fraction.Length + 1);
+            fraction = string.Concat(text.Skip(pointIndex + 1).TakeWhile(char.IsAsciiDigit));
+            text = text.Remove(pointIndex, fraction.Length + 1);
         }
 
         fraction = fraction.TrimEnd('0').PadRight(digits, '0');
         if (pattern == Timestamp) fraction = fraction[..digits];
         if (fraction.Length > digits || ParseSeconds(text) is not long seconds) return null;
         if (pattern == Date) return seconds / TimeSpan.SecondsPerDay;
-        Int128 value = ((Int128)seconds * _perSecond) + long.Parse(fraction, CultureInfo.InvariantCulture);
+        Int128 value = ((Int128)seconds * _unitsPerSecond) + long.Parse(fraction, CultureInfo.InvariantCulture);
         return value >= long.MinValue && value <= long.MaxValue ? (long)value : null;
     }
 
-    /// <summary>Programs print a space for the T, leave out the seconds, shorten the offset, or add the name of the zone.</summary>
+    /// <summary>
+    /// Rewrites common spellings of a timestamp as ISO 8601: an HTTP date, a space for the T, no seconds, a short offset, or an added name
+    /// of the zone. Other text is returned unchanged.
+    /// </summary>
     private static string InIsoForm(string text)
     {
         if (DateTimeOffset.TryParseExact(text, "R", CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset http))
             return http.ToString($"{Timestamp}Z", CultureInfo.InvariantCulture);
-        if (Printed().Match(text) is not { Success: true, Groups: var parts }) return text;
+        if (LooseTimestamp().Match(text) is not { Success: true, Groups: var parts }) return text;
         string offset = "";
         if (parts["hours"].Success) offset = $"{parts["hours"]}:{OrZero("minutes")}";
         else if (parts["utc"].Success) offset = "Z";
@@ -87,7 +91,7 @@ internal sealed partial class AvroTime(string pattern, int digits, string zone =
 
     [GeneratedRegex(@"^(?<date>\d{4}-\d\d-\d\d)[Tt ](?<clock>\d\d:\d\d)(:(?<seconds>\d\d)([.,](?<fraction>\d+))?)?"
         + @"( ?((?<utc>[Zz]|UTC|GMT)|(?<hours>[+-]\d\d)(:?(?<minutes>\d\d))?( [A-Z]{3,5})?)(\[[\w/+:-]+\])?)?\z")]
-    private static partial Regex Printed();
+    private static partial Regex LooseTimestamp();
 
     private long? ParseSeconds(string text)
     {

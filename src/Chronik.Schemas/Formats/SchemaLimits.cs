@@ -27,6 +27,9 @@ internal static class SchemaLimits
     /// <summary>Bytes of the JSON for one key or value.</summary>
     public const int DecodedBytes = 16 << 20;
 
-    /// <summary>Estimates the objects that parsing a text makes. Its length does not tell: two letters, {}, can take 600 bytes.</summary>
+    /// <summary>
+    /// Estimates how many objects parsing a text allocates. A separator or an array counts as 1 item, and an opening brace as 4. The text's
+    /// length is a poor measure: the two characters {} can take 600 bytes of memory.
+    /// </summary>
     public static int ItemsOf(string text) => text.AsSpan().CountAny(",;[") + (4 * text.AsSpan().Count('{'));
 }

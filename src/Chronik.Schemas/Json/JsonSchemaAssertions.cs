@@ -42,7 +42,7 @@ internal sealed class JsonSchemaAssertions(JsonSchemaBudget budget)
 
     private JsonSchemaViolation? CheckType(JsonSchemaNode node, JsonElement value)
     {
-        if (node.Verdict == false) return new("The schema allows no value here.");
+        if (node.Verdict == false) return new("The schema allows no value here."); // The schema is the literal false.
         string type = value.ValueKind switch
         {
             JsonValueKind.Object => "object",
@@ -70,6 +70,7 @@ internal sealed class JsonSchemaAssertions(JsonSchemaBudget budget)
         if (node.Bounds.Length == 0 && node.Pattern is null) return null;
         string text = value.GetString()!;
         budget.SpendOnText(text.Length);
+        // JSON Schema counts code points, so a surrogate pair counts once.
         if (CheckCount(node, JsonSchemaMeasure.Length, text.Length - text.Count(char.IsLowSurrogate)) is { } violation) return violation;
         return node.Pattern?.IsMatch(text, budget) == false ? new($"The text does not match the pattern {node.Pattern}.") : null;
     }
@@ -88,6 +89,7 @@ internal sealed class JsonSchemaAssertions(JsonSchemaBudget budget)
         HashSet<string> keys = [];
         foreach (JsonElement item in value.EnumerateArray())
         {
+            // All earlier items were unique, so keys.Count is this item's index.
             if (!keys.Add(Key(item))) return new JsonSchemaViolation("The items must be unique, and this one is not.").In(keys.Count);
         }
 
@@ -103,6 +105,7 @@ internal sealed class JsonSchemaAssertions(JsonSchemaBudget budget)
         return JsonSchemaNumber.Parse(text);
     }
 
+    /// <summary>A text that is the same for equal JSON values. Charges the budget for it.</summary>
     private string Key(JsonElement value)
     {
         int length = JsonMarshal.GetRawUtf8Value(value).Length;

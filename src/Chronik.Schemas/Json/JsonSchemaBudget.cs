@@ -5,7 +5,7 @@ internal sealed class JsonSchemaBudget(string work, long steps)
 {
     // One level of data often passes several schemas: a property, its oneOf, a $ref.
     private const int MaxDepth = 4 * SchemaLimits.Depth;
-    private const int StepsPerValue = 20_000;
+    private const int BaseSteps = 20_000;
     private const int StepsPerByte = 32;
     private const int CharactersPerStep = 16;
     private const int MaxSteps = 600_000_000;
@@ -17,9 +17,12 @@ internal sealed class JsonSchemaBudget(string work, long steps)
 
     public PatternMatcher Matcher => field ??= new PatternMatcher(this);
 
-    /// <summary>Each part of the data may have to pass each subschema, as in a list whose items have a long oneOf.</summary>
+    /// <summary>
+    /// The budget for a validation. It grows with the bytes times the subschemas (2 steps for each such pair), because each part of the
+    /// data may have to pass each subschema, as in a list whose items have a long oneOf.
+    /// </summary>
     public static JsonSchemaBudget ForData(int bytes, int subschemas) =>
-        new("validation", Math.Min(MaxSteps, StepsPerValue + ((StepsPerByte + (2L * subschemas)) * bytes)));
+        new("validation", Math.Min(MaxSteps, BaseSteps + ((StepsPerByte + (2L * subschemas)) * bytes)));
 
     public void Spend(long count)
     {
@@ -27,7 +30,7 @@ internal sealed class JsonSchemaBudget(string work, long steps)
         Check(_steps, steps, "steps");
         if (_steps < _nextCheckpoint) return;
         _nextCheckpoint = _steps + StepsPerCheckpoint;
-        Checkpoint.Pass();
+        Checkpoint.Pass(); // Lets the caller pause or cancel the work.
     }
 
     public void SpendOnText(int length) => Spend(1 + (length / CharactersPerStep));

@@ -3,6 +3,10 @@ using static Chronik.Schemas.JsonSchemaConflict;
 namespace Chronik.Schemas;
 
 /// <summary>The compatibility rules for a pair in which one side, or each, is an allOf, an anyOf or a oneOf.</summary>
+/// <remarks>
+/// These keywords are the combinators, and their subschemas are the parts. A finding is a conflict, or a pair of subschemas that the
+/// comparer must check next. A pair that follows a conflict serves to show the user the cause.
+/// </remarks>
 internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, JsonSchemaShape reader, JsonSchemaShape writer)
 {
     private readonly JsonSchemaShape[] _readerParts = Parts(reader, comparer.Budget);
@@ -15,7 +19,7 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
         if (reader.Combinator != writer.Combinator && !IsWiderCombinator()) return [Conflict("COMBINED_TYPE_CHANGED")];
         if (_readerParts.Length > _writerParts.Length && reader.Combinator == "allOf") return [Conflict("PRODUCT_TYPE_EXTENDED")];
         if (_readerParts.Length < _writerParts.Length && writer.Combinator != "allOf") return [Conflict("SUM_TYPE_NARROWED")];
-        return Partners();
+        return MatchParts();
     }
 
     private static JsonSchemaShape[] Parts(JsonSchemaShape shape, JsonSchemaBudget budget)
@@ -31,6 +35,9 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
         || (reader.Combinator == "oneOf" && _writerParts.Length == 1)
         || (writer.Combinator == "allOf" && _readerParts.Length == 1);
 
+    /// <summary>
+    /// Only one side has a combinator. One compatible part of the reader's anyOf or oneOf, or of the writer's allOf, is enough.
+    /// </summary>
     private IEnumerable<JsonSchemaFinding> OneSided()
     {
         JsonSchemaPair[] pairs = [];
@@ -45,11 +52,11 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
     }
 
     /// <summary>Each part of the side with fewer parts needs a compatible partner of its own.</summary>
-    private IEnumerable<JsonSchemaFinding> Partners()
+    private IEnumerable<JsonSchemaFinding> MatchParts()
     {
-        int fewer = Math.Min(_readerParts.Length, _writerParts.Length);
+        int smallerCount = Math.Min(_readerParts.Length, _writerParts.Length);
         JsonSchemaMatching matching = new(Math.Max(_readerParts.Length, _writerParts.Length), Fits, comparer.Budget);
-        for (int part = 0; part < fewer; part++)
+        for (int part = 0; part < smallerCount; part++)
         {
             if (matching.TryAdd(part)) continue;
             yield return new JsonSchemaConflict("COMBINED_TYPE_SUBSCHEMAS_CHANGED",

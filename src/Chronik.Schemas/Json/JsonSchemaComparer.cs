@@ -1,6 +1,10 @@
 namespace Chronik.Schemas;
 
 /// <summary>Applies the rules to all pairs of subschemas of a reader and a writer. An instance serves one comparison.</summary>
+/// <remarks>
+/// A shape is a subschema as the rules see it. For a pair of shapes, the rules yield findings: conflicts, and inner pairs that must be
+/// compatible too. <c>Reads</c> decides whether a pair is compatible; <c>Explain</c> visits the failed pairs again to report them.
+/// </remarks>
 internal sealed class JsonSchemaComparer(Comparison comparison)
 {
     private readonly Dictionary<(JsonSchemaShape, JsonSchemaShape), bool> _verdicts = [];
@@ -24,7 +28,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
         Budget.Spend(1);
         if (reader == writer) return true;
         if (!_verdicts.TryAdd((reader, writer), true)) return _verdicts[(reader, writer)];
-        int earlier = _assumed.Count;
+        int assumedBefore = _assumed.Count;
         _assumed.Push((reader, writer));
         Budget.Enter();
         bool reads = Findings(reader, writer).All(Passes);
@@ -32,7 +36,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
         if (reads) return true;
 
         // The pairs that passed in the meantime may have relied on this one.
-        while (_assumed.Count > earlier) _verdicts.Remove(_assumed.Pop());
+        while (_assumed.Count > assumedBefore) _verdicts.Remove(_assumed.Pop());
         _verdicts[(reader, writer)] = false;
         return false;
     }
@@ -59,6 +63,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
 
     private IEnumerable<JsonSchemaFinding> Findings(JsonSchemaShape reader, JsonSchemaShape writer)
     {
+        // The schema true accepts every value, and the schema false has no values to read.
         if (reader.Kind == "true" || writer.Kind == "false") return [];
         if (reader.Combinator is not null || writer.Combinator is not null)
             return new JsonSchemaCombinatorRules(this, reader, writer).Findings();
@@ -80,6 +85,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
         };
     }
 
+    /// <summary>Under "not", the roles swap: the writer must forbid every value that the reader forbids.</summary>
     private IEnumerable<JsonSchemaFinding> Negations(JsonSchemaNode reader, JsonSchemaNode writer)
     {
         if (Reads(JsonSchemaShape.Of(writer), JsonSchemaShape.Of(reader))) yield break;

@@ -63,6 +63,7 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
 
     private JsonSchemaNode[]? Schemas(string keyword) => Get(keyword)?.AsItems().Select(Load).ToArray();
 
+    /// <summary>Registers the definitions with the loader, so that a $ref finds their ids and anchors.</summary>
     private void ReadDefinitions(JsonNode? definitions)
     {
         if (definitions is not JsonObject members) return;
@@ -92,6 +93,7 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
     private JsonSchemaNumber? ReadLimit(JsonSchemaBound bound)
     {
         if (bound.Measure == JsonSchemaMeasure.Contains && !Has("contains")) return null;
+        // Only minContains has a default that restricts the data: 1.
         if (Get(bound.Keyword) is not { } value) return bound.Keyword == "minContains" ? JsonSchemaNumber.Parse("1") : null;
 
         // Draft 4 makes minimum and maximum exclusive with a flag.
@@ -125,6 +127,8 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
 
     private JsonSchemaArray ReadArray()
     {
+        // Before draft 2020-12, a tuple is an array in "items", and "additionalItems" covers the rest. From that draft on, the tuple is in
+        // "prefixItems", and "items" covers the rest.
         JsonSchemaNode[]? tuple = Schemas(Get("items") is JsonArray ? "items" : "prefixItems");
         return new JsonSchemaArray
         {

@@ -4,6 +4,10 @@ using System.Text.Json.Nodes;
 namespace Chronik.Schemas;
 
 /// <summary>Finds the subschemas of a document, and links each $ref. An address is only a name: nothing is fetched.</summary>
+/// <remarks>
+/// The loader first reads all subschemas and queues each $ref; then it resolves the queue. A resource is the root or a subschema with an
+/// $id, and is the base for the addresses inside it. A reference is another registered schema that this one uses.
+/// </remarks>
 internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
 {
     private const int MaxAddressLength = 2_000;
@@ -12,7 +16,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
 
     private readonly Queue<PendingLink> _links = [];
     private readonly Dictionary<string, JsonSchemaPattern> _patterns = [];
-    private Dictionary<string, JsonSchemaResource>? _indirect;
+    private Dictionary<string, JsonSchemaResource>? _indirectResources;
     private bool _isLinking;
 
     public static JsonSchemaDocument Load(string canonical, IReadOnlyList<ResolvedReference> references)
@@ -44,7 +48,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         if (json is not JsonObject keywords) throw json.Invalid("A schema must be an object, true or false.");
 
         // A subschema that only a JSON pointer reaches gets no $id or anchor: it may be in another document, which must not change.
-        node = _isLinking ? new JsonSchemaNode(json, resource) : Identify(keywords, resource);
+        node = _isLinking ? new JsonSchemaNode(json, resource) : CreateAndRegisterNode(keywords, resource);
         document.Nodes[json] = node;
         if (keywords["$ref"] is { } link) _links.Enqueue(new(node, link, IsDynamic: false));
         JsonNode? dynamicLink = node.Resource.Draft switch
@@ -100,9 +104,11 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         throw new SchemaException($"The address {JsonSchemaText.Excerpt(address)} exceeds the limit of {MaxAddressLength:N0} characters.");
     }
 
-    private JsonSchemaNode Identify(JsonObject json, JsonSchemaResource resource)
+    /// <summary>Creates a subschema's node, and registers its $id as a resource and its anchors in their resource.</summary>
+    private JsonSchemaNode CreateAndRegisterNode(JsonObject json, JsonSchemaResource resource)
     {
         JsonNode? id = json[resource.Draft == JsonSchemaDraft.Draft4 ? "id" : "$id"];
+        // The older drafts ignore all keywords beside a $ref. Only the root keeps its id then.
         if (json.Parent is not null && json.IsOnlyRef(resource.Draft)) id = null;
         (string address, string fragment) = Split(id?.AsText() ?? "");
         if (address != "")
@@ -124,6 +130,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
             resource.Anchors[name] = node;
         }
 
+        // $recursiveAnchor has no name, so it is stored under the empty one.
         if (json == resource.Json && json["$recursiveAnchor"]?.GetValueKind() == JsonValueKind.True) resource.DynamicAnchors[""] = node;
         return node;
     }
@@ -174,8 +181,8 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         if (address == "") return from;
         string absolute = Absolute(from, address).AbsoluteUri;
         if (Find(from.Document.Resources) is { } direct) return direct;
-        _indirect ??= IndirectResources();
-        return Find(_indirect);
+        _indirectResources ??= IndirectResources();
+        return Find(_indirectResources);
 
         JsonSchemaResource? Find(Dictionary<string, JsonSchemaResource> resources) =>
             resources.GetValueOrDefault(absolute) ?? resources.GetValueOrDefault(address);
@@ -206,6 +213,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         return json is null ? null : Read(json, resource);
     }
 
+    /// <summary>Follows one step of a JSON pointer, in which ~1 stands for / and ~0 for ~.</summary>
     private static JsonNode? Child(JsonNode? json, string step) => json switch
     {
         JsonObject members => members[step.Replace("~1", "/").Replace("~0", "~")],

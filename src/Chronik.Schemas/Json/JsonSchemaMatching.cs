@@ -1,6 +1,10 @@
 namespace Chronik.Schemas;
 
 /// <summary>Gives each part a partner of its own: a bipartite matching, by augmenting paths and without recursion.</summary>
+/// <remarks>
+/// Parts and partners are indexes into the subschemas of two combinators, such as the oneOf of a reader and of a writer. A partner's owner
+/// is the part that it is matched with at present.
+/// </remarks>
 internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits, JsonSchemaBudget budget)
 {
     private readonly int?[] _owners = new int?[partners];
@@ -29,6 +33,7 @@ internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits
                     continue;
                 }
 
+                // This partner is free, so each part on the path moves to its new partner.
                 for (Pairing? next = pairing; next is not null; next = next.Cause) _owners[next.Partner] = next.Part;
                 _start = partner + 1;
                 return true;

@@ -3,6 +3,10 @@ using static Chronik.Schemas.JsonSchemaConflict;
 namespace Chronik.Schemas;
 
 /// <summary>The compatibility rules for the properties of objects and the items of arrays.</summary>
+/// <remarks>
+/// A member is a property or an item. A schema lists a member by name or index, covers it with a subschema for many members, allows any
+/// value for it (open), or forbids it (closed). A node has a <c>Verdict</c> if its schema is the literal true or false.
+/// </remarks>
 internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
 {
     public IEnumerable<JsonSchemaFinding> Objects(JsonSchemaObject reader, JsonSchemaObject writer) =>
@@ -21,17 +25,17 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
 
     private static JsonSchemaNode? Restriction(JsonSchemaNode? node) => node is { Verdict: true } ? null : node;
 
-    private static Slot Rest(JsonSchemaContainer container) => (Restriction(container.Additional) ?? container.Unevaluated) switch
+    private static MemberRule RuleForUnlisted(JsonSchemaContainer rules) => (Restriction(rules.Additional) ?? rules.Unevaluated) switch
     {
         null or { Verdict: true } => new(Presence.Open),
         { Verdict: false } => new(Presence.Closed),
         JsonSchemaNode schema => new(Presence.Covered, schema),
     };
 
-    private static Slot Find(JsonSchemaArray rules, int index) =>
-        rules.Tuple?.ElementAtOrDefault(index) is { } item ? new(Presence.Listed, item) : Rest(rules);
+    private static MemberRule Find(JsonSchemaArray rules, int index) =>
+        rules.Tuple?.ElementAtOrDefault(index) is { } item ? new(Presence.Listed, item) : RuleForUnlisted(rules);
 
-    private Slot Find(JsonSchemaObject rules, string name)
+    private MemberRule Find(JsonSchemaObject rules, string name)
     {
         if (rules.Properties.TryGetValue(name, out JsonSchemaNode? property)) return new(Presence.Listed, property);
         foreach ((JsonSchemaPattern pattern, JsonSchemaNode schema) in rules.Patterns)
@@ -40,15 +44,15 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         }
 
         // For Confluent's registry, an object with patternProperties is never open.
-        Slot rest = Rest(rules);
+        MemberRule rest = RuleForUnlisted(rules);
         return rest.Presence == Presence.Open && rules.Patterns.Length > 0 ? new(Presence.Closed) : rest;
     }
 
     private IEnumerable<JsonSchemaFinding> Property(string name, JsonSchemaObject reader, JsonSchemaObject writer)
     {
         comparer.Budget.SpendOnText(name.Length);
-        Slot read = Find(reader, name);
-        Slot written = Find(writer, name);
+        MemberRule read = Find(reader, name);
+        MemberRule written = Find(writer, name);
         bool isRequired = read.Presence == Presence.Listed && reader.Required.Contains(name);
         bool needsValue = isRequired && !read.Schema!.HasDefault;
         string? rule = written.Presence switch
@@ -69,8 +73,9 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         if (Member("item", $"[{index}]", Find(reader, index), Find(writer, index)) is { } finding) yield return finding;
     }
 
-    private JsonSchemaFinding? Member(string member, string step, Slot read, Slot written)
+    private JsonSchemaFinding? Member(string member, string step, MemberRule read, MemberRule written)
     {
+        // At least one side lists the member. So if one side has no schema for it, the other side has one.
         if (read.Schema is not null && written.Schema is not null) return new JsonSchemaPair(read.Schema, written.Schema, step);
         if (written.Presence == Presence.Open && !AllowsAll(read.Schema!))
             return Conflict("ADDED_TO_OPEN", $"restricts this {member}", "is open and allows any value for it", comparer.IsReaderNew);
@@ -141,5 +146,5 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
     }
 
     /// <summary>What one schema says about one property or item.</summary>
-    private readonly record struct Slot(Presence Presence, JsonSchemaNode? Schema = null);
+    private readonly record struct MemberRule(Presence Presence, JsonSchemaNode? Schema = null);
 }

@@ -5,14 +5,14 @@ internal sealed class JsonSchemaPattern
 {
     public const int MaxLength = 10_000;
 
-    // A program takes 100 times the memory of its text, but only microseconds to compile. So the garbage collector may take it.
+    // The compiled pattern takes 100 times the memory of its text, but only microseconds to rebuild. So the reference is weak.
     private WeakReference<PatternProgram?>? _program;
 
     /// <exception cref="ArgumentException">The text is no regular expression.</exception>
     public JsonSchemaPattern(string text)
     {
         Text = text;
-        _ = Compile();
+        _ = Compile(); // Only checks the syntax.
     }
 
     public string Text { get; }

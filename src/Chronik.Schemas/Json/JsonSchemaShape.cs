@@ -1,8 +1,8 @@
 namespace Chronik.Schemas;
 
 /// <summary>
-/// One aspect of a node. Confluent's verdicts depend on a schema's form: a node with several aspects, such as a type and an enum, counts as
-/// their allOf, and a list of types as their anyOf.
+/// A subschema as the compatibility rules see it. Each kind of restriction, such as a type or an enum, is one aspect of a node. As in
+/// Confluent's registry, a node with several aspects counts as their allOf, and a list of types counts as their anyOf.
 /// </summary>
 /// <param name="Kind">A type, a keyword, "true", "false", or one of the constants.</param>
 internal sealed record JsonSchemaShape(JsonSchemaNode Node, string Kind)
@@ -54,6 +54,7 @@ internal sealed record JsonSchemaShape(JsonSchemaNode Node, string Kind)
         if (node.Verdict == false) yield return "false";
         if (node.Ref is not null) yield return "$ref";
         if (node.Types is not null) yield return node.HasTypeList ? TypeList : node.Types[0];
+        // A keyword such as "properties" implies its type. That type is an aspect of its own, unless "type" names it already.
         if (node.Object is not null && Lacks("object")) yield return "object";
         if (node.Array is not null && Lacks("array")) yield return "array";
         if ((node.Pattern is not null || Limits(JsonSchemaMeasure.Length)) && Lacks("string")) yield return "string";

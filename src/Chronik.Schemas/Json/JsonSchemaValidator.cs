@@ -7,10 +7,11 @@ namespace Chronik.Schemas;
 internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
 {
     private readonly JsonSchemaAssertions _assertions = new(budget);
-    private readonly List<JsonSchemaResource> _scope = [];
+    private readonly List<JsonSchemaResource> _scope = []; // The resources of the schemas being checked, outermost first.
 
     /// <param name="evaluated">
-    /// If the value fits, gets the positions of the members that the schema covers. Only unevaluatedProperties and unevaluatedItems ask.
+    /// If the value fits, the indexes of the properties or items that the schema has checked are added to this set. Null unless an
+    /// enclosing schema needs them for unevaluatedProperties or unevaluatedItems.
     /// </param>
     public JsonSchemaViolation? Check(JsonSchemaNode node, JsonElement value, HashSet<int>? evaluated = null)
     {
@@ -18,26 +19,27 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
         budget.Enter();
         _scope.Add(node.Resource);
         bool isTracking = evaluated is not null || node.Object?.Unevaluated is not null || node.Array?.Unevaluated is not null;
-        HashSet<int>? own = isTracking ? [] : null;
+        HashSet<int>? evaluatedHere = isTracking ? [] : null;
         JsonSchemaViolation? violation = _assertions.Check(node, value)
-            ?? CheckSubschemas(node, value, own)
-            ?? CheckAlternatives(node.AnyOf, value, own, isOneOf: false)
-            ?? CheckAlternatives(node.OneOf, value, own, isOneOf: true)
-            ?? CheckObject(node.Object, value, own)
-            ?? CheckArray(node, value, own);
-        budget.Spend(own?.Count ?? 0);
-        if (violation is null) evaluated?.UnionWith(own!);
+            ?? CheckSubschemas(node, value, evaluatedHere)
+            ?? CheckAlternatives(node.AnyOf, value, evaluatedHere, isOneOf: false)
+            ?? CheckAlternatives(node.OneOf, value, evaluatedHere, isOneOf: true)
+            ?? CheckObject(node.Object, value, evaluatedHere)
+            ?? CheckArray(node, value, evaluatedHere);
+        budget.Spend(evaluatedHere?.Count ?? 0);
+        if (violation is null) evaluated?.UnionWith(evaluatedHere!);
         _scope.RemoveAt(_scope.Count - 1);
         budget.Leave();
         return violation;
     }
 
-    private JsonSchemaViolation? Apply(JsonSchemaNode? node, JsonElement value, HashSet<int>? evaluated = null) =>
+    private JsonSchemaViolation? CheckIfPresent(JsonSchemaNode? node, JsonElement value, HashSet<int>? evaluated = null) =>
         node is null ? null : Check(node, value, evaluated);
 
     private JsonSchemaViolation? CheckSubschemas(JsonSchemaNode node, JsonElement value, HashSet<int>? evaluated)
     {
-        JsonSchemaViolation? violation = Apply(node.Ref, value, evaluated) ?? Apply(DynamicTarget(node), value, evaluated);
+        JsonSchemaViolation? violation = CheckIfPresent(node.Ref, value, evaluated)
+            ?? CheckIfPresent(DynamicTarget(node), value, evaluated);
         foreach (JsonSchemaNode part in node.AllOf ?? [])
         {
             if (violation is not null) break;
@@ -48,9 +50,10 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
         if (node.Not is not null && Check(node.Not, value) is null) return new("The value fits the schema that \"not\" forbids.");
         if (node.If is null) return null;
         bool fitsIf = Check(node.If, value, evaluated) is null;
-        return Apply(fitsIf ? node.Then : node.Else, value, evaluated);
+        return CheckIfPresent(fitsIf ? node.Then : node.Else, value, evaluated);
     }
 
+    /// <summary>A $dynamicRef to a dynamic anchor means the outermost anchor of that name. Any other one acts like a $ref.</summary>
     private JsonSchemaNode? DynamicTarget(JsonSchemaNode node)
     {
         if (node.DynamicRef is not (JsonSchemaNode target, string anchor)) return node.DynamicRef?.Target;
@@ -76,6 +79,7 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
             if (violation is null) fitting++;
             else if (violation.Depth > (deepest?.Depth ?? 0)) deepest = violation;
             if (fitting > 1 && isOneOf) return new("The value fits more than one alternative of oneOf.");
+            // One fit satisfies anyOf, but the set of evaluated members needs all alternatives that fit.
             if (fitting > 0 && !isOneOf && evaluated is null) return null;
         }
 
@@ -105,7 +109,7 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
         foreach (string name in present)
         {
             if (rules.DependentRequired.GetValueOrDefault(name) is { } others) violation ??= _assertions.CheckRequired(others, present);
-            violation ??= Apply(rules.DependentSchemas.GetValueOrDefault(name), value, evaluated);
+            violation ??= CheckIfPresent(rules.DependentSchemas.GetValueOrDefault(name), value, evaluated);
         }
 
         return violation;
@@ -140,7 +144,7 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
         if (!isListed) schema = rules.Additional ?? Unevaluated(rules, position, evaluated);
         if (!isListed && schema is { Verdict: false }) return new("The schema has no such property.");
         if (isListed || schema is not null) evaluated?.Add(position);
-        return Apply(schema, property.Value);
+        return CheckIfPresent(schema, property.Value);
     }
 
     private JsonSchemaViolation? CheckArray(JsonSchemaNode node, JsonElement value, HashSet<int>? evaluated)
@@ -159,7 +163,7 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
 
             JsonSchemaNode? schema = rules.Tuple is null ? rules.Items : rules.Tuple.ElementAtOrDefault(position) ?? rules.Additional;
             schema ??= Unevaluated(rules, position, evaluated);
-            if (Apply(schema, item) is { } violation) return violation.In(position);
+            if (CheckIfPresent(schema, item) is { } violation) return violation.In(position);
             if (schema is not null) evaluated?.Add(position);
             position++;
         }

@@ -7,6 +7,7 @@ internal sealed class JsonSchemaValueRules(JsonSchemaBudget budget, JsonSchemaNo
 {
     public static IEnumerable<JsonSchemaConflict> OtherType(JsonSchemaShape reader, JsonSchemaShape writer)
     {
+        // Kafka Connect writes its decimals as strings or as numbers, so their type may change.
         if (reader.Node.IsConnectBytes && writer.Node.IsConnectBytes) yield break;
         yield return new("TYPE_CHANGED", $"expects {reader}", $"has {writer}", "Keep the type, and use a new property for the other one.");
     }

@@ -53,10 +53,11 @@ internal static class PatternClasses
         return accepts(Rune.ToLowerInvariant(rune).Value) || accepts(Rune.ToUpperInvariant(rune).Value);
     };
 
-    /// <summary>A binary search keeps a step short, however large the class is.</summary>
+    /// <summary>A test for inclusive ranges of code points. It uses a binary search, so it is fast however many ranges there are.</summary>
     public static Func<int, bool> Ranges(List<(int First, int Last)> ranges)
     {
         ranges.Sort();
+        // Each range adds two edges: its first code point, and the one after its last. Ranges that touch or overlap are merged.
         List<int> edges = [];
         foreach ((int first, int last) in ranges)
         {
@@ -105,7 +106,7 @@ internal static class PatternClasses
         return code => (mask & (1 << (int)CharUnicodeInfo.GetUnicodeCategory(code))) != 0;
     }
 
-    /// <summary>.NET has no table of scripts. Most have a block of their name, which its regular expressions know.</summary>
+    /// <summary>.NET has no table of Unicode scripts, such as Greek. The Unicode block of the same name stands in for the script.</summary>
     private static Func<int, bool> OfBlock(string name)
     {
         Regex block = new($@"\p{{Is{name}}}");

@@ -4,7 +4,12 @@ using static Chronik.Schemas.PatternNode;
 namespace Chronik.Schemas;
 
 /// <summary>Matches patterns by backtracking, within a budget. .NET's engines can be stopped only by a clock. Not thread-safe.</summary>
-/// <remarks>When a match gets long, the matcher notes which step it has tried at which position. Most patterns then stay linear.</remarks>
+/// <remarks>
+/// The matcher follows the steps of a compiled pattern; <c>at</c> is the position in the text. Registers hold the state, in pairs. A group
+/// has its start position and the index of its last capture (-1 for none). A loop has its number of passes and the position at which the
+/// current pass began. When a match gets costly, a table records which step was tried at which position, so that no attempt is repeated.
+/// Most patterns then take linear time.
+/// </remarks>
 internal sealed class PatternMatcher(JsonSchemaBudget budget)
 {
     private const int OperationsPerStep = 8;
@@ -32,7 +37,8 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         if (_registers.Length < program.Registers) _registers = new int[program.Registers];
         Array.Fill(_registers, -1, 0, program.Registers);
         _stack.Clear();
-        for (int start = 0; Match(program.First, start) < 0; Read(ref start, 1))
+        // Tries each start position. A pattern that begins with \A can match only at the first.
+        for (int start = 0; Match(program.First, start) < 0; ReadCodePoint(ref start, direction: 1))
         {
             if (start == text.Length || program.First.Node is Anchor { Kind: 'A' }) return false;
         }
@@ -43,16 +49,16 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     /// <summary>Returns where the first match ends, or -1.</summary>
     private int Match(PatternStep? step, int at)
     {
-        int floor = _stack.Count;
+        int stackBase = _stack.Count;
         while (step is { Code: not PatternCode.Done })
         {
-            Count();
-            step = Execute(step, ref at) ?? Backtrack(floor, ref at);
+            CountOperation();
+            step = Execute(step, ref at) ?? Backtrack(stackBase, ref at);
         }
 
-        // The other ways through this part are given up. The registers must still be restored if a later part fails.
-        int kept = floor;
-        for (int i = floor; i < _stack.Count; i++)
+        // Drops the untried choices of this call. Keeps the frames that restore registers, because the caller may still backtrack.
+        int kept = stackBase;
+        for (int i = stackBase; i < _stack.Count; i++)
             if (_stack[i].Step is null) _stack[kept++] = _stack[i];
         _stack.RemoveRange(kept, _stack.Count - kept);
         return step is null ? -1 : at;
@@ -63,7 +69,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     {
         PatternCode.Character => Take(step, ref at) ? step.Next : null,
         PatternCode.Run => Run(step, (Repeat)step.Node!, ref at),
-        _ when WasTried(step, at) => null,
+        _ when TestAndSetTried(step, at) => null,
         PatternCode.Fork => Fork(step.Next, step.Other, at),
         PatternCode.StartCount => Store(step, 0),
         PatternCode.Loop => Loop(step, (Repeat)step.Node!, at),
@@ -78,8 +84,12 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         _ => IsAt(((Anchor)step.Node!).Kind, at) ? step.Next : null,
     };
 
+    private static int LastCaptureRegister(int groupRegister) => groupRegister + 1;
+
+    private static int PassStartRegister(PatternStep loop) => loop.Register + 1;
+
     private bool ConditionHolds(PatternStep step, int at) =>
-        step.Test is null ? _registers[step.Register + 1] >= 0 : Match(step.Test, at) >= 0;
+        step.Test is null ? _registers[LastCaptureRegister(step.Register)] >= 0 : Match(step.Test, at) >= 0;
 
     private bool LookHolds(PatternStep step, Look look, int at)
     {
@@ -93,9 +103,9 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         return at >= 0;
     }
 
-    private PatternStep? Backtrack(int floor, ref int at)
+    private PatternStep? Backtrack(int stackBase, ref int at)
     {
-        while (_stack.Count > floor)
+        while (_stack.Count > stackBase)
         {
             (PatternStep? step, int first, int last) = _stack[^1];
             _stack.RemoveAt(_stack.Count - 1);
@@ -113,15 +123,16 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         return null;
     }
 
+    /// <summary>Matches a run, such as a*, with as many characters as possible. Backtracking gives them back one by one.</summary>
     private PatternStep? Run(PatternStep step, Repeat repeat, ref int at)
     {
-        for (int i = 0; i < repeat.Min; i++, Count())
+        for (int i = 0; i < repeat.Min; i++, CountOperation())
             if (!Take(step, ref at)) return null;
-        if (WasTried(step, at)) return null;
+        if (TestAndSetTried(step, at)) return null;
         int shortest = at;
-        for (int i = repeat.Min, next = at; i < repeat.Max && Take(step, ref next); i++, Count())
+        for (int i = repeat.Min, next = at; i < repeat.Max && Take(step, ref next); i++, CountOperation())
         {
-            if (repeat.Max == Unbounded && WasTried(step, next)) break;
+            if (repeat.Max == Unbounded && TestAndSetTried(step, next)) break;
             at = next;
         }
 
@@ -132,7 +143,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     private void PushShorterRun(PatternStep? step, int at, int shortest)
     {
         if (at == shortest) return;
-        Read(ref at, Math.Sign(shortest - at));
+        ReadCodePoint(ref at, Math.Sign(shortest - at));
         Push(new Frame(step, at, shortest));
     }
 
@@ -146,8 +157,9 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     /// <summary>An empty pass ends its loop once that has its minimum, because more of them would change nothing.</summary>
     private PatternStep? EndPass(PatternStep step, Repeat repeat, int at)
     {
+        // step.Next is the loop's head, and the step after the head is the loop's exit.
         int passes = _registers[step.Register] + 1;
-        return _registers[step.Register + 1] == at && passes >= repeat.Min ? step.Next!.Next : Store(step, passes);
+        return _registers[PassStartRegister(step)] == at && passes >= repeat.Min ? step.Next!.Next : Store(step, passes);
     }
 
     private PatternStep? Fork(PatternStep? first, PatternStep? second, int at)
@@ -156,7 +168,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         return first;
     }
 
-    /// <summary>A loop over a long text would otherwise keep a way out for each character.</summary>
+    /// <summary>False if a step would fail at once. Without this test, a loop would push a useless frame for each character.</summary>
     private bool MayStart(PatternStep step, int at) =>
         step.Code == PatternCode.Character ? Take(step, ref at) : step.Node is not Anchor anchor || IsAt(anchor.Kind, at);
 
@@ -176,17 +188,18 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     {
         int index = _registers[NewestCapture] + 1;
         _captures.RemoveRange(index, _captures.Count - index);
-        _captures.Add(new Captured(start, end, Previous: _registers[step.Register + 1]));
+        _captures.Add(new Captured(start, end, Previous: _registers[LastCaptureRegister(step.Register)]));
         Set(NewestCapture, index);
-        Set(step.Register + 1, index);
+        Set(LastCaptureRegister(step.Register), index);
         return step.Next;
     }
 
+    /// <summary>.NET's balancing group: removes the other group's last capture, and captures the text between the two groups.</summary>
     private PatternStep? Balance(PatternStep step, int at)
     {
-        if (_registers[step.OtherRegister + 1] < 0) return null;
-        Captured other = _captures[_registers[step.OtherRegister + 1]];
-        Set(step.OtherRegister + 1, other.Previous);
+        if (_registers[LastCaptureRegister(step.OtherRegister)] < 0) return null;
+        Captured other = _captures[_registers[LastCaptureRegister(step.OtherRegister)]];
+        Set(LastCaptureRegister(step.OtherRegister), other.Previous);
         int firstEnd = Math.Min(other.End, Math.Max(_registers[step.Register], at));
         int lastStart = Math.Max(other.Start, Math.Min(_registers[step.Register], at));
         return Capture(step, Math.Min(firstEnd, lastStart), Math.Max(firstEnd, lastStart));
@@ -199,11 +212,14 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         _stack.Add(frame);
     }
 
-    private bool WasTried(PatternStep step, int at)
+    /// <summary>Marks a step as tried at a position. True if it was marked before; always false while the table is not in use.</summary>
+    private bool TestAndSetTried(PatternStep step, int at)
     {
-        // The table is made only when the match has already cost more than the table will.
+        // The table is made only when the match has cost more than a simple match and the table together. The estimate is 64 operations,
+        // plus 2 per character, plus 1 per 256 bits of the table.
         if (_triedBits > MaxTriedBits || _operations < 64 + (2L * _text.Length) + (_triedBits / 256)) return false;
         if (step.Rows is not (int first, PatternCount[] counts)) return false;
+        // A step has one row for each combination of the counts of the loops around it. A row has one bit for each position.
         int row = 0;
         foreach ((int register, int values) in counts) row = (row * values) + Math.Min(_registers[register], values - 1);
         _tried ??= new BitArray((int)_triedBits);
@@ -214,9 +230,10 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     }
 
     private bool Take(PatternStep step, ref int at) =>
-        at != (step.Direction > 0 ? _text.Length : 0) && step.Accepts!(Read(ref at, step.Direction));
+        at != (step.Direction > 0 ? _text.Length : 0) && step.Accepts!(ReadCodePoint(ref at, step.Direction));
 
-    private int Read(ref int at, int direction)
+    /// <summary>Moves over one code point, forward (1) or backward (-1), and returns it. A surrogate pair takes two positions.</summary>
+    private int ReadCodePoint(ref int at, int direction)
     {
         int first = direction > 0 ? at : at - 2;
         bool isPair = first >= 0 && char.IsSurrogatePair(_text, first);
@@ -227,8 +244,8 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     /// <summary>As in JavaScript, a group that has not matched is empty.</summary>
     private bool TakeGroup(PatternStep step, ref int at)
     {
-        if (_registers[step.Register + 1] < 0) return true;
-        Captured last = _captures[_registers[step.Register + 1]];
+        if (_registers[LastCaptureRegister(step.Register)] < 0) return true;
+        Captured last = _captures[_registers[LastCaptureRegister(step.Register)]];
         ReadOnlySpan<char> group = _text.AsSpan(last.Start..last.End);
         budget.SpendOnText(group.Length);
         StringComparison cases = ((Reference)step.Node!).IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
@@ -244,12 +261,12 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         'Z' => _text.AsSpan(at) is "" or "\n",
         '^' => at == 0 || _text[at - 1] == '\n',
         '$' => at == _text.Length || _text[at] == '\n',
-        _ => (IsInWord(at - 1) != IsInWord(at)) == (anchor == 'b'),
+        _ => (IsInWord(at - 1) != IsInWord(at)) == (anchor == 'b'), // \b needs a word boundary, and \B forbids it.
     };
 
     private bool IsInWord(int at) => (uint)at < _text.Length && (char.IsLetterOrDigit(_text[at]) || _text[at] == '_');
 
-    private void Count()
+    private void CountOperation()
     {
         if (++_operations % OperationsPerStep == 0) budget.Spend(1);
     }

@@ -18,6 +18,7 @@ internal sealed class PatternParser(string text)
 
     public int GroupCount { get; private set; }
 
+    /// <summary>True if a backreference, a conditional or a balancing group may need the captures of groups.</summary>
     public bool HasReferences { get; private set; }
 
     private ReadOnlySpan<char> Rest => text.AsSpan(_at);
@@ -45,12 +46,13 @@ internal sealed class PatternParser(string text)
     private PatternNode Branch()
     {
         List<PatternNode> parts = [];
-        while (IsQuoted() || Rest is [not ('|' or ')'), ..]) parts.Add(Repeated(_isQuoting ? Literal(Next()) : Atom()));
+        while (SkipQuoteMarks() || Rest is [not ('|' or ')'), ..])
+            parts.Add(Repeated(_isQuoting ? Literal(TakeCodePoint()) : Atom()));
         return parts is [PatternNode only] ? only : new Sequence(parts);
     }
 
-    /// <summary>Passes \Q and \E. True if the next character stands between them.</summary>
-    private bool IsQuoted()
+    /// <summary>Consumes any \Q and \E. True if the next character is quoted by them, and so is a literal.</summary>
+    private bool SkipQuoteMarks()
     {
         while (Take(_isQuoting ? @"\E" : @"\Q")) _isQuoting = !_isQuoting;
         return _isQuoting && !Rest.IsEmpty;
@@ -58,20 +60,20 @@ internal sealed class PatternParser(string text)
 
     private PatternNode Repeated(PatternNode body)
     {
-        if (IsQuoted() || Counts() is not (int min, int max)) return body;
+        if (SkipQuoteMarks() || TakeQuantifier() is not (int min, int max)) return body;
         Repeat repeat = new(body, min, max, IsLazy: Take("?"));
         return !repeat.IsLazy && Take("+") ? new Atomic(repeat) : repeat;
     }
 
-    private (int Min, int Max)? Counts()
+    private (int Min, int Max)? TakeQuantifier()
     {
         if (Take("*")) return (0, Unbounded);
         if (Take("+")) return (1, Unbounded);
         if (Take("?")) return (0, 1);
         int start = _at;
-        if (Take("{") && Number() is int min)
+        if (Take("{") && TakeNumber() is int min)
         {
-            int max = Take(",") ? Number() ?? Unbounded : min;
+            int max = Take(",") ? TakeNumber() ?? Unbounded : min;
             if (Take("}")) return min <= max ? (min, max) : throw Invalid();
         }
 
@@ -79,7 +81,7 @@ internal sealed class PatternParser(string text)
         return null;
     }
 
-    private PatternNode Atom() => Counts() is not null ? throw Invalid() : Next() switch
+    private PatternNode Atom() => TakeQuantifier() is not null ? throw Invalid() : TakeCodePoint() switch
     {
         '(' => Group(),
         '[' => Class(),
@@ -95,14 +97,14 @@ internal sealed class PatternParser(string text)
         if (!Take("?")) return Captured(null);
         if (Take(">")) return new Atomic(Body());
         if (Take("(")) return Body(Conditional);
-        if (Take("'")) return Named(Until('\''));
-        bool isBehind = Take("<") || Take("P<");
-        if (Take("=")) return new Look(Body(), isBehind, IsNegative: false);
-        if (Take("!")) return new Look(Body(), isBehind, IsNegative: true);
-        if (isBehind) return Named(Until('>'));
+        if (Take("'")) return Named(TakeUntil('\''));
+        bool hasAngleBracket = Take("<") || Take("P<"); // Starts a lookbehind or a group's name.
+        if (Take("=")) return new Look(Body(), IsBehind: hasAngleBracket, IsNegative: false);
+        if (Take("!")) return new Look(Body(), IsBehind: hasAngleBracket, IsNegative: true);
+        if (hasAngleBracket) return Named(TakeUntil('>'));
         RegexOptions outer = _options;
         ReadOptions();
-        if (Next() == ')') return new Sequence([]);
+        if (TakeCodePoint() == ')') return new Sequence([]); // As in (?i): the options hold for the rest of the enclosing group.
         PatternNode body = Body();
         _options = outer;
         return body;
@@ -113,7 +115,7 @@ internal sealed class PatternParser(string text)
         bool isOn = true;
         while (Rest is not [':' or ')', ..])
         {
-            int letter = Next();
+            int letter = TakeCodePoint();
             if (letter is '+' or '-') isOn = letter == '+';
             RegexOptions option = letter switch
             {
@@ -128,6 +130,7 @@ internal sealed class PatternParser(string text)
         }
     }
 
+    /// <summary>Reads .NET's (?(test)yes|no). The test may be the name of a group.</summary>
     private Condition Conditional()
     {
         int start = _at;
@@ -137,6 +140,7 @@ internal sealed class PatternParser(string text)
         return new Condition(name, test, Branch(), Take("|") ? Branch() : new Sequence([]));
     }
 
+    /// <summary>Reads a named group. A name of the form own-other makes it one of .NET's balancing groups.</summary>
     private PatternNode Named(string name)
     {
         if (name.Split('-') is not [string own, string other]) return Captured(name);
@@ -148,7 +152,7 @@ internal sealed class PatternParser(string text)
     {
         int number = ++GroupCount;
         if (name is not null && !IsName(name)) throw Invalid();
-        if (name is not null && !Groups.TryAdd(name, number)) number = Groups[name];
+        if (name is not null && !Groups.TryAdd(name, number)) number = Groups[name]; // Groups with the same name share a number.
         Groups.TryAdd($"{GroupCount}", number);
         return new Capture(Body(), number);
     }
@@ -167,7 +171,7 @@ internal sealed class PatternParser(string text)
 
     private PatternNode Escape()
     {
-        if (Rest is ['A' or 'G' or 'Z' or 'z' or 'b' or 'B', ..]) return new Anchor((char)Next());
+        if (Rest is ['A' or 'G' or 'Z' or 'z' or 'b' or 'B', ..]) return new Anchor((char)TakeCodePoint());
         if (Take("R")) return new PatternParser(@"(?>\r\n|[\n-\r\x85\u2028\u2029])").Parse();
         if (NamedClass() is { } named) return new Character(named);
         if (ReferredGroup() is not { } group) return Literal(EscapedCode());
@@ -177,10 +181,11 @@ internal sealed class PatternParser(string text)
 
     private string? ReferredGroup()
     {
-        if (Take("k<")) return Until('>');
-        if (Take("k'")) return Until('\'');
+        if (Take("k<")) return TakeUntil('>');
+        if (Take("k'")) return TakeUntil('\'');
         int start = _at;
-        if (Rest is not ['0', ..] && Number() is int number && number <= Math.Max(GroupCount, 9)) return $"{number}";
+        // \1 to \9 always refer to a group. A higher number does so only if that group has begun.
+        if (Rest is not ['0', ..] && TakeNumber() is int number && number <= Math.Max(GroupCount, 9)) return $"{number}";
         _at = start; // Other digits are an octal code.
         return null;
     }
@@ -195,7 +200,7 @@ internal sealed class PatternParser(string text)
 
         bool isNegative = Take("P");
         if (!isNegative && !Take("p")) return null;
-        Func<int, bool> property = Cased(PatternClasses.OfProperty(Take("{") ? Until('}') : Exactly(1)));
+        Func<int, bool> property = WithCaseOption(PatternClasses.OfProperty(Take("{") ? TakeUntil('}') : TakeExactly(1)));
         return isNegative ? PatternClasses.Not(property) : property;
     }
 
@@ -204,20 +209,20 @@ internal sealed class PatternParser(string text)
         bool isNegative = Take("^");
         List<(int, int)> ranges = [];
         Dictionary<string, Func<int, bool>> named = [];
-        while (IsQuoted() || !Take("]"))
+        while (SkipQuoteMarks() || !Take("]"))
         {
             if (Member(named) is not int first) continue;
-            bool isRange = !IsQuoted() && Rest is ['-', not ']', ..] && Take("-");
+            bool isRange = !SkipQuoteMarks() && Rest is ['-', not ']', ..] && Take("-");
             int? last = isRange ? Member(named) : first;
 
-            // A range of second halves after one first half, as in [\uD83D\uDE00-\uDE4F].
+            // In [\uD83D\uDE00-\uDE4F], the range ends with a lone low surrogate. That gives the low 10 bits; the rest comes from first.
             if (first > char.MaxValue && last is >= 0xDC00 and <= 0xDFFF) last = (first & ~0x3FF) | (last & 0x3FF);
             if (last < first) throw Invalid();
             ranges.Add((first, last ?? first));
-            if (last is null) ranges.Add(('-', '-')); // As in [+-\d].
+            if (last is null) ranges.Add(('-', '-')); // In [+-\d], the hyphen is a literal, because a class cannot end a range.
         }
 
-        Func<int, bool> accepts = Cased(PatternClasses.Ranges(ranges));
+        Func<int, bool> accepts = WithCaseOption(PatternClasses.Ranges(ranges));
         accepts = named.Values.Aggregate(accepts, (others, member) => code => member(code) || others(code));
         return new Character(isNegative ? PatternClasses.Not(accepts) : accepts);
     }
@@ -225,43 +230,44 @@ internal sealed class PatternParser(string text)
     /// <summary>Returns a character of a class, or adds a class with a name and returns null.</summary>
     private int? Member(Dictionary<string, Func<int, bool>> named)
     {
-        if (IsQuoted() || !Take(@"\")) return Next();
+        if (SkipQuoteMarks() || !Take(@"\")) return TakeCodePoint();
         int start = _at;
         if (NamedClass() is not { } accepts) return EscapedCode();
         named[text[start.._at]] = accepts;
         return null;
     }
 
-    private int EscapedCode() => Next() switch
+    private int EscapedCode() => TakeCodePoint() switch
     {
-        'x' or 'u' when Take("{") => Hex(Until('}')),
-        'x' => Hex(Exactly(2)),
-        'u' => WithLowSurrogate((char)Hex(Exactly(4))),
-        'c' => Next() % 32,
+        'x' or 'u' when Take("{") => Hex(TakeUntil('}')),
+        'x' => Hex(TakeExactly(2)),
+        'u' => WithLowSurrogate((char)Hex(TakeExactly(4))),
+        'c' => TakeCodePoint() % 32, // A control character: \cA is 1.
         >= '0' and <= '7' and int digit => Octal(digit - '0'),
         < 128 and int letter when "abefnrtv".IndexOf((char)letter) is >= 0 and int index => "\a\b\e\f\n\r\t\v"[index],
         < 128 and int letter when char.IsAsciiLetterOrDigit((char)letter) => throw Invalid(),
         int other => other,
     };
 
+    /// <summary>Joins a high surrogate with a following escape from \uDC00 to \uDFFF into one code point.</summary>
     private int WithLowSurrogate(char first)
     {
         bool isPair = char.IsHighSurrogate(first) && Rest is ['\\', 'u', 'd' or 'D', (>= 'c' and <= 'f') or (>= 'C' and <= 'F'), ..];
-        return isPair ? char.ConvertToUtf32(first, (char)Hex(Exactly(6)[2..])) : first;
+        return isPair ? char.ConvertToUtf32(first, (char)Hex(TakeExactly(6)[2..])) : first;
     }
 
     private int Octal(int code)
     {
-        for (int i = 0; i < 2 && Rest is [>= '0' and <= '7', ..]; i++) code = (code * 8) + Next() - '0';
+        for (int i = 0; i < 2 && Rest is [>= '0' and <= '7', ..]; i++) code = (code * 8) + TakeCodePoint() - '0';
         return code;
     }
 
-    private Character Literal(int wanted) => new(Cased(code => code == wanted));
+    private Character Literal(int wanted) => new(WithCaseOption(code => code == wanted));
 
-    private Func<int, bool> Cased(Func<int, bool> accepts) =>
+    private Func<int, bool> WithCaseOption(Func<int, bool> accepts) =>
         _options.HasFlag(RegexOptions.IgnoreCase) ? PatternClasses.InAnyCase(accepts) : accepts;
 
-    private int? Number()
+    private int? TakeNumber()
     {
         int start = _at;
         while (Rest is [>= '0' and <= '9', ..]) _at++;
@@ -276,13 +282,13 @@ internal sealed class PatternParser(string text)
         return true;
     }
 
-    private int Next()
+    private int TakeCodePoint()
     {
         if (Rest.IsEmpty) throw Invalid();
         return char.IsSurrogatePair(text, _at) ? char.ConvertToUtf32(text[_at++], text[_at++]) : text[_at++];
     }
 
-    private string Exactly(int length)
+    private string TakeExactly(int length)
     {
         if (length > Rest.Length) throw Invalid();
         int start = _at;
@@ -290,7 +296,7 @@ internal sealed class PatternParser(string text)
         return text[start.._at];
     }
 
-    private string Until(char end) => Rest.IndexOf(end) is > 0 and int length ? Exactly(length + 1)[..^1] : throw Invalid();
+    private string TakeUntil(char end) => Rest.IndexOf(end) is > 0 and int length ? TakeExactly(length + 1)[..^1] : throw Invalid();
 
     private SchemaException Refused(string problem) => new($"The pattern {JsonSchemaText.Excerpt(text)} {problem}.");
 }

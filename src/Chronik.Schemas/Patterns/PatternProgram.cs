@@ -70,9 +70,15 @@ internal sealed class PatternStep(PatternCode code, PatternNode? node, PatternSt
 internal readonly record struct PatternCount(int Register, int Values);
 
 /// <summary>A compiled pattern. Repeats are counted and not written out, so its size is linear in that of its text. Immutable.</summary>
+/// <remarks>
+/// The matcher keeps its state in registers. If the pattern refers to groups, group n has the registers 2n and 2n + 1. Each counted loop
+/// has two more. To avoid repeating work, the matcher also keeps a table of the text positions at which it has tried a step. In that table,
+/// a step has one row for each combination of the counts of the loops around it.
+/// </remarks>
 internal sealed class PatternProgram
 {
     private const int MaxRowsOfStep = 256;
+    private const int MaxMergedChoices = 8;
 
     private static readonly PatternStep Done = new(PatternCode.Done, null, null);
 
@@ -121,14 +127,14 @@ internal sealed class PatternProgram
 
     private PatternStep CompileChoice(Choice choice, PatternStep next, Place place)
     {
-        PatternStep later = Compile(choice.Parts[^1], next, place);
+        PatternStep laterChoices = Compile(choice.Parts[^1], next, place);
         for (int i = choice.Parts.Count - 2; i >= 0; i--)
         {
             PatternStep first = Compile(choice.Parts[i], next, place);
-            later = new(PatternCode.Fork, choice, first) { Other = later, Rows = NewRows(place) };
+            laterChoices = new(PatternCode.Fork, choice, first) { Other = laterChoices, Rows = AllocateRows(place) };
         }
 
-        return later;
+        return laterChoices;
     }
 
     private int RegisterOf(string group) =>
@@ -150,40 +156,46 @@ internal sealed class PatternProgram
     private PatternStep CompileRepeat(Repeat repeat, PatternStep next, Place place)
     {
         if (!repeat.IsLazy && AsCharacter(repeat.Body) is { } accepts)
-            return new(PatternCode.Run, repeat, next) { Accepts = accepts, Direction = place.Direction, Rows = NewRows(place) };
+            return new(PatternCode.Run, repeat, next) { Accepts = accepts, Direction = place.Direction, Rows = AllocateRows(place) };
+        // ?, * and + need only a fork and no count, unless an empty body could loop forever.
         bool isOptional = repeat is { Min: 0, Max: 1 };
         bool isEndless = repeat is { Min: <= 1, Max: Unbounded };
         if (isOptional || (isEndless && !repeat.Body.MayBeEmpty))
         {
-            PatternStep fork = new(PatternCode.Fork, repeat, null) { Rows = NewRows(place) };
+            PatternStep fork = new(PatternCode.Fork, repeat, null) { Rows = AllocateRows(place) };
             PatternStep body = Compile(repeat.Body, isOptional ? next : fork, place);
             fork.Next = repeat.IsLazy ? next : body;
             fork.Other = repeat.IsLazy ? body : next;
             return repeat.Min == 0 ? fork : body;
         }
 
-        int count = Registers;
+        int countRegister = Registers;
         Registers += 2;
-        PatternStep loop = new(PatternCode.Loop, repeat, next) { Register = count };
-        PatternStep end = new(PatternCode.EndPass, repeat, loop) { Register = count };
-        PatternStep pass = Compile(repeat.Body, end, place.Inside(new(count, repeat.Max == Unbounded ? repeat.Min : repeat.Max)));
-        loop.Other = repeat.Body.MayBeEmpty ? Mark(count + 1, pass) : pass;
-        return new(PatternCode.StartCount, repeat, loop) { Register = count, Rows = NewRows(place) };
+        PatternStep loop = new(PatternCode.Loop, repeat, next) { Register = countRegister };
+        PatternStep end = new(PatternCode.EndPass, repeat, loop) { Register = countRegister };
+        // Without a maximum, the count matters only until it reaches the minimum.
+        PatternStep pass =
+            Compile(repeat.Body, end, place.Inside(new(countRegister, repeat.Max == Unbounded ? repeat.Min : repeat.Max)));
+        loop.Other = repeat.Body.MayBeEmpty ? Mark(countRegister + 1, pass) : pass;
+        return new(PatternCode.StartCount, repeat, loop) { Register = countRegister, Rows = AllocateRows(place) };
     }
 
-    /// <summary>Makes (.|\n)* a run, which needs no memory for each character.</summary>
+    /// <summary>
+    /// The test for a node that matches exactly one character; null for other nodes. With it, (.|\n)* becomes a <see
+    /// cref="PatternCode.Run"/>, which needs no backtracking frame for each character.
+    /// </summary>
     private Func<int, bool>? AsCharacter(PatternNode node) => node switch
     {
         Character character => character.Accepts,
         Capture capture when !_parser.HasReferences => AsCharacter(capture.Body),
-        Choice { Parts: { Count: <= 8 } parts } when parts.TrueForAll(part => part is Character) =>
+        Choice { Parts: { Count: <= MaxMergedChoices } parts } when parts.TrueForAll(part => part is Character) =>
             parts.Select(part => ((Character)part).Accepts).Aggregate((test, other) => code => test(code) || other(code)),
         _ => null,
     };
 
     private static PatternStep Mark(int register, PatternStep next) => new(PatternCode.Mark, null, next) { Register = register };
 
-    private (int, PatternCount[])? NewRows(Place place)
+    private (int, PatternCount[])? AllocateRows(Place place)
     {
         if (place.Counts is null) return null;
         Rows += place.Rows;
@@ -191,6 +203,9 @@ internal sealed class PatternProgram
     }
 
     /// <summary>The surroundings of a node: the direction of reading, and the counted loops around it.</summary>
+    /// <remarks>
+    /// <c>Counts</c> is null where the table of tried positions is not used. <c>Rows</c> is how many rows a step needs here.
+    /// </remarks>
     private readonly record struct Place(int Direction, PatternCount[]? Counts, int Rows = 1)
     {
         public Place Inside(PatternCount loop)

@@ -14,16 +14,16 @@ internal sealed class ProtoComparison(Comparison comparison)
     {
         if (readerFile.Name != writerFile.Name)
             Report("PACKAGE_CHANGED", readerFile, Differs("package", $"'{readerFile.Name}'", $"'{writerFile.Name}'"), "Keep the old one.");
-        Visit(readerFile, writerFile);
+        EnqueuePair(readerFile, writerFile);
         while (_problems.Count < SchemaLimits.Problems && _pending.TryDequeue(out (ProtoScope Reader, ProtoScope Writer) pair))
         {
             Checkpoint.Pass();
             _steps += 1 + Math.Max(pair.Reader.Members.Count, pair.Writer.Members.Count);
             if (_steps > SchemaLimits.ComparisonSteps)
                 throw new SchemaException($"The comparison takes more than the limit of {SchemaLimits.ComparisonSteps} steps.");
-            Messages(pair.Reader, pair.Writer);
+            CompareMessages(pair.Reader, pair.Writer);
             if (pair is not (ProtoMessage reader, ProtoMessage writer)) continue;
-            Fields(reader, writer);
+            CompareFields(reader, writer);
             foreach (ProtoOneof oneof in reader.Oneofs) CheckJoinedFields(oneof, writer);
             foreach (ProtoOneof oneof in writer.Oneofs) CheckLostChoices(reader, oneof);
         }
@@ -31,26 +31,28 @@ internal sealed class ProtoComparison(Comparison comparison)
         return _problems;
     }
 
-    private void Visit(ProtoScope reader, ProtoScope writer)
+    private void EnqueuePair(ProtoScope reader, ProtoScope writer)
     {
         if (reader != writer && _seen.Add((reader, writer))) _pending.Enqueue((reader, writer));
     }
 
-    private void Messages(ProtoScope reader, ProtoScope writer)
+    private void CompareMessages(ProtoScope reader, ProtoScope writer)
     {
+        // The messages of maps and groups are compared through the fields that own them.
         foreach (ProtoMessage message in writer.Messages.Where(message => message is { IsMapEntry: false, Owner: null }))
         {
-            if (reader.Members.GetValueOrDefault(message.Name) is ProtoMessage match) Visit(match, message);
-            else Missing("MESSAGE_REMOVED", message, "message", "Declare it in a schema of its own, and import that.");
+            if (reader.Members.GetValueOrDefault(message.Name) is ProtoMessage match) EnqueuePair(match, message);
+            else ReportMissing("MESSAGE_REMOVED", message, "message", "Declare it in a schema of its own, and import that.");
         }
     }
 
-    private void Fields(ProtoMessage reader, ProtoMessage writer)
+    private void CompareFields(ProtoMessage reader, ProtoMessage writer)
     {
         foreach (ProtoField field in writer.Fields)
         {
-            if (reader.ByNumber.TryGetValue(field.Number, out ProtoField? match)) Field(match, field, match);
-            else if (field.Label == ProtoLabel.Required) Missing("REQUIRED_FIELD_REMOVED", field, "required field", "Make it optional.");
+            if (reader.ByNumber.TryGetValue(field.Number, out ProtoField? match)) CompareField(match, field, match);
+            else if (field.Label == ProtoLabel.Required)
+                ReportMissing("REQUIRED_FIELD_REMOVED", field, "required field", "Make it optional.");
         }
 
         string advice = comparison.IsReaderNew ? "Make it optional." : "Keep the field.";
@@ -59,25 +61,25 @@ internal sealed class ProtoComparison(Comparison comparison)
                 $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
     }
 
-    private void Field(ProtoField reader, ProtoField writer, ProtoField place)
+    private void CompareField(ProtoField reader, ProtoField writer, ProtoField reportAt)
     {
         if (reader.IsMap && writer.IsMap)
         {
             foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields))
-                Field(read, written, place);
+                CompareField(read, written, reportAt);
         }
         else if (TypeRule(reader, writer) is { } rule)
         {
-            Report(rule, place, Differs($"type of field {place.Number}", Describe(reader), Describe(writer)), KeepType);
+            Report(rule, reportAt, Differs($"type of field {reportAt.Number}", Describe(reader), Describe(writer)), KeepType);
         }
         else if (reader.Message is not null)
         {
-            Visit(reader.Message, writer.Message!);
+            EnqueuePair(reader.Message, writer.Message!);
         }
         else if (reader.IsNumeric && reader.Label != writer.Label && reader.Label > ProtoLabel.None && writer.Label > ProtoLabel.None)
         {
             string problem = Differs("field", ProtoScalars.Keyword(reader.Label), ProtoScalars.Keyword(writer.Label));
-            Report("FIELD_NUMERIC_LABEL_CHANGED", place, problem, "Keep the old label, or add a field with a new number.");
+            Report("FIELD_NUMERIC_LABEL_CHANGED", reportAt, problem, "Keep the old label, or add a field with a new number.");
         }
     }
 
@@ -102,6 +104,7 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private static string Describe(ProtoField field) => field.IsMap ? "a map" : field.NamedType?.FullName ?? field.TypeName;
 
+    /// <summary>Reports a oneof of the reader with two fields that the writer can set at the same time.</summary>
     private void CheckJoinedFields(ProtoOneof oneof, ProtoMessage writer)
     {
         IEnumerable<ProtoField> written =
@@ -115,6 +118,7 @@ internal sealed class ProtoComparison(Comparison comparison)
         Report(rule, oneof, problem, "Leave the fields where they were.");
     }
 
+    /// <summary>Reports the fields of a writer's oneof that the reader lacks. A oneof that is missing as a whole is allowed.</summary>
     private void CheckLostChoices(ProtoMessage reader, ProtoOneof oneof)
     {
         ProtoOneof? match = reader.Members.GetValueOrDefault(oneof.Name) as ProtoOneof;
@@ -127,7 +131,7 @@ internal sealed class ProtoComparison(Comparison comparison)
     private string Differs(string what, string reader, string writer) =>
         $"The {what} is {reader} in {comparison.Reader}, but {writer} in {comparison.Writer}.";
 
-    private void Missing(string rule, ProtoNode node, string what, string adviceIfAdded) =>
+    private void ReportMissing(string rule, ProtoNode node, string what, string adviceIfAdded) =>
         Report(rule, node, $"The {what} is missing in {comparison.Reader}.", comparison.IsReaderNew ? "Keep it." : adviceIfAdded);
 
     private void Report(string rule, ProtoNode node, string problem, string advice)

@@ -4,6 +4,7 @@ using System.Text.Unicode;
 namespace Chronik.Schemas;
 
 /// <summary>One occurrence of a field in the binary format. The default instance is the default value of every type.</summary>
+/// <remarks>A number is in <c>Bits</c>, any other value in <c>Bytes</c>. <c>Position</c> orders the occurrences in a message.</remarks>
 internal readonly record struct ProtoValue(ulong Bits, ReadOnlyMemory<byte> Bytes = default, ProtoWire Wire = default, int Position = 0)
 {
     public bool IsDefault => Bits == 0 && Bytes.IsEmpty;
@@ -27,10 +28,10 @@ internal sealed class ProtoData
             while (reader.HasMore)
             {
                 Check(reader.ReadTag(out int number, out ProtoWire wire));
-                Check(reader.ReadValue(number, wire, 0, out ulong bits, out Range content));
+                Check(reader.ReadValue(number, wire, depth: 0, out ulong bits, out Range content));
                 if (!_fields.TryGetValue(number, out List<ProtoValue>? values))
                 {
-                    values = new(1);
+                    values = new(capacity: 1);
                     _fields[number] = values;
                 }
 

@@ -5,7 +5,7 @@ namespace Chronik.Schemas;
 /// <summary>Writes valid data by proto3's JSON mapping, with the field names of the .proto file, and with default values.</summary>
 internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
 {
-    private readonly long _end = json.BytesCommitted + json.BytesPending + SchemaLimits.DecodedBytes;
+    private readonly long _maxJsonBytes = json.BytesCommitted + json.BytesPending + SchemaLimits.DecodedBytes;
     private int _depth;
 
     public void Message(ProtoMessage type, ProtoData data)
@@ -35,7 +35,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
     private void Object(ProtoMessage type, ProtoData data)
     {
         json.WriteStartObject();
-        if (type.JsonForm == ProtoJsonForm.Any) Any(data[1].Text, data[2]);
+        if (type.JsonForm == ProtoJsonForm.Any) Any(url: data[1].Text, content: data[2]);
         else Properties(type, data);
         json.WriteEndObject();
     }
@@ -55,7 +55,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
     {
         foreach (ProtoField field in data.Numbers.Order().Select(number => names.Value.Extension(type, number)).OfType<ProtoField>())
         {
-            // Validation takes an extension for an unknown field, because another file may use the number for another type.
+            // Extensions were not validated, because another file may use the number for another type. One that does not fit is skipped.
             if (data.All(field.Number).Any(item => ProtoValidator.Value(field, item.Wire, item.Bytes.Span, _depth) is not null)) continue;
             json.WritePropertyName($"[{field.FullName}]");
             Field(field, data);
@@ -80,7 +80,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
 
     private void Field(ProtoField field, ProtoData data)
     {
-        if (field.IsMap) Map(field.Message!.Fields[0], field.Message.Fields[1], data.All(field.Number));
+        if (field.IsMap) Map(key: field.Message!.Fields[0], value: field.Message.Fields[1], data.All(field.Number));
         else if (field.IsRepeated) List(field, data);
         else if (field.Message is not null) Message(field.Message, new ProtoData(data.All(field.Number)));
         else Value(field, data[field.Number]);
@@ -124,16 +124,17 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
 
     private void Scalar(ProtoType type, string text)
     {
-        bool isWide = type is ProtoType.Int64 or ProtoType.UInt64 or ProtoType.SInt64 or ProtoType.Fixed64 or ProtoType.SFixed64;
+        // The JSON mapping puts 64-bit integers in quotes, and also words: the names of enum values, NaN and Infinity.
+        bool is64Bit = type is ProtoType.Int64 or ProtoType.UInt64 or ProtoType.SInt64 or ProtoType.Fixed64 or ProtoType.SFixed64;
         bool isWord = !char.IsAsciiDigit(text.AsSpan().TrimStart('-')[0]);
         if (type == ProtoType.Bool) json.WriteBooleanValue(text == "true");
-        else if (isWide || isWord) json.WriteStringValue(text);
+        else if (is64Bit || isWord) json.WriteStringValue(text);
         else json.WriteNumberValue(double.Parse(text, System.Globalization.CultureInfo.InvariantCulture));
     }
 
     private void CheckSize()
     {
-        if (json.BytesCommitted + json.BytesPending > _end)
+        if (json.BytesCommitted + json.BytesPending > _maxJsonBytes)
             throw new SchemaException($"The JSON is larger than the limit of {SchemaLimits.DecodedBytes} bytes.");
     }
 }

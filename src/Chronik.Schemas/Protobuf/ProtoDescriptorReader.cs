@@ -5,10 +5,13 @@ namespace Chronik.Schemas;
 /// <summary>Reads a FileDescriptorProto.</summary>
 internal sealed class ProtoDescriptorReader(bool isProto3)
 {
-    /// <summary>The items of base64 cannot be counted before it is read.</summary>
+    /// <summary>
+    /// The limit on a schema's items counts punctuation, which base64 lacks. So declarations are counted here, each as 4 items, like an
+    /// opening brace in a text.
+    /// </summary>
     private const int MaxNames = SchemaLimits.SchemaItems / 4;
 
-    private int _names;
+    private int _nameCount;
 
     public static ProtoFile Read(ReadOnlyMemory<byte> bytes)
     {
@@ -23,29 +26,30 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         foreach (ProtoValue index in data.Items(FileTag.WeakDependency, ProtoWire.Varint)) modifiers[(int)index.Bits] = "weak";
         file.Imports.AddRange(data.All(FileTag.Dependency)
             .Select((path, index) => new ProtoImport(path.Text, modifiers.GetValueOrDefault(index))));
-        file.Messages.AddRange(data.Messages(FileTag.MessageType).Select(message => reader.Message(message, 1)));
+        file.Messages.AddRange(data.Messages(FileTag.MessageType).Select(message => reader.Message(message, depth: 1)));
         file.Enums.AddRange(data.Messages(FileTag.EnumType).Select(reader.Enum));
         file.Services.AddRange(data.Messages(FileTag.Service).Select(reader.Service));
         file.Extensions.AddRange(data.Messages(FileTag.Extension).Select(reader.Extension));
         return file;
     }
 
-    private T Named<T>(T node, ProtoData data, int options) where T : ProtoNode
+    private T WithNameAndOptions<T>(T node, ProtoData data, int optionsTag) where T : ProtoNode
     {
-        if (++_names > MaxNames) throw new SchemaException($"It has more names than the limit of {MaxNames}.");
+        if (++_nameCount > MaxNames) throw new SchemaException($"It has more names than the limit of {MaxNames}.");
         ProtoValue name = data[DeclarationTag.Name];
         node.Name = name.IsDefault ? throw new SchemaException("A declaration has no name.") : name.Text;
-        node.EncodedOptions = data[options].Bytes;
+        node.EncodedOptions = data[optionsTag].Bytes;
         return node;
     }
 
     private ProtoMessage Message(ProtoData data, int depth)
     {
         bool isMapEntry = new ProtoData(data[MessageTag.Options])[MessageOptionsTag.MapEntry].Bits != 0;
-        ProtoMessage message = Named(new ProtoMessage { IsMapEntry = isMapEntry }, data, MessageTag.Options);
+        ProtoMessage message = WithNameAndOptions(new ProtoMessage { IsMapEntry = isMapEntry }, data, MessageTag.Options);
         List<ProtoOneof> oneofs =
-            [.. data.Messages(MessageTag.OneofDecl).Select(oneof => Named(new ProtoOneof(), oneof, OneofTag.Options))];
+            [.. data.Messages(MessageTag.OneofDecl).Select(oneof => WithNameAndOptions(new ProtoOneof(), oneof, OneofTag.Options))];
         message.Fields.AddRange(data.Messages(MessageTag.Field).Select(field => Field(field, oneofs)));
+        // A descriptor wraps each optional field of proto3 in a oneof of its own. Field ignores these oneofs, so they are dropped here.
         message.Oneofs.AddRange(oneofs.Intersect(message.Fields.Select(field => field.Oneof).OfType<ProtoOneof>()));
         message.Messages.AddRange(data.Messages(MessageTag.NestedType).Select(nested => Message(nested, ProtoLimits.Deeper(depth))));
         message.Enums.AddRange(data.Messages(MessageTag.EnumType).Select(Enum));
@@ -56,6 +60,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         return message;
     }
 
+    /// <summary>In a descriptor, a range of field numbers excludes its end. A range of enum values includes it.</summary>
     private static ProtoRange FieldRange(ProtoData data) =>
         new((int)data[RangeTag.Start].Bits, (int)data[RangeTag.End].Bits - 1) { EncodedOptions = data[RangeTag.Options].Bytes };
 
@@ -68,7 +73,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
 
     private ProtoField Field(ProtoData data, List<ProtoOneof> oneofs)
     {
-        ProtoField field = Named(new ProtoField(), data, FieldTag.Options);
+        ProtoField field = WithNameAndOptions(new ProtoField(), data, FieldTag.Options);
         field.Number = (int)data[FieldTag.Number].Bits;
         field.Type = (ProtoType)data[FieldTag.Type].Bits;
         field.TypeName = data[FieldTag.TypeName].IsDefault ? ProtoScalars.Keyword(field.Type) : data[FieldTag.TypeName].Text;
@@ -85,6 +90,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         else if (isProto3 ? isProto3Optional : field.Oneof is null) field.Label = ProtoLabel.Optional;
         if (!data.Has(FieldTag.DefaultValue)) return field;
         ProtoValue given = data[FieldTag.DefaultValue];
+        // A descriptor holds a default of the type bytes with escapes, so it is read like a string literal.
         byte[] value = field.Type == ProtoType.Bytes ? new ProtoTokens($"\"{given.Text}\"").Bytes() : given.Bytes.ToArray();
         field.Default = new ProtoOption("default", Bytes: value);
         return field;
@@ -92,9 +98,10 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
 
     private ProtoEnum Enum(ProtoData data)
     {
-        ProtoEnum type = Named(new ProtoEnum(), data, EnumTag.Options);
+        ProtoEnum type = WithNameAndOptions(new ProtoEnum(), data, EnumTag.Options);
         type.Values.AddRange(data.Messages(EnumTag.Value)
-            .Select(value => Named(new ProtoEnumValue { Number = (int)value[EnumValueTag.Number].Bits }, value, EnumValueTag.Options)));
+            .Select(value =>
+                WithNameAndOptions(new ProtoEnumValue { Number = (int)value[EnumValueTag.Number].Bits }, value, EnumValueTag.Options)));
         type.Reserved.Ranges.AddRange(data.Messages(EnumTag.ReservedRange)
             .Select(range => new ProtoRange((int)range[RangeTag.Start].Bits, (int)range[RangeTag.End].Bits)));
         type.Reserved.Names.AddRange(data.All(EnumTag.ReservedName).Select(name => name.Text));
@@ -103,7 +110,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
 
     private ProtoService Service(ProtoData data)
     {
-        ProtoService service = Named(new ProtoService(), data, ServiceTag.Options);
+        ProtoService service = WithNameAndOptions(new ProtoService(), data, ServiceTag.Options);
         foreach (ProtoData rpc in data.Messages(ServiceTag.Method))
         {
             ProtoMethod method = new()
@@ -111,7 +118,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
                 Input = new(rpc[MethodTag.InputType].Text, rpc[MethodTag.ClientStreaming].Bits != 0),
                 Output = new(rpc[MethodTag.OutputType].Text, rpc[MethodTag.ServerStreaming].Bits != 0),
             };
-            service.Methods.Add(Named(method, rpc, MethodTag.Options));
+            service.Methods.Add(WithNameAndOptions(method, rpc, MethodTag.Options));
         }
 
         return service;

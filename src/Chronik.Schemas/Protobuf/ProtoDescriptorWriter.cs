@@ -29,8 +29,8 @@ internal static class ProtoDescriptorWriter
             .ToArray();
     }
 
-    private static ProtoWriter Named(ProtoNode node, int options) =>
-        new ProtoWriter().Text(DeclarationTag.Name, node.Name).Bytes(options, node.EncodedOptions);
+    private static ProtoWriter Named(ProtoNode node, int optionsTag) =>
+        new ProtoWriter().Text(DeclarationTag.Name, node.Name).Bytes(optionsTag, node.EncodedOptions);
 
     private static string? Qualified(ProtoNode? type) => type is null ? null : $".{type.FullName}";
 
@@ -48,15 +48,15 @@ internal static class ProtoDescriptorWriter
             oneofs.Add(new ProtoOneof { Name = name, Fields = { field } });
         }
 
-        Dictionary<ProtoField, int?> indexes = [];
+        Dictionary<ProtoField, int?> oneofIndexes = [];
         foreach ((int index, ProtoOneof oneof) in oneofs.Index())
         {
-            foreach (ProtoField field in oneof.Fields) indexes.Add(field, index);
+            foreach (ProtoField field in oneof.Fields) oneofIndexes.Add(field, index);
         }
 
         ProtoWriter writer = Named(message, MessageTag.Options)
             .Messages(MessageTag.Field, message.Fields.Select(field =>
-                Field(field).Number(FieldTag.OneofIndex, indexes.GetValueOrDefault(field))))
+                Field(field).Number(FieldTag.OneofIndex, oneofIndexes.GetValueOrDefault(field))))
             .Messages(MessageTag.NestedType, message.Messages.Select(Message))
             .Messages(MessageTag.EnumType, message.Enums.Select(Enum))
             .Messages(MessageTag.ExtensionRange, message.ExtensionRanges.Select(FieldRange))
@@ -69,7 +69,7 @@ internal static class ProtoDescriptorWriter
 
     private static ProtoWriter FieldRange(ProtoRange range) => new ProtoWriter()
         .Number(RangeTag.Start, range.First)
-        .Number(RangeTag.End, range.Last + 1)
+        .Number(RangeTag.End, range.Last + 1) // Exclusive, unlike the end of an enum's range.
         .Bytes(RangeTag.Options, range.EncodedOptions);
 
     private static ProtoWriter Field(ProtoField field) => Named(field, FieldTag.Options)

@@ -6,6 +6,10 @@ namespace Chronik.Schemas;
 /// <summary>Turns JSON into data by proto3's JSON mapping. A field may have its name from the .proto file, or its JSON name.</summary>
 internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
 {
+    // The field numbers of google.protobuf.Any.
+    private const int AnyTypeUrl = 1;
+    private const int AnyValue = 2;
+
     private readonly Stack<string> _path = [];
     private int _depth;
 
@@ -58,11 +62,12 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
     {
         ProtoMessage? type = ProtoJsonForms.Packed(url, names.Value);
         JsonProperty[] rest = [.. value.EnumerateObject().Where(property => property.Name != "@type")];
-        ProtoWriter writer = new ProtoWriter().Text(1, url == "" ? null : url);
-        if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal) return writer.Bytes(2, Properties(type, rest).ToArray());
+        ProtoWriter writer = new ProtoWriter().Text(AnyTypeUrl, url == "" ? null : url);
+        if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal)
+            return writer.Bytes(AnyValue, Properties(type, rest).ToArray());
         if (rest is not [{ Name: "value", Value: JsonElement content }])
             throw new SchemaException("Expected only '@type' and 'value', which is base64 if the schema does not know the type.");
-        return type is null ? Field(writer, any.Fields[1], content) : writer.Bytes(2, Message(type, content).ToArray());
+        return type is null ? Field(writer, any.Fields[1], content) : writer.Bytes(AnyValue, Message(type, content).ToArray());
     }
 
     private ProtoWriter Properties(ProtoMessage type, IEnumerable<JsonProperty> properties)
@@ -74,12 +79,14 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
             _path.Push($".{ProtoLimits.Excerpt(property.Name)}");
             ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name) ?? Extension(type, property.Name)
                 ?? throw new SchemaException($"{type.Name} has no such field.");
+            // A JSON null means that the field is absent, unless the field's type can hold null as a value.
             bool hasNullValue = field.Message?.JsonForm == ProtoJsonForm.Value || field.Enum is { IsNullValue: true };
             bool holdsNull = !field.IsRepeated && hasNullValue;
             if (holdsNull || property.Value.ValueKind != JsonValueKind.Null)
             {
-                ProtoNode slot = (ProtoNode?)field.Oneof ?? field;
-                if (!given.TryAdd(slot, property.Name)) throw new SchemaException($"'{slot.Name}' is already set by '{given[slot]}'.");
+                ProtoNode fieldOrOneof = (ProtoNode?)field.Oneof ?? field;
+                if (!given.TryAdd(fieldOrOneof, property.Name))
+                    throw new SchemaException($"'{fieldOrOneof.Name}' is already set by '{given[fieldOrOneof]}'.");
                 Field(writer, field, property.Value);
             }
 
@@ -94,7 +101,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
     private ProtoField? Extension(ProtoMessage type, string key)
     {
         if (key is not ['[', .. string name, ']']) return null;
-        ProtoField? field = names.Value.Find(name, null, isExtension: true) as ProtoField;
+        ProtoField? field = names.Value.Find(name, user: null, isExtension: true) as ProtoField;
         return field?.Extendee == type ? field : null;
     }
 
@@ -155,6 +162,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
     {
         if (field.IsNumeric) return ProtoScalars.Parse(field, text) is { } bits ? new ProtoValue(bits) : null;
         if (field.Type == ProtoType.String) return new ProtoValue(0, Encoding.UTF8.GetBytes(text));
+        // Accepts URL-safe base64 too, and pads the text to a multiple of 4 characters.
         string base64 = text.Replace('-', '+').Replace('_', '/').PadRight((text.Length + 3) / 4 * 4, '=');
         byte[] bytes = new byte[base64.Length];
         return Convert.TryFromBase64String(base64, bytes, out int length) ? new ProtoValue(0, bytes.AsMemory(0, length)) : null;

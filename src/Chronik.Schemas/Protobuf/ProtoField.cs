@@ -53,6 +53,7 @@ internal sealed class ProtoField : ProtoNumbered
     public bool HasPresence =>
         !IsRepeated && (Label != ProtoLabel.None || Message is not null || Extendee is not null || Oneof is not null);
 
+    /// <summary>The name of the message that a map field declares: MyMapEntry for my_map.</summary>
     public string MapEntryName => CamelCase($"_{Name}_entry");
 
     public ProtoWire Wire => Type switch

@@ -10,10 +10,18 @@ internal enum ProtoJsonForm { Object, Wrapper, Value, Any, Timestamp, Duration, 
 /// <summary>The JSON of Google's well-known types, and of Confluent's decimal.</summary>
 internal static class ProtoJsonForms
 {
-    private const long MaxDuration = 315_576_000_000;
+    // Protobuf's limits, in seconds: 10,000 years for a duration, and the years 1 to 9999 for a timestamp.
+    private const long MaxDurationSeconds = 315_576_000_000;
     private const long MinTimestamp = -62_135_596_800;
     private const long MaxTimestamp = 253_402_300_799;
-    private const int Second = 1_000_000_000;
+    private const int NanosPerSecond = 1_000_000_000;
+
+    // Field numbers: of Timestamp and Duration, of FieldMask, and of Decimal.
+    private const int SecondsField = 1;
+    private const int NanosField = 2;
+    private const int PathsField = 1;
+    private const int UnscaledField = 1;
+    private const int ScaleField = 3;
 
     private static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
     private static readonly Regex Timestamp = new(@"^([0-9T:-]{19})(?:\.([0-9]{1,9}))?(Z|[+-][0-9:]{5})\z");
@@ -45,24 +53,26 @@ internal static class ProtoJsonForms
     /// <summary>The string for a message; null if its type or its value has none.</summary>
     public static string? Format(ProtoJsonForm form, ProtoData data) => form switch
     {
-        ProtoJsonForm.Timestamp => FormatTimestamp(seconds: (long)data[1].Bits, nanos: (int)data[2].Bits),
-        ProtoJsonForm.Duration => FormatDuration(seconds: (long)data[1].Bits, nanos: (int)data[2].Bits),
-        ProtoJsonForm.FieldMask => FormatPaths([.. data.All(1).Select(path => path.Text)]),
+        ProtoJsonForm.Timestamp => FormatTimestamp(seconds: (long)data[SecondsField].Bits, nanos: (int)data[NanosField].Bits),
+        ProtoJsonForm.Duration => FormatDuration(seconds: (long)data[SecondsField].Bits, nanos: (int)data[NanosField].Bits),
+        ProtoJsonForm.FieldMask => FormatPaths([.. data.All(PathsField).Select(path => path.Text)]),
         _ => null,
     };
 
     /// <summary>The reverse of <see cref="Format"/>; null if the text is invalid.</summary>
     public static ProtoWriter? Parse(ProtoJsonForm form, string text)
     {
-        if (form == ProtoJsonForm.FieldMask) return ParsePaths(text).Aggregate(new ProtoWriter(), (writer, path) => writer.Text(1, path));
+        if (form == ProtoJsonForm.FieldMask)
+            return ParsePaths(text).Aggregate(new ProtoWriter(), (writer, path) => writer.Text(PathsField, path));
         if (form == ProtoJsonForm.Duration && Duration.Match(text) is { Success: true } duration)
         {
             long seconds = long.Parse(duration.Groups[1].Value, Culture);
             int nanos = text[0] == '-' ? -Nanos(duration) : Nanos(duration);
-            return Math.Abs(seconds) <= MaxDuration ? Time(seconds, nanos) : null;
+            return Math.Abs(seconds) <= MaxDurationSeconds ? Time(seconds, nanos) : null;
         }
 
         if (form != ProtoJsonForm.Timestamp || Timestamp.Match(text) is not { Success: true } match) return null;
+        // $1$3 is the timestamp without its fraction, which is read separately because .NET has no nanoseconds.
         bool isValid =
             DateTimeOffset.TryParseExact(match.Result("$1$3"), "yyyy-MM-ddTHH:mm:ssK", Culture, default, out DateTimeOffset time);
         return isValid ? Time(time.ToUnixTimeSeconds(), Nanos(match)) : null;
@@ -70,8 +80,9 @@ internal static class ProtoJsonForms
 
     /// <summary>The exact number; null if it is too long, or has a negative scale.</summary>
     public static JsonElement? FormatDecimal(ProtoData data) =>
-        data[1].Bytes.Length <= AvroDecimal.BytesMax && data[3].Bits <= AvroDecimal.PrecisionMax
-            ? JsonElement.Parse(new AvroDecimal(AvroDecimal.PrecisionMax, (int)data[3].Bits).Format(data[1].Bytes.Span))
+        data[UnscaledField].Bytes.Length <= AvroDecimal.BytesMax && data[ScaleField].Bits <= AvroDecimal.PrecisionMax
+            ? JsonElement.Parse(
+                new AvroDecimal(AvroDecimal.PrecisionMax, (int)data[ScaleField].Bits).Format(data[UnscaledField].Bytes.Span))
             : null;
 
     /// <summary>The digits after the point give the scale. Null if the text is no such number.</summary>
@@ -79,23 +90,24 @@ internal static class ProtoJsonForms
     {
         int scale = text.SkipWhile(letter => letter != '.').Skip(1).TakeWhile(char.IsAsciiDigit).Count();
         byte[]? unscaled = new AvroDecimal(AvroDecimal.PrecisionMax, scale).Parse(text, size: null);
-        return unscaled is null ? null : new ProtoWriter().Bytes(1, unscaled).Number(3, scale == 0 ? null : scale);
+        return unscaled is null ? null : new ProtoWriter().Bytes(UnscaledField, unscaled).Number(ScaleField, scale == 0 ? null : scale);
     }
 
     private static string? FormatTimestamp(long seconds, int nanos)
     {
-        if (seconds is < MinTimestamp or > MaxTimestamp || nanos is < 0 or >= Second) return null;
+        if (seconds is < MinTimestamp or > MaxTimestamp || nanos is < 0 or >= NanosPerSecond) return null;
         return $"{DateTimeOffset.FromUnixTimeSeconds(seconds):s}{Fraction(nanos)}Z";
     }
 
     private static string? FormatDuration(long seconds, int nanos)
     {
-        if (seconds is < -MaxDuration or > MaxDuration || nanos is <= -Second or >= Second) return null;
+        if (seconds is < -MaxDurationSeconds or > MaxDurationSeconds || nanos is <= -NanosPerSecond or >= NanosPerSecond) return null;
         if (seconds >= 0 && nanos >= 0) return $"{seconds}{Fraction(nanos)}s";
         if (seconds <= 0 && nanos <= 0) return $"-{-seconds}{Fraction(-nanos)}s";
         return null; // The signs differ.
     }
 
+    /// <summary>Joins the paths in camel case; null if they could not be read back from that text.</summary>
     private static string? FormatPaths(string[] paths)
     {
         string text = string.Join(',', paths.Select(ProtoField.CamelCase));
@@ -108,8 +120,9 @@ internal static class ProtoJsonForms
     private static int Nanos(Match match) => int.Parse(match.Groups[2].Value.PadRight(9, '0'), Culture);
 
     private static ProtoWriter Time(long seconds, int nanos) =>
-        new ProtoWriter().Number(1, seconds == 0 ? null : seconds).Number(2, nanos == 0 ? null : nanos);
+        new ProtoWriter().Number(SecondsField, seconds == 0 ? null : seconds).Number(NanosField, nanos == 0 ? null : nanos);
 
+    /// <summary>The fraction of a second with 0, 3, 6 or 9 digits.</summary>
     private static string Fraction(int nanos)
     {
         string text = $".{nanos:D9}";

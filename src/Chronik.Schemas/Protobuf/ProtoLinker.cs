@@ -8,7 +8,7 @@ internal static class ProtoLinker
     /// <param name="references">By their names, which are usually the paths of imports.</param>
     public static ProtoNames Link(ProtoFile file, Dictionary<string, ProtoFile> references)
     {
-        ProtoFile? unnamed = NotImported(file, references);
+        ProtoFile? fallbackImport = FallbackImport(file, references);
         if (file.Name != "" && !file.Name.Split('.').All(ProtoTokens.IsName)) throw file.Invalid("The name of the package is invalid.");
 
         // Resolves each import, and drops those that repeat a path.
@@ -22,12 +22,15 @@ internal static class ProtoLinker
         foreach (IGrouping<ProtoMessage, ProtoField> group in extensions.GroupBy(field => field.Extendee!)) CheckExtensions(group);
         return names;
 
-        ProtoFile Imported(string path) => references.GetValueOrDefault(path) ?? ProtoKnownFiles.Find(path) ?? unnamed
+        ProtoFile Imported(string path) => references.GetValueOrDefault(path) ?? ProtoKnownFiles.Find(path) ?? fallbackImport
             ?? throw file.Invalid($"The import '{ProtoLimits.Excerpt(path)}' is unknown. Add a reference with this name.");
     }
 
-    /// <summary>Confluent's registry finds a type in any reference. So references with other names stand in for unknown imports.</summary>
-    private static ProtoFile? NotImported(ProtoFile file, Dictionary<string, ProtoFile> references)
+    /// <summary>
+    /// The file that stands in for an unknown import, because Confluent's registry finds a type in any reference. It offers the types of
+    /// all references that no import names. Null if there are no such references.
+    /// </summary>
+    private static ProtoFile? FallbackImport(ProtoFile file, Dictionary<string, ProtoFile> references)
     {
         ProtoFile all = new();
         foreach (string name in references.Keys.Except(file.Imports.Select(import => import.Path)))
@@ -39,6 +42,7 @@ internal static class ProtoLinker
         return all.Imports.Count > 1 ? all : all.PublicImports.FirstOrDefault();
     }
 
+    /// <summary>Registers a node and all below it with the file and their parents. <c>nameLength</c> is that of the full name.</summary>
     private static void Declare(ProtoFile file, ProtoNode node, int nameLength)
     {
         if (nameLength > ProtoLimits.NameLength) throw new SchemaException(ProtoLimits.NameTooLong);
@@ -93,6 +97,7 @@ internal static class ProtoLinker
             ?? throw field.Invalid($"The type '{ProtoLimits.Excerpt(field.TypeName)}' is not declared or imported.");
         field.Message = type as ProtoMessage;
         field.Enum = type as ProtoEnum;
+        // A group or a map field declares a message in the field's own scope. The field is that message's only owner.
         bool canOwn = field.Message is { Owner: null } && type.Parent == field.Parent;
         if (field.Type == ProtoType.Group)
         {
@@ -121,6 +126,7 @@ internal static class ProtoLinker
         {
             if (!message.ByNumber.TryAdd(field.Number, field))
                 throw field.Invalid($"The number {field.Number} already belongs to '{message.ByNumber[field.Number].Name}'.");
+            // JSON may use either name. In a clash, a field's own name wins over another field's JSON name.
             message.ByJsonName.TryAdd(field.JsonName!, field);
             message.ByJsonName[field.Name] = field;
             field.RequiredIndex = message.Required.Count;

@@ -1,12 +1,13 @@
 namespace Chronik.Schemas;
 
 /// <summary>The declarations that a file can name: its own, those of its imports, and what these import in public.</summary>
+/// <remarks><c>user</c> is the declaration in which a name is written. A file's <c>Name</c> is its package.</remarks>
 internal sealed class ProtoNames
 {
     private static readonly HashSet<string> Keywords =
         ["optional", "required", "repeated", "group", "message", "enum", "extend", "extensions", "reserved", "oneof", "option", "stream"];
 
-    private readonly Package _top = new();
+    private readonly Package _rootPackage = new();
     private readonly ProtoScope _package;
     private ILookup<(string, int), ProtoField>? _extensions;
 
@@ -24,14 +25,15 @@ internal sealed class ProtoNames
 
     public HashSet<ProtoFile> Files { get; } = [];
 
-    /// <summary>Looks for a name from the innermost scope of a declaration outwards; for a full name if there is no declaration.</summary>
+    /// <summary>Looks for a name in the scopes around <c>user</c>, innermost first. Without a user, the name must be a full name.</summary>
     public ProtoNode? Find(string name, ProtoNode? user, bool isExtension = false)
     {
         string[] parts = name.TrimStart('.').Split('.');
-        ProtoNode innermost = user is null || name.StartsWith('.') ? _top : user;
+        ProtoNode innermost = user is null || name.StartsWith('.') ? _rootPackage : user;
         for (ProtoNode? scope = innermost; scope is not null; scope = scope.Parent)
         {
             if (scope is ProtoFile) scope = _package;
+            // For a dotted name, the search ends in the first scope in which its first part names a type or a package.
             ProtoNode? found = Member(scope, parts[0]);
             if (parts.Length > 1 && found is not (ProtoScope or ProtoEnum)) continue;
             found = parts.Skip(1).Aggregate(found, Member);
@@ -75,7 +77,7 @@ internal sealed class ProtoNames
     private Package Add(ProtoFile file)
     {
         Files.Add(file);
-        Package package = _top;
+        Package package = _rootPackage;
         foreach (string part in file.Name.Split('.', StringSplitOptions.RemoveEmptyEntries))
         {
             package.Members.TryAdd(part, new Package { Parent = package });

@@ -40,7 +40,7 @@ internal sealed record ProtoImport(string Path, string? Modifier);
 /// <summary>A declaration in which names are looked up.</summary>
 internal abstract class ProtoScope : ProtoNode
 {
-    /// <summary>In the order that message paths count, with map entries and groups.</summary>
+    /// <summary>Includes map entries and groups. The order matters, because a record names its message by index.</summary>
     public List<ProtoMessage> Messages { get; } = [];
 
     public List<ProtoEnum> Enums { get; } = [];
@@ -89,7 +89,7 @@ internal sealed class ProtoMessage : ProtoScope
 
     public bool IsMapEntry { get; set; }
 
-    /// <summary>The text declares it with the keyword message, as Java clients do even for map entries.</summary>
+    /// <summary>True if the text declares this message with the keyword message. Java clients do so even for map entries.</summary>
     public bool IsSpelledOut { get; set; }
 
     /// <summary>The map or group field that can declare this message.</summary>

@@ -6,7 +6,7 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
     public bool TakeStatement(ProtoNode node)
     {
         if (!tokens.Take("option")) return false;
-        node.Options.AddRange(Option(1));
+        node.Options.AddRange(Option(depth: 1));
         tokens.Expect(";");
         return true;
     }
@@ -15,7 +15,7 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
     {
         List<ProtoOption> options = [];
         if (!tokens.Take("[")) return options;
-        do options.AddRange(Option(1));
+        do options.AddRange(Option(depth: 1));
         while (tokens.Take(","));
         tokens.Expect("]");
         return options;
@@ -29,6 +29,7 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
         return Values(name, depth);
     }
 
+    /// <summary>Reads a plain name, or an extension's name between the delimiters. The latter is always returned in parentheses.</summary>
     private string Name(string open, string close)
     {
         if (!tokens.Take(open)) return tokens.Name();

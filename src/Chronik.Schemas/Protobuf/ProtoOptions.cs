@@ -3,20 +3,23 @@ namespace Chronik.Schemas;
 /// <summary>Converts options between text and bytes. Text goes to bytes and back, so that all spellings of a value end as one.</summary>
 internal sealed class ProtoOptions(ProtoNames names)
 {
-    /// <summary>Options that nothing declares have no number. They stay in the text, and descriptors lack them.</summary>
+    /// <summary>
+    /// Rewrites a node's <c>Options</c> and <c>EncodedOptions</c> in canonical form. An option that no file declares has no field number,
+    /// so it stays in the text and is not encoded.
+    /// </summary>
     public void Interpret(ProtoNode node)
     {
         if (node.Options.Count == 0 && node.EncodedOptions.IsEmpty) return;
         Checkpoint.Pass();
 
-        // Each release of descriptor.proto uses the options that it declares itself.
+        // Options are the fields of a message such as FileOptions. A user's copy of descriptor.proto declares these messages itself.
         ProtoMessage? own = node.Root.Name == "google.protobuf" ? names.Find(OptionsName(node), node.Root) as ProtoMessage : null;
         ProtoMessage type = own ?? (ProtoMessage)ProtoKnownFiles.Find("google/protobuf/descriptor.proto")!.Members[OptionsName(node)];
-        ILookup<bool, ProtoOption> isDeclared = node.Options.ToLookup(option => Field(node, type, option) is not null);
-        ProtoValue encoded = node.EncodedOptions.IsEmpty ? Encode(node, type, isDeclared[true]) : new(0, node.EncodedOptions);
-        List<ProtoOption> options = Decode(node, type, new ProtoData(encoded), 1);
+        ILookup<bool, ProtoOption> byIsDeclared = node.Options.ToLookup(option => FindField(node, type, option) is not null);
+        ProtoValue encoded = node.EncodedOptions.IsEmpty ? Encode(node, type, byIsDeclared[true]) : new(0, node.EncodedOptions);
+        List<ProtoOption> options = Decode(node, type, new ProtoData(encoded), depth: 1);
         node.EncodedOptions = Encode(node, type, options).Bytes;
-        node.Options = [.. options, .. isDeclared[false]];
+        node.Options = [.. options, .. byIsDeclared[false]];
     }
 
     private static string OptionsName(ProtoNode node) => node switch
@@ -32,7 +35,7 @@ internal sealed class ProtoOptions(ProtoNames names)
         _ => "ExtensionRangeOptions",
     };
 
-    private ProtoField? Field(ProtoNode node, ProtoMessage type, ProtoOption option)
+    private ProtoField? FindField(ProtoNode node, ProtoMessage type, ProtoOption option)
     {
         if (option.Extension is not { } name) return type.ByJsonName.GetValueOrDefault(option.Name) ?? Group(type, option.Name);
         ProtoField? extension = names.Find(name, node.Parent ?? node, isExtension: true) as ProtoField;
@@ -46,7 +49,7 @@ internal sealed class ProtoOptions(ProtoNames names)
         ProtoWriter writer = new();
         foreach (ProtoOption option in options)
         {
-            ProtoField field = Field(node, type, option)
+            ProtoField field = FindField(node, type, option)
                 ?? throw node.Invalid($"The option type {type.Name} has no field '{option.Name}'.");
             if (field.Extendee is not null && names.Extension(type, field.Number) != field)
                 throw node.Invalid($"The option {option.Name} shares its number {field.Number} with another one.");
@@ -70,6 +73,7 @@ internal sealed class ProtoOptions(ProtoNames names)
             ProtoField? field = type.ByNumber.GetValueOrDefault(number) ?? names.Extension(type, number);
             if (field is null) continue;
             if (!data.All(number).All(value => field.Accepts(value.Wire))) throw Mismatch(node, field);
+            // Inside an option's value, Protobuf's text format calls a group by the name of its message.
             string name = field.Type == ProtoType.Group && depth > 1 ? field.Message!.Name : field.Name;
             if (field.Extendee is not null) name = $"({names.Spell(field, node.Parent ?? node)})";
             if (field.IsRepeated) options.AddRange(data.Items(number, field.Wire).Select(item => Option(name, field, [item])));

@@ -1,7 +1,9 @@
 namespace Chronik.Schemas;
 
 /// <summary>Reads .proto text. <see cref="ProtoLinker"/> checks its meaning.</summary>
-/// <remarks>The parser of protobuf-net takes quadratic time in the number of fields, and flattens lists of messages in options.</remarks>
+/// <remarks>
+/// protobuf-net's parser is not used: it takes quadratic time in the number of fields, and flattens lists of messages in options.
+/// </remarks>
 internal sealed class ProtoParser(ProtoTokens tokens)
 {
     private readonly ProtoOptionParser _options = new(tokens);
@@ -49,6 +51,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         _file.Imports.Add(import);
     }
 
+    /// <summary>Reads statements in braces. Options are added to the node; a block without a node has no options.</summary>
     private void Block(ProtoNode? node, Action statement)
     {
         tokens.Expect("{");
@@ -113,6 +116,7 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         }
 
         if (field.TypeName != "group") return ThenSemicolon(field);
+        // "group Foo = 1 { ... }" declares both a message Foo and a field foo of that type.
         field.Type = ProtoType.Group;
         field.TypeName = field.Name;
         field.Name = field.Name.ToLowerInvariant();
@@ -120,11 +124,12 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         return field;
     }
 
+    /// <summary>Reads a map as what it stands for: a repeated field, and a new message with a key and a value.</summary>
     private void Map(ProtoScope scope, ProtoField field)
     {
         if (field is not { Label: ProtoLabel.None, Oneof: null, ExtendeeName: null })
             throw tokens.Invalid("A map cannot have a label, be in a oneof, or be an extension.");
-        ProtoLimits.Deeper(_depth);
+        ProtoLimits.Deeper(_depth); // Throws if the entry's message would be nested too deeply.
         ProtoLabel label = _file.IsProto3 ? ProtoLabel.None : ProtoLabel.Optional;
         ProtoMessage entry = new() { IsMapEntry = true, Options = [new ProtoOption("map_entry", "true")] };
         entry.Fields.Add(new ProtoField { Name = "key", Number = 1, Label = label, TypeName = tokens.DottedName() });

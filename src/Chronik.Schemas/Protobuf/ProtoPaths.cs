@@ -1,6 +1,10 @@
 namespace Chronik.Schemas;
 
 /// <summary>Finds the message that a record names. Most clients count a map as a nested message, and some do not.</summary>
+/// <remarks>
+/// A path holds a message's index at each level of nesting. A map field implicitly declares a nested message for its entries. So one path
+/// can mean two messages, depending on whether the client has counted these entry messages.
+/// </remarks>
 internal static class ProtoPaths
 {
     /// <summary>The meanings of a path, the more common one first. Other is null unless there are two.</summary>
@@ -23,8 +27,9 @@ internal static class ProtoPaths
     public static ProtoMessage[] Fitting(ProtoMessage usual, ProtoMessage other, byte[] data)
     {
         ProtoMessage[] valid = Array.FindAll([usual, other], type => ProtoValidator.Validate(type, data) is null);
-        ProtoMessage[] whole = Array.FindAll(valid, type => new ProtoData(new ProtoValue(0, data)).Numbers.All(type.ByNumber.ContainsKey));
-        return whole is [] ? valid : whole;
+        ProtoMessage[] knowingAllFields =
+            Array.FindAll(valid, type => new ProtoData(new ProtoValue(0, data)).Numbers.All(type.ByNumber.ContainsKey));
+        return knowingAllFields is [] ? valid : knowingAllFields;
     }
 
     private static ProtoMessage? CountingMaps(ProtoScope? scope, int index)

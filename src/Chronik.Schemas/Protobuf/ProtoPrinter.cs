@@ -3,6 +3,10 @@ using System.Text;
 namespace Chronik.Schemas;
 
 /// <summary>Prints a file as .proto text. Each message keeps its index, because records name it by that.</summary>
+/// <remarks>
+/// A map or group field implicitly declares a message, here called inline, which takes an index too. So the messages of a scope wait in the
+/// queue <c>pending</c>, and those with a lower index are printed before such a field.
+/// </remarks>
 internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
 {
     private readonly ProtoLayout _text = new();
@@ -16,7 +20,7 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
         if (file.Name != "") _text.Line($"package {file.Name};");
         _text.Section(Sorted(file.Imports, import => import.Path).OrderBy(import => import.Modifier, StringComparer.Ordinal), Import);
         Options(file);
-        Queue<ProtoMessage> pending = Pending(file);
+        Queue<ProtoMessage> pending = MarkInlineAndQueue(file);
         bool hasGroups = file.Extensions.Exists(IsInline);
         if (hasGroups) Extensions(file, pending);
         Types(file, pending);
@@ -62,13 +66,14 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
         content?.Invoke();
     });
 
-    // Java clients count only the map entries that the text spells out. So these stay wherever they shift another message's index.
-    private Queue<ProtoMessage> Pending(ProtoScope scope)
+    // Java clients count only the map entries that the text declares with the keyword message. Such an entry is not made inline if an
+    // ordinary message follows it, because that message's index would change. The normalized text makes all entries inline.
+    private Queue<ProtoMessage> MarkInlineAndQueue(ProtoScope scope)
     {
-        int last = normalize ? -1 : scope.Messages.FindLastIndex(message => message.Owner is null);
+        int lastOrdinary = normalize ? -1 : scope.Messages.FindLastIndex(message => message.Owner is null);
         foreach ((int index, ProtoMessage message) in scope.Messages.Index())
         {
-            bool shiftsAnother = message.IsSpelledOut && index < last;
+            bool shiftsAnother = message.IsSpelledOut && index < lastOrdinary;
             if (message.Owner is not null && !shiftsAnother) _inline.Add(message);
         }
 
@@ -78,11 +83,11 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
     /// <summary>Prints the messages whose index is lower than that of the map entries and groups which these fields declare.</summary>
     private void MessagesBefore(IEnumerable<ProtoField> fields, Queue<ProtoMessage> pending)
     {
-        int left = fields.Count(IsInline);
-        while (left > 0)
+        int inlineLeft = fields.Count(IsInline);
+        while (inlineLeft > 0)
         {
             ProtoMessage next = pending.Dequeue();
-            if (_inline.Contains(next)) left--;
+            if (_inline.Contains(next)) inlineLeft--;
             else Type(next);
         }
     }
@@ -97,7 +102,7 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
 
     private void Members(ProtoMessage message)
     {
-        Queue<ProtoMessage> pending = Pending(message);
+        Queue<ProtoMessage> pending = MarkInlineAndQueue(message);
         _text.Section(Sorted(message.Fields.Where(field => field.Oneof is null), field => field.Number), field =>
         {
             MessagesBefore([field], pending);

@@ -18,6 +18,7 @@ internal ref struct ProtoReader(ReadOnlySpan<byte> data)
     public string? ReadTag(out int number, out ProtoWire wire)
     {
         string? problem = ReadVarint(out ulong tag);
+        // The low 3 bits of a tag are the wire type, and the others are the field number.
         number = (int)(tag >> 3);
         wire = (ProtoWire)(tag & 7);
         bool isValid = tag <= uint.MaxValue && number > 0 && wire <= ProtoWire.Fixed32;

@@ -45,14 +45,14 @@ internal static class ProtoScalars
             ProtoType.UInt32 or ProtoType.Fixed32 => value == (uint)value,
             _ => value == (int)value,
         };
-        if (field.Type is ProtoType.SInt32 or ProtoType.SInt64) value = (value << 1) ^ (value >> 127);
+        if (field.Type is ProtoType.SInt32 or ProtoType.SInt64) value = (value << 1) ^ (value >> 127); // Zigzag encoding.
         return fits ? (ulong)value : null;
     }
 
     /// <summary>The reverse of <see cref="FormatWord"/>; null if the field has no such value.</summary>
     public static ulong? ParseWord(ProtoField field, string word)
     {
-        if (field.Enum is not null || word == "-0") return Parse(field, word);
+        if (field.Enum is not null || word == "-0") return Parse(field, word); // As an integer, -0 would lose its sign.
         if (word is "inf" or "-inf") return Parse(field, word.Replace("inf", "Infinity"));
         return Parse(field, ParseInteger(word)?.ToString(Culture) ?? word.ToLowerInvariant().TrimEnd('f'));
     }
@@ -83,7 +83,7 @@ internal static class ProtoScalars
     {
         if (!double.TryParse(text, NumberStyles.Float, Culture, out double value)) return null;
         if (type == ProtoType.Float) value = float.Parse(text, NumberStyles.Float, Culture);
-        if (double.IsInfinity(value) && text.Any(char.IsAsciiDigit)) return null;
+        if (double.IsInfinity(value) && text.Any(char.IsAsciiDigit)) return null; // An overflow, not the word Infinity.
         return type == ProtoType.Float ? BitConverter.SingleToUInt32Bits((float)value) : BitConverter.DoubleToUInt64Bits(value);
     }
 }

@@ -8,8 +8,8 @@ internal sealed class ProtoTokens(string text)
 {
     private int _position;
 
-    /// <summary>The first character of the next token; null at the end.</summary>
-    public char? Next => SkipLayout() ? text[_position] : null;
+    /// <summary>Skips white space and comments, and returns the first character of the next token; null at the end.</summary>
+    public char? Next => SkipSpaceAndComments() ? text[_position] : null;
 
     private ReadOnlySpan<char> Rest => text.AsSpan(_position);
 
@@ -56,6 +56,7 @@ internal sealed class ProtoTokens(string text)
         StringBuilder name = new(Take(".") ? "." : "");
         name.Append(Name());
         while (Take(".")) name.Append('.').Append(Name());
+        // The limit leaves room for a leading dot.
         return name.Length <= ProtoLimits.NameLength + 1 ? name.ToString() : throw Invalid(ProtoLimits.NameTooLong);
     }
 
@@ -122,29 +123,31 @@ internal sealed class ProtoTokens(string text)
 
     private byte[] Unescape()
     {
-        if (Rest is [] or [>= '0' and <= '7', ..]) return [(byte)Digits(8, 3)];
+        if (Rest is [] or [>= '0' and <= '7', ..]) return [(byte)Digits(radix: 8, maxDigits: 3)];
         char kind = text[_position++];
-        if (kind is 'x' or 'X') return [(byte)Digits(16, 2)];
+        if (kind is 'x' or 'X') return [(byte)Digits(radix: 16, maxDigits: 2)];
         if ("abfnrtv\\'\"?".IndexOf(kind) is >= 0 and int index) return ["\a\b\f\n\r\t\v\\'\"?"u8[index]];
         if (kind is not ('u' or 'U')) throw Invalid("The string has an unknown escape.");
-        int code = Digits(16, kind == 'u' ? 4 : 8);
+        int code = Digits(radix: 16, maxDigits: kind == 'u' ? 4 : 8);
+        // A high surrogate forms one character with the low surrogate in the next escape.
         if (code is >= 0xD800 and < 0xDC00 && Rest.StartsWith("\\u"))
         {
             _position += 2;
-            if (Rune.TryCreate((char)code, (char)Digits(16, 4), out Rune pair)) code = pair.Value;
+            if (Rune.TryCreate((char)code, (char)Digits(radix: 16, maxDigits: 4), out Rune pair)) code = pair.Value;
         }
 
         return Rune.IsValid(code) ? Encoding.UTF8.GetBytes(char.ConvertFromUtf32(code)) : throw Invalid("The escape names no character.");
     }
 
-    private int Digits(int radix, int most)
+    private int Digits(int radix, int maxDigits)
     {
         int start = _position;
-        string digits = TakeWhile(next => _position - start < most && ProtoScalars.Digit(next) < radix);
+        string digits = TakeWhile(next => _position - start < maxDigits && ProtoScalars.Digit(next) < radix);
         return digits == "" ? throw Invalid("The escape has no digits.") : Convert.ToInt32(digits, radix);
     }
 
-    private bool SkipLayout()
+    /// <summary>True if a token follows.</summary>
+    private bool SkipSpaceAndComments()
     {
         while (true)
         {

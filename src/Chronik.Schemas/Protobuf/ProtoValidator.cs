@@ -11,21 +11,21 @@ internal static class ProtoValidator
     public static string? Validate(ProtoMessage type, ReadOnlySpan<byte> data) =>
         Message(type, data, 1) is { } problem ? type.Name + problem : null;
 
-    // A problem starts with the rest of its path. Each level puts its own part before it.
+    // A problem has the form ".field.inner: text". Each level of the recursion prepends the name of its field.
     private static string? Message(ProtoMessage type, ReadOnlySpan<byte> data, int depth)
     {
         if (depth > SchemaLimits.Depth) return $": {ProtoLimits.TooDeep}";
         int count = type.Required.Count;
         bool[]? rented = count > RequiredOnStack ? ArrayPool<bool>.Shared.Rent(count) : null;
-        Span<bool> seen = rented is null ? stackalloc bool[count] : rented.AsSpan(0, count);
-        seen.Clear();
-        string? problem = Fields(type, data, depth, seen);
-        int missing = seen.IndexOf(false);
+        Span<bool> seenRequired = rented is null ? stackalloc bool[count] : rented.AsSpan(0, count);
+        seenRequired.Clear();
+        string? problem = Fields(type, data, depth, seenRequired);
+        int missing = seenRequired.IndexOf(false);
         if (rented is not null) ArrayPool<bool>.Shared.Return(rented);
         return problem ?? (missing < 0 ? null : $".{type.Required[missing].Name}: The required field is missing.");
     }
 
-    private static string? Fields(ProtoMessage type, ReadOnlySpan<byte> data, int depth, Span<bool> seen)
+    private static string? Fields(ProtoMessage type, ReadOnlySpan<byte> data, int depth, Span<bool> seenRequired)
     {
         ProtoReader reader = new(data);
         while (reader.HasMore)
@@ -36,7 +36,7 @@ internal static class ProtoValidator
                 return field is null ? $": {badValue}" : $".{field.Name}: {badValue}";
             if (field is null) continue;
             if (Value(field, wire, data[content], depth) is { } problem) return $".{field.Name}{problem}";
-            if (field.Label == ProtoLabel.Required) seen[field.RequiredIndex] = true;
+            if (field.Label == ProtoLabel.Required) seenRequired[field.RequiredIndex] = true;
         }
 
         return null;

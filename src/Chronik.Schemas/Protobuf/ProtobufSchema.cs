@@ -4,15 +4,19 @@ using System.Text.Json;
 namespace Chronik.Schemas;
 
 /// <summary>A .proto file in the syntax proto2 or proto3.</summary>
+/// <remarks>
+/// A record names its message by a path of indexes. Clients differ in whether they count map entries, so a path has a usual meaning and may
+/// have one other; see <see cref="ProtoPaths"/>.
+/// </remarks>
 internal sealed class ProtobufSchema : ParsedSchema
 {
     private readonly ProtoFile _file;
 
-    /// <summary>The names grow with the imports, which the cache does not count for this schema. So they are not kept.</summary>
+    /// <summary>Held weakly: the table of names grows with the imports, and the cache does not count that memory for this schema.</summary>
     private readonly WeakReference<ProtoNames?> _names = new(null);
 
-    /// <summary>The file whose messages records name. A file that only passes on one public import stands for that one.</summary>
-    private readonly ProtoFile _records;
+    /// <summary>The file in which message paths are resolved: this one or, if it declares nothing, its only public import.</summary>
+    private readonly ProtoFile _messageFile;
 
     private ProtobufSchema(ProtoFile file, Dictionary<string, ProtoFile> references)
     {
@@ -20,7 +24,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         file.Nodes.ForEach(new ProtoOptions(names).Interpret);
         Canonical = new ProtoPrinter(names, normalize: false).Print(file);
         _file = file;
-        _records = file.Members.Count == 0 && file.PublicImports.ToArray() is [ProtoFile only] ? only : file;
+        _messageFile = file.Members.Count == 0 && file.PublicImports.ToArray() is [ProtoFile only] ? only : file;
     }
 
     public override SchemaType Type => SchemaType.Protobuf;
@@ -28,7 +32,7 @@ internal sealed class ProtobufSchema : ParsedSchema
     public override string Canonical { get; }
 
     public override IEnumerable<string> TopLevelFields =>
-        _records.Messages.SelectMany(message => message.ByNumber.Values).Select(member => member.Name);
+        _messageFile.Messages.SelectMany(message => message.ByNumber.Values).Select(member => member.Name);
 
     public override string Normalized => field ??= Normalize();
 
@@ -46,7 +50,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         foreach ((string name, ParsedSchema schema) in references)
             files[name] = (schema as ProtobufSchema)?._file ?? throw new SchemaException($"The reference '{name}' is no Protobuf schema.");
         text = text.TrimStart('\uFEFF');
-        if (!text.Contains('\n')) text = text.Replace('\r', '\n'); // Messages count lines by LF.
+        if (!text.Contains('\n')) text = text.Replace('\r', '\n'); // Error messages count lines by LF.
         if (ReadDescriptor(text) is not { } descriptor) return new ProtobufSchema(ProtoParser.Parse(text), files);
         string source = new ProtobufSchema(descriptor, files).Canonical;
 
@@ -68,7 +72,7 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override int[]? FindMessage(string name)
     {
-        List<ProtoMessage> all = [.. _records.Nodes.OfType<ProtoMessage>().Where(message => !message.IsMapEntry)];
+        List<ProtoMessage> all = [.. _messageFile.Nodes.OfType<ProtoMessage>().Where(message => !message.IsMapEntry)];
         ProtoMessage? found = all.Find(message => message.FullName == name.TrimStart('.'))
             ?? all.Find(message => message.LocalName == name)
             ?? all.Find(message => message.Name == name);
@@ -82,11 +86,11 @@ internal sealed class ProtobufSchema : ParsedSchema
         return path.Count == 0 ? null : [.. path];
     }
 
-    public override bool HasMessage(ReadOnlySpan<int> message) => Pick(message) is not null;
+    public override bool HasMessage(ReadOnlySpan<int> message) => UsualMessageAt(message) is not null;
 
     public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
     {
-        (ProtoMessage? usual, ProtoMessage? other) = ProtoPaths.Meanings(_records, message);
+        (ProtoMessage? usual, ProtoMessage? other) = ProtoPaths.Meanings(_messageFile, message);
         if (usual is null) return NoMessage(message);
         if (ProtoValidator.Validate(usual, data) is not { } problem) return null;
         bool fitsOther = other is not null && ProtoValidator.Validate(other, data) is null;
@@ -116,9 +120,9 @@ internal sealed class ProtobufSchema : ParsedSchema
     }
 
     public override byte[] Encode(JsonElement value, ReadOnlySpan<int> message) =>
-        new ProtoEncoder(new(Names)).Encode(Pick(message) ?? throw new SchemaException(NoMessage(message)), value);
+        new ProtoEncoder(new(Names)).Encode(UsualMessageAt(message) ?? throw new SchemaException(NoMessage(message)), value);
 
-    /// <summary>Null if the text is not base64, as no .proto text is: each declaration has a semicolon or braces.</summary>
+    /// <summary>Null if the text is not base64. A .proto text is never base64, because it has semicolons or braces.</summary>
     private static ProtoFile? ReadDescriptor(string text)
     {
         byte[] bytes = new byte[text.Length];
@@ -157,8 +161,10 @@ internal sealed class ProtobufSchema : ParsedSchema
     private static string NoMessage(ReadOnlySpan<int> path) =>
         $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
 
-    private ProtoMessage? Pick(ReadOnlySpan<int> path) => ProtoPaths.Meanings(_records, path).Usual;
+    private ProtoMessage? UsualMessageAt(ReadOnlySpan<int> path) => ProtoPaths.Meanings(_messageFile, path).Usual;
 
-    private ProtoMessage[] Fitting(ReadOnlySpan<byte> valid, ReadOnlySpan<int> path) =>
-        ProtoPaths.Meanings(_records, path) is ({ } usual, { } other) ? ProtoPaths.Fitting(usual, other, valid.ToArray()) : [Pick(path)!];
+    private ProtoMessage[] Fitting(ReadOnlySpan<byte> validData, ReadOnlySpan<int> path) =>
+        ProtoPaths.Meanings(_messageFile, path) is ({ } usual, { } other)
+            ? ProtoPaths.Fitting(usual, other, validData.ToArray())
+            : [UsualMessageAt(path)!];
 }

@@ -1,10 +1,16 @@
 namespace Chronik.Schemas;
 
 /// <summary>The schema of a request, parsed and completed as its subject would store it.</summary>
+/// <remarks>
+/// A contract is a schema's metadata and rule set. Spellings are different texts of the same schema. A context is a namespace for subjects
+/// and ids.
+/// </remarks>
 internal sealed class Candidate
 {
     /// <summary>The property of metadata that repeats the version. With it, the same text can be registered again.</summary>
     private const string VersionProperty = "confluent:version";
+
+    private const int AnyVersion = 0;
 
     private readonly bool _normalizes;
     private readonly string _context;
@@ -35,13 +41,13 @@ internal sealed class Candidate
         }
         catch (Exception error) when (error is SchemaException or RegistryException)
         {
-            // Another registry may have stored this text. Its producers must still get their id.
+            // Another registry may have accepted this invalid text. If the subject has it, producers must still get its id.
             _whyUnparsed = error as RegistryException ?? RegistryErrors.Invalid(error.Message);
             if (!image.Versions(subject).Any(stored => stored.Text == given.Text)) throw _whyUnparsed;
         }
 
         given = given with { Text = _parsed is null ? given.Text : TextOf(_parsed), References = [.. Pinned(given.References)] };
-        Content = request.Id is null ? Inherit(given, latest) : given;
+        Content = request.Id is null ? Inherit(given, latest) : given; // Only an import has an id, and it inherits nothing.
     }
 
     public RegistryImage Image { get; }
@@ -70,7 +76,7 @@ internal sealed class Candidate
         IEnumerable<StoredSchema> versions = includesDeleted ? Image.Versions(Subject) : Image.LiveVersions(Subject);
         if (exact is not null && IsWanted(exact)) return exact;
 
-        // A subject may have several spellings of one schema. Each keeps its own id.
+        // Several spellings may match, each with its own id. False sorts first, so live versions win, and then those with the same text.
         return versions.Where(IsWanted).MinBy(stored => (stored.IsDeleted, !HasCanonicalText(stored)));
 
         bool IsWanted(StoredSchema stored) => HasRequestedIdAndVersion(stored) && Matches(stored, hash);
@@ -79,14 +85,15 @@ internal sealed class Candidate
     /// <summary>True if a version is this schema, even if another registry has printed its text.</summary>
     public bool Matches(StoredSchema stored) => Matches(stored, new Lazy<int>(Parsed.LookUpHash));
 
+    /// <summary>The content to store as a version. If the request or the metadata names a version, the metadata gets this number.</summary>
     public SchemaContent ContentAt(int version)
     {
-        bool namesVersion = Request.Version != 0 || DataContract.Property(Content.Metadata, VersionProperty) is not null;
+        bool namesVersion = Request.Version != AnyVersion || DataContract.Property(Content.Metadata, VersionProperty) is not null;
         return namesVersion ? Content with { Metadata = WithVersion(Content, $"{version}") } : Content;
     }
 
     private static bool HasContract(SchemaContent stored, SchemaContent wanted) =>
-        stored.RuleSet == wanted.RuleSet && WithVersion(stored, null) == WithVersion(wanted, null);
+        stored.RuleSet == wanted.RuleSet && WithVersion(stored, version: null) == WithVersion(wanted, version: null);
 
     private static string? WithVersion(SchemaContent content, string? version) =>
         DataContract.WithProperty(content.Metadata, VersionProperty, version);
@@ -96,7 +103,7 @@ internal sealed class Candidate
         if (Request.Id is { } id && id != stored.Id) return false;
         return Request.Version switch
         {
-            0 => true,
+            AnyVersion => true,
             StoredSchema.LatestVersion => ReferenceEquals(stored, Image.Latest(Subject)),
             _ => Request.Version == stored.Version,
         };
@@ -106,7 +113,7 @@ internal sealed class Candidate
     {
         if (stored.Type != Content.Type || !HasText(stored, hash)) return false;
 
-        // A class that was generated from Avro schemas has the referenced types written out.
+        // A class that was generated from Avro schemas sends the referenced types inline. Its references are then not compared.
         bool isWrittenOut = _parsed is AvroSchema && Content.References.Count == 0;
         if (!isWrittenOut && !Qualified(stored.References).SequenceEqual(Qualified(Content.References))) return false;
         if (stored.Content.Metadata == Request.Content.Metadata && stored.Content.RuleSet == Request.Content.RuleSet) return true;
@@ -135,7 +142,7 @@ internal sealed class Candidate
 
     private string TextOf(ParsedSchema schema) => _normalizes ? schema.Normalized : schema.Canonical;
 
-    /// <summary>An id must keep its meaning, so the latest version becomes a number.</summary>
+    /// <summary>Replaces "latest" in references with that version's number, because a schema's id must keep its meaning.</summary>
     private IEnumerable<SchemaReference> Pinned(IEnumerable<SchemaReference> references)
     {
         if (_normalizes) references = references.Distinct().OrderBy(reference => reference.Name, StringComparer.Ordinal);

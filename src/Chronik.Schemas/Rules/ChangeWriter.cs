@@ -4,6 +4,10 @@ using System.Text.Json.Nodes;
 namespace Chronik.Schemas;
 
 /// <summary>Collects the records of one change, in Confluent's format.</summary>
+/// <remarks>
+/// Registries have written the same key with different bytes, its spellings. Compaction compares bytes, so a new value uses the latest
+/// spelling, and a removal writes a tombstone for each one.
+/// </remarks>
 internal sealed class ChangeWriter(RegistryImage image)
 {
     private readonly List<SchemaRecord> _records = [];

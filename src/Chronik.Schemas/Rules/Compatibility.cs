@@ -25,6 +25,7 @@ internal static class Compatibility
         if (NewFlaw(candidate) is { } flaw) throw RegistryErrors.Invalid(flaw);
     }
 
+    /// <summary>Throws unless the schema is compatible with its subject's live versions.</summary>
     public static void Demand(Candidate candidate)
     {
         string[] problems = Problems(candidate, candidate.Image.LiveVersions(candidate.Subject));
@@ -35,7 +36,10 @@ internal static class Compatibility
             + $"whose compatibility level is {candidate.Config.Level}. {string.Join(' ', problems)}");
     }
 
-    /// <summary>A flaw that the latest version already has may stay, so that the subject can still change.</summary>
+    /// <summary>
+    /// The first flaw of the schema itself, such as a default of the wrong type; null if there is none. A flaw that the latest version
+    /// already has is allowed, so that the subject can still change.
+    /// </summary>
     private static string? NewFlaw(Candidate candidate)
     {
         if (candidate.Config.Fields.FlagField("validateNewSchemas") != true) return null;
@@ -58,6 +62,7 @@ internal static class Compatibility
         if (reserved.Length > 0) return reserved;
         string level = candidate.Config.Level!;
         if (level == "NONE") return [];
+        // A compatibility group is the name of a metadata property. Only versions with the same value in it are compared.
         if (candidate.Config.Group is { } group)
         {
             string? own = DataContract.Property(candidate.Content.Metadata, group);
@@ -65,6 +70,7 @@ internal static class Compatibility
         }
 
         if (!level.EndsWith("_TRANSITIVE", StringComparison.Ordinal)) versions = versions.Take(1);
+        // The request remembers the comparisons that it has passed, in case it is decided again after a concurrent change.
         HashSet<SchemaContent> passed = candidate.Request.Passed.For(candidate);
         foreach (StoredSchema old in versions.Where(stored => !passed.Contains(stored.Content)))
         {
@@ -83,12 +89,12 @@ internal static class Compatibility
         bool isLenient = candidate.Config.Policy == "LENIENT";
         try
         {
-            ParsedSchema earlier = Parse(candidate, old);
+            ParsedSchema oldSchema = Parse(candidate, old);
             List<Incompatibility> problems = [];
             if (!level.StartsWith("FORWARD", StringComparison.Ordinal))
-                problems.AddRange(candidate.Parsed.ProblemsReading(earlier, new Comparison(IsReaderNew: true, isLenient)));
+                problems.AddRange(candidate.Parsed.ProblemsReading(oldSchema, new Comparison(IsReaderNew: true, isLenient)));
             if (!level.StartsWith("BACKWARD", StringComparison.Ordinal))
-                problems.AddRange(earlier.ProblemsReading(candidate.Parsed, new Comparison(IsReaderNew: false, isLenient)));
+                problems.AddRange(oldSchema.ProblemsReading(candidate.Parsed, new Comparison(IsReaderNew: false, isLenient)));
             return [.. problems.Select(problem => $"Version {old.Version}, {problem}")];
         }
         catch (SchemaException error)

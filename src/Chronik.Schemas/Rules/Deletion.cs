@@ -35,7 +35,8 @@ internal static class Deletion
         int[] versions = [.. targets.Select(stored => stored.Version).Order()];
         if (isPermanent) return Remove(image, targets).Answer(versions);
 
-        // Compaction keeps only the last of these records, so it must also cover what earlier ones have deleted.
+        // The record deletes all versions up to a number. Compaction keeps only the subject's last such record, so the number must also
+        // cover the versions that are soft-deleted already.
         JsonObject value = new() { ["subject"] = subject, ["version"] = image.HighestVersion(subject) };
         return new ChangeWriter(image).Put(new RecordKey(RecordKey.DeleteSubject, subject), value).Answer(versions);
     }
@@ -67,10 +68,11 @@ internal static class Deletion
         string context = versions[0].Context;
         ChangeWriter change = new(image);
 
-        // Clients cache ids for ever, and compaction will drop the records that show which ones were given.
+        // Clients cache ids forever, so no id may be reused. The highest id gets its own record, because the versions' records will go.
         change.PutHighestId(context);
         foreach (StoredSchema version in versions) change.Remove(version);
         bool keepsVersions = image.Versions(subject).Skip(versions.Length).Any();
+        // A subject's config and mode go with its last version. An empty name stands for a context, which keeps them.
         if (keepsVersions || SubjectName.Parse(subject).Name is "") return change;
         if (image.Configs.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Config, subject));
         if (image.Modes.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Mode, subject));

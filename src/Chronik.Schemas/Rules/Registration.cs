@@ -14,15 +14,17 @@ internal static class Registration
         StoredSchema? known = candidate.Find(includesDeleted: true);
         if (known is { IsDeleted: false }) return change.Answer(known);
 
-        _ = candidate.Parsed; // An invalid text may find itself, but gets no new version.
+        _ = candidate.Parsed; // Throws for an invalid text, which may match a stored version above, but gets no new one.
         CheckMode(image, subject, isImport: request.Id is not null);
         SchemaRequest.CheckSize(candidate.Content);
-        StoredSchema added = request.Id is { } id ? Import(candidate, id) : Add(candidate, known);
+        StoredSchema added = request.Id is { } id ? Import(candidate, id) : NewVersion(candidate, known);
         string context = added.Context;
         if (!image.IsDeclared(context))
             change.Put(new RecordKey(RecordKey.Context, context), new JsonObject { ["tenant"] = "default", ["context"] = context });
-        if (image.UnrecordedSkip(context) != 0) change.PutHighestId(context); // Otherwise the next id would jump again.
+        // Ids jump after a restore or a take-over. The jump must be recorded, or the next id would jump again.
+        if (image.UnrecordedSkip(context) != 0) change.PutHighestId(context);
         change.Put(added);
+        // The new version replaces a soft-deleted one with the same id, unless another schema refers to that one.
         bool isReplaced = known?.Id == added.Id && known.Version < added.Version;
         if (isReplaced && !image.Referrers(known!).Any()) change.Remove(known!);
         return change.Answer(added);
@@ -32,7 +34,7 @@ internal static class Registration
     {
         Subjects.CheckExists(image, subject, includesDeleted);
         if (string.IsNullOrWhiteSpace(request.Content.Text)) throw RegistryErrors.NoSchema();
-        return new Candidate(image, cache, subject, request with { Id = null, Version = 0 }).Find(includesDeleted)
+        return new Candidate(image, cache, subject, request with { Id = null, Version = 0 }).Find(includesDeleted) // 0: any version.
             ?? throw RegistryErrors.NoSchema();
     }
 
@@ -45,7 +47,7 @@ internal static class Registration
             : $"Subject '{subject}' is in import mode. Send an id, or set the mode READWRITE.");
     }
 
-    private static StoredSchema Add(Candidate candidate, StoredSchema? deleted)
+    private static StoredSchema NewVersion(Candidate candidate, StoredSchema? deleted)
     {
         RegistryImage image = candidate.Image;
         string subject = candidate.Subject;
@@ -64,16 +66,18 @@ internal static class Registration
 
         SchemaContent content = candidate.ContentAt(version);
         Guid guid = content.ComputeGuid();
+        // A soft-deleted match gives the new version its id and content. If the request has inlined the match's references, the match is
+        // not reused, because the referenced versions may be deleted.
         bool revivesDeleted = deleted is not null
             && deleted.Content.Metadata == content.Metadata
             && deleted.Content.RuleSet == content.RuleSet
-            && deleted.References.Count == content.References.Count; // The references of another spelling may be deleted.
-        StoredSchema? same = revivesDeleted
+            && deleted.References.Count == content.References.Count;
+        StoredSchema? sameSchema = revivesDeleted
             ? deleted
             : image.Uses(new SchemaId(0, guid)).FirstOrDefault(stored => stored.Context == context && stored.Content == content);
-        return same is null
+        return sameSchema is null
             ? new StoredSchema(subject, version, Next(image.HighestId(context), "id"), guid, content)
-            : same with { Subject = subject, Version = version, IsDeleted = false };
+            : sameSchema with { Subject = subject, Version = version, IsDeleted = false };
     }
 
     private static StoredSchema Import(Candidate candidate, int id)
@@ -84,10 +88,10 @@ internal static class Registration
         int version = request.Version > 0 ? request.Version : Next(image.HighestVersion(subject), "version");
         if (image.Version(subject, version) is { } taken && taken.Id != id)
             throw NotPermitted($"Version {version} of '{subject}' already has the id {taken.Id}. Delete it permanently first.");
-        if (image.Uses(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } same)
+        if (image.Uses(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } sameSchema)
         {
-            if (!candidate.Matches(same)) throw NotPermitted($"The id {id} belongs to another schema. Import into another context.");
-            return same with { Subject = subject, Version = version, IsDeleted = false };
+            if (!candidate.Matches(sameSchema)) throw NotPermitted($"The id {id} belongs to another schema. Import into another context.");
+            return sameSchema with { Subject = subject, Version = version, IsDeleted = false };
         }
 
         // Records may name the GUID that the other registry computed, from its own way to print the schema.

@@ -36,7 +36,7 @@ internal static class Subjects
     {
         CheckExists(image, subject, includesDeleted);
         StoredSchema? found = image.Version(subject, version);
-        if (version == StoredSchema.LatestVersion) found ??= image.Versions(subject).First();
+        if (version == StoredSchema.LatestVersion) found ??= image.Versions(subject).First(); // All versions are soft-deleted.
         return found is not null && (includesDeleted || !found.IsDeleted) ? found : throw RegistryErrors.NoVersion(version);
     }
 
@@ -49,19 +49,23 @@ internal static class Subjects
         return image.InContext(name.Context, name.Name);
     }
 
-    /// <summary>The version with an id under a subject. A consumer may name no context, so the others are searched, too.</summary>
+    /// <summary>
+    /// The version with an id under a subject. A consumer may leave out the context, so a subject that the default context lacks is
+    /// searched in all contexts.
+    /// </summary>
     public static StoredSchema? WithId(RegistryImage image, string subject, int id)
     {
         SubjectName name = SubjectName.Parse(subject);
         if (name.Name is "") return null;
-        if (In(name.Context) is { } own) return own;
-        bool isElsewhere = name.Context == SubjectName.DefaultContext && image.HighestVersion(subject) == 0;
-        return isElsewhere ? image.Contexts.Select(In).FirstOrDefault(found => found is not null) : null;
+        if (FindInContext(name.Context) is { } own) return own;
+        bool searchesOtherContexts = name.Context == SubjectName.DefaultContext && image.HighestVersion(subject) == 0;
+        return searchesOtherContexts ? image.Contexts.Select(FindInContext).FirstOrDefault(found => found is not null) : null;
 
-        StoredSchema? In(string context)
+        StoredSchema? FindInContext(string context)
         {
-            string there = new SubjectName(context, name.Name).ToString();
-            return image.FindIn(there, new SchemaId(id), isDeleted: false) ?? image.FindIn(there, new SchemaId(id), isDeleted: true);
+            string qualifiedSubject = new SubjectName(context, name.Name).ToString();
+            return image.FindIn(qualifiedSubject, new SchemaId(id), isDeleted: false)
+                ?? image.FindIn(qualifiedSubject, new SchemaId(id), isDeleted: true);
         }
     }
 

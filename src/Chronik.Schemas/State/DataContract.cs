@@ -39,7 +39,7 @@ internal static class DataContract
 
     public static JsonElement? Parse(string? json)
     {
-        Checkpoint.Pass(); // Searches read the metadata of every version.
+        Checkpoint.Pass(); // Lets the caller pause or cancel a search, which parses the metadata of every version.
         return json is null ? null : JsonElement.Parse(json);
     }
 
@@ -54,6 +54,7 @@ internal static class DataContract
     }
 
     /// <summary>What metadata or a rule set adds to a GUID: all values, and the keys that users have chosen.</summary>
+    /// <param name="isTop">True for the root and for a rule in a list. Their keys are fixed by the format, and are not hashed.</param>
     public static string HashedText(JsonElement json, bool isTop = true) => json.ValueKind switch
     {
         JsonValueKind.Object => string.Concat(

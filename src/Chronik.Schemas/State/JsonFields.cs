@@ -15,7 +15,7 @@ internal static class JsonFields
         if (!System.Text.Unicode.Utf8.IsValid(bytes)) throw Wrong("The text", "UTF-8");
         try
         {
-            if (bytes.IndexOf("\\u"u8) >= 0) ReadEscapes(bytes);
+            if (bytes.IndexOf("\\u"u8) >= 0) ThrowOnLoneSurrogate(bytes);
             JsonElement json = JsonElement.Parse(bytes);
             return json.ValueKind == JsonValueKind.Object ? json : throw Wrong("The text", "a JSON object");
         }
@@ -78,7 +78,7 @@ internal static class JsonFields
 
     public static string Print(JsonNode json) => json.ToJsonString(Readable);
 
-    private static void ReadEscapes(ReadOnlySpan<byte> bytes)
+    private static void ThrowOnLoneSurrogate(ReadOnlySpan<byte> bytes)
     {
         Utf8JsonReader reader = new(bytes);
         while (reader.Read())

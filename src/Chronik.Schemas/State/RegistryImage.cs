@@ -4,8 +4,16 @@ using System.Text.Json;
 namespace Chronik.Schemas;
 
 /// <summary>The registry's state, built from the records of _schemas. Immutable: <see cref="Apply"/> returns a new image.</summary>
+/// <remarks>
+/// A context is a namespace for subjects and ids. A live version is one that is not soft-deleted. The spellings of a record's key are the
+/// different bytes that registries have written for it. The private methods change only the new image that Apply is building.
+/// </remarks>
 internal sealed class RegistryImage
 {
+    // An index files versions under a name and a key. _byContext needs no key, and _byGuid needs no name.
+    private const int NoKey = 0;
+    private const string NoName = "";
+
     private readonly SchemaIndex<int> _byContext;
     private readonly SchemaIndex<int> _byId;
     private readonly SchemaIndex<Guid> _byGuid;
@@ -43,7 +51,9 @@ internal sealed class RegistryImage
     /// <summary>An estimate of the memory of all versions, settings and contexts.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>How many ids each context leaves out, for all recoveries of the cluster together. Lost schemas may have them.</summary>
+    /// <summary>
+    /// How many ids each context skips, summed over all restores and take-overs. Schemas that were lost may have these ids.
+    /// </summary>
     public int SkippedIds { get; private init; }
 
     /// <summary>By subject or context, see <see cref="SubjectName"/>.</summary>
@@ -84,7 +94,7 @@ internal sealed class RegistryImage
     public StoredSchema? FindLive(string subject, SchemaId id) => FindIn(Resolve(subject), id, isDeleted: false);
 
     public StoredSchema? FindIn(string subject, SchemaId id, bool isDeleted) => id.Guid is { } guid
-        ? _byGuid.Newest("", guid, subject, isDeleted)
+        ? _byGuid.Newest(NoName, guid, subject, isDeleted)
         : _byId.Newest(ContextOf(subject), id.Number, subject, isDeleted);
 
     /// <summary>A version with a GUID, or with an id of the default context. It may be soft-deleted.</summary>
@@ -92,7 +102,7 @@ internal sealed class RegistryImage
 
     /// <summary>All versions with an id of a context, or with a GUID in any context.</summary>
     public IEnumerable<StoredSchema> Uses(SchemaId id, string context = SubjectName.DefaultContext) =>
-        id.Guid is { } guid ? _byGuid.From("", guid) : _byId.From(context, id.Number);
+        id.Guid is { } guid ? _byGuid.From(NoName, guid) : _byId.From(context, id.Number);
 
     /// <summary>The newest undeleted version. Follows no alias.</summary>
     public StoredSchema? Latest(string subject) => Newest(subject, isDeleted: false);
@@ -110,7 +120,7 @@ internal sealed class RegistryImage
 
     /// <summary>The live versions, then the soft-deleted ones; each newest first.</summary>
     public IEnumerable<StoredSchema> Versions(string subject) =>
-        _byContext.From(ContextOf(subject), 0, subject).TakeWhile(stored => stored.Subject == subject);
+        _byContext.From(ContextOf(subject), NoKey, subject).TakeWhile(stored => stored.Subject == subject);
 
     public IEnumerable<StoredSchema> LiveVersions(string subject) => Versions(subject).TakeWhile(stored => !stored.IsDeleted);
 
@@ -118,7 +128,7 @@ internal sealed class RegistryImage
     public IEnumerable<StoredSchema> InContext(string context, string prefix = "")
     {
         string start = new SubjectName(context, prefix).ToString();
-        return _byContext.From(context, 0, start).TakeWhile(stored => stored.Subject.StartsWith(start, StringComparison.Ordinal));
+        return _byContext.From(context, NoKey, start).TakeWhile(stored => stored.Subject.StartsWith(start, StringComparison.Ordinal));
     }
 
     /// <summary>The versions that refer to one, soft-deleted ones included.</summary>
@@ -128,8 +138,8 @@ internal sealed class RegistryImage
     public IEnumerable<(string Subject, StoredSchema? Version)> Referenced(string context, SchemaContent content)
     {
         HashSet<(string, int)> seen = [];
-        Queue<(string Context, SchemaContent Content)> open = new([(context, content)]);
-        while (open.TryDequeue(out (string Context, SchemaContent Content) next))
+        Queue<(string Context, SchemaContent Content)> unvisited = new([(context, content)]);
+        while (unvisited.TryDequeue(out (string Context, SchemaContent Content) next))
         {
             Checkpoint.Pass();
             foreach (SchemaReference reference in next.Content.References)
@@ -138,7 +148,7 @@ internal sealed class RegistryImage
                 if (!seen.Add((subject, reference.Version))) continue;
                 StoredSchema? target = Version(subject, reference.Version);
                 yield return (subject, target);
-                if (target is not null) open.Enqueue((target.Context, target.Content));
+                if (target is not null) unvisited.Enqueue((target.Context, target.Content));
             }
         }
     }
@@ -149,6 +159,7 @@ internal sealed class RegistryImage
 
     public RegistryImage Skipping(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
 
+    /// <summary>The highest id that may be in use in a context, including the skipped ids.</summary>
     public int HighestId(string context) =>
         (int)Math.Min(_highestIds.GetValueOrDefault(context) + Math.Max(0, UnrecordedSkip(context)), int.MaxValue);
 
@@ -165,7 +176,7 @@ internal sealed class RegistryImage
     private static RegistryException Unreadable(string cause) => new(RegistryErrors.StoreError, cause);
 
     private StoredSchema? Newest(string subject, bool isDeleted, int upTo = int.MaxValue) =>
-        _byContext.Newest(ContextOf(subject), 0, subject, isDeleted, upTo);
+        _byContext.Newest(ContextOf(subject), NoKey, subject, isDeleted, upTo);
 
     private void Put(RecordKey key, JsonElement? value)
     {
@@ -182,9 +193,9 @@ internal sealed class RegistryImage
                 _configs = config is null ? _configs.Remove(subject) : _configs.SetItem(subject, config);
                 break;
             case RecordKey.Mode:
-                int modes = _modes.Count;
+                int modesBefore = _modes.Count;
                 _modes = value?.TextField("mode") is { } mode ? _modes.SetItem(subject, mode) : _modes.Remove(subject);
-                Bytes += (_modes.Count - modes) * SchemaMemory.Of(subject);
+                Bytes += (_modes.Count - modesBefore) * SchemaMemory.Of(subject);
                 break;
             case RecordKey.DeleteSubject:
                 int upTo = value?.NumberField("version") ?? 0;
@@ -196,9 +207,9 @@ internal sealed class RegistryImage
             case RecordKey.Context:
                 _declaredContexts = value is null ? _declaredContexts.Remove(subject) : _declaredContexts.Add(subject);
                 break;
-            case RecordKey.Noop:
+            case RecordKey.Noop: // Holds a context's highest id. Other registries ignore this type.
                 RaiseHighestId(subject, value?.NumberField("highestId") ?? 0);
-                if (value is { } note) _skippedIds = _skippedIds.SetItem(subject, note.NumberField("skippedIds") ?? 0);
+                if (value is { } idRecord) _skippedIds = _skippedIds.SetItem(subject, idRecord.NumberField("skippedIds") ?? 0);
                 break;
             default:
                 throw Unreadable($"The keytype '{key.Type}' is unknown.");
@@ -239,25 +250,26 @@ internal sealed class RegistryImage
 
     private void Index(StoredSchema schema, bool isPresent)
     {
-        Count(schema, isPresent ? 1 : -1);
+        CountMemory(schema, isPresent ? 1 : -1);
         string context = schema.Context;
-        _byContext.Set(context, 0, schema, isPresent);
+        _byContext.Set(context, NoKey, schema, isPresent);
         _byId.Set(context, schema.Id, schema, isPresent);
-        _byGuid.Set("", schema.Guid, schema, isPresent);
+        _byGuid.Set(NoName, schema.Guid, schema, isPresent);
         foreach (SchemaReference reference in schema.References)
             _byReference.Set(SubjectName.Qualify(reference.Subject, context), reference.Version, schema, isPresent);
     }
 
-    private void Count(StoredSchema schema, int change)
+    private void CountMemory(StoredSchema schema, int change)
     {
         int before = _useCounts.GetValueOrDefault(schema.Content);
         int after = before + change;
         _useCounts = after == 0 ? _useCounts.Remove(schema.Content) : _useCounts.SetItem(schema.Content, after);
-        bool isOnlyUser = before == 0 || after == 0;
-        long contentBytes = isOnlyUser ? SchemaMemory.Of(schema.Content) : 0;
+        bool isFirstOrLastUse = before == 0 || after == 0;
+        long contentBytes = isFirstOrLastUse ? SchemaMemory.Of(schema.Content) : 0;
         Bytes += change * (SchemaMemory.Of(schema) + contentBytes);
     }
 
+    /// <summary>A value makes its spelling the key's latest one, and a tombstone removes its spelling.</summary>
     private void RememberSpelling(RecordKey key, SchemaRecord record)
     {
         byte[][] others = [.. SpellingsOf(key).Where(known => !known.AsSpan().SequenceEqual(record.Key))];
