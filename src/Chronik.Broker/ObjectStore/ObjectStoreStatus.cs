@@ -67,7 +67,7 @@ internal sealed class ObjectStoreStatus : IDisposable
     /// <summary>Compares the logs with what the store has confirmed, at each call.</summary>
     public Func<BackupLag> Measure { get; set; } = () => default;
 
-    public Func<PointNews> Points { get; set; } = () => PointNews.None;
+    public Func<PointReport> Points { get; set; } = () => PointReport.None;
 
     /// <summary>What operators should know about the store.</summary>
     public IReadOnlyList<string> Warnings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
@@ -81,7 +81,7 @@ internal sealed class ObjectStoreStatus : IDisposable
     public BackupStatus Describe(string store)
     {
         BackupLag lag = Measure();
-        PointNews points = Points();
+        PointReport points = Points();
         return new BackupStatus(store, lag.Age.TotalSeconds, lag.Bytes, lag.LostObjects, Problem)
         {
             HasUnknownAge = lag.HasUnknownAge,
@@ -112,7 +112,7 @@ internal sealed class ObjectStoreStatus : IDisposable
 
     private Measurement<double> MeasurePointAge()
     {
-        PointNews points = Points();
+        PointReport points = Points();
         TimeSpan age = points.Obstacle is null ? TimeSpan.Zero : points.Age;
         return new(age.TotalSeconds, new KeyValuePair<string, object?>("held_by", points.Obstacle?.Partition ?? ""));
     }

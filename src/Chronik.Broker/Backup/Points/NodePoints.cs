@@ -23,7 +23,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
     public PublishedPoint Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new(node, null);
 
     /// <summary>The controller's last report: the newest restore point, and what delays the next one.</summary>
-    public PointNews News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointNews.None;
+    public PointReport News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointReport.None;
 
     public bool NeedsPoint
     {
@@ -64,7 +64,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
         _attempt = new NodeNote(node, partitions, request, TellCoordinator) { Deletions = deletionsBeforeAttempt };
     }
 
-    private PointAnswer AnswerPoll(PointNews news)
+    private PointAnswer AnswerPoll(PointReport news)
     {
         News = news;
         // If the controller names the running attempt as its newest point, that attempt has been published.

@@ -24,9 +24,9 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
 
     private readonly TimeProvider _time = context.Node.Time;
     private volatile PointObstacle? _obstacle;
-    private PointNews? _published; // Null until the store is read.
+    private PointReport? _published; // Null until the store is read.
     private RestorePoint? _newest;
-    private (PointNews Published, long At)? _polled;
+    private (PointReport Published, long At)? _polled;
     private long? _dueSince;
     private int _failures;
     private (long Since, TimeSpan Length) _backoff;
@@ -48,7 +48,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         if (isRecent && !isNeededHere) return null;
         _polled = (published, _time.GetTimestamp());
         TimeSpan overdue = _dueSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
-        PointNews news = published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
+        PointReport news = published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
         return new Job(Poll) { Succeeded = MakePointDue };
 
         bool Poll(CancellationToken cancellation) =>
@@ -90,7 +90,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
                 // A damaged point must not keep the controller from writing a good one.
             }
 
-            _published = new PointNews(_newest?.Id ?? default, _newest?.Time);
+            _published = new PointReport(_newest?.Id ?? default, _newest?.Time);
             if (_newest is null) _dueSince = _time.GetTimestamp();
         }
     }
@@ -137,7 +137,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             _holdLimit = TimeSpan.FromTicks(Math.Clamp(2 * heldFor.Ticks, ShortestHold.Ticks, LongestHold.Ticks));
         if (point is null) return;
         _newest = point;
-        _published = new PointNews(point.Id, point.Time) { Pause = heldFor };
+        _published = new PointReport(point.Id, point.Time) { Pause = heldFor };
         _dueSince = null;
     }
 }

@@ -21,7 +21,7 @@ internal enum PointStep
 internal sealed record PointRequest(PointStep Step, PointId Id) : IRpcMessage
 {
     /// <summary>For <see cref="PointStep.Poll"/>.</summary>
-    public PointNews? News { get; init; }
+    public PointReport? News { get; init; }
 
     /// <summary>For <see cref="PointStep.NotePositions"/>: the topics of the point, with their numbers of partitions.</summary>
     public Dictionary<Guid, int>? Topics { get; init; }

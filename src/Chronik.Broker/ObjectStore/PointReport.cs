@@ -5,9 +5,9 @@ namespace Chronik.Broker.ObjectStore;
 /// <summary>The controller's report on restore points, for all nodes.</summary>
 /// <param name="Id">The id of the newest restore point in the store.</param>
 /// <param name="Time">The time of that point; null without one.</param>
-internal sealed record PointNews(PointId Id, DateTimeOffset? Time)
+internal sealed record PointReport(PointId Id, DateTimeOffset? Time)
 {
-    public static readonly PointNews None = new(default, null);
+    public static readonly PointReport None = new(default, null);
 
     /// <summary>The longest time for which commits of transactions had to wait for the newest point.</summary>
     public TimeSpan Pause { get; init; }
