@@ -18,6 +18,7 @@ public static class MetadataVoters
     public static ImmutableArray<NodeId> Choose(
         MetadataImage image, ImmutableArray<NodeId> voters, int formedOf, Func<NodeId, bool> isReachable)
     {
+        // A new voter must be open: live and not draining. The target count below rests on all live brokers, also draining ones.
         List<BrokerImage> spare =
         [
             .. image.Brokers.Values
@@ -35,7 +36,8 @@ public static class MetadataVoters
             else if (!isUnregistered) irreplaceable.Add(voter);
         }
 
-        if (chosen.Count == 0) chosen = irreplaceable; // Keep leaving voters until another broker can replace them.
+        // Leaving voters without a replacement stay only if no other voter would remain.
+        if (chosen.Count == 0) chosen = irreplaceable;
         if (chosen.Count == 0) return voters;
         int live = image.Brokers.Values.Count(broker => broker.IsLive);
         int wanted = formedOf >= LargeClusterVoters ? LargeClusterVoters : DefaultVoters;

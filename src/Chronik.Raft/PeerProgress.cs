@@ -15,7 +15,9 @@ public enum ReplicationState : byte
 /// <param name="Match">The last entry that is known to be durable there.</param>
 /// <param name="NextOffset">The log end offset that it last reported.</param>
 /// <param name="IsRecovering">True if it lost its disk, and does not count yet.</param>
-/// <param name="SilentTicks">Ticks since the start of the latest round of contact that it has answered.</param>
+/// <param name="SilentTicks">
+/// Ticks since its last accepted reply, or since its progress was reset or the group woke; 0 while asleep.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerProgress(
     LogIndex Match, KafkaOffset NextOffset, ReplicationState State, bool IsLost, bool IsRecovering, long SilentTicks);

@@ -14,6 +14,7 @@ internal static class SchemasApi
         int versionsPerSubject = call.Url.Flag("latestOnly") ? 1 : int.MaxValue;
         IEnumerable<StoredSchema> firstOfEachSubject =
             Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(schema => schema.Subject);
+        // Versions come newest first, live before soft-deleted. So Take picks the latest, and must precede the ascending sort.
         IEnumerable<StoredSchema> schemas = firstOfEachSubject
             .Where(call.Permissions.MayRead)
             .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(versionsPerSubject).OrderBy(schema => schema.Version));
@@ -29,7 +30,8 @@ internal static class SchemasApi
     public static Task<JsonNode?> GetAsync(RegistryCall call) => call.FindAsync(image =>
     {
         (StoredSchema schema, bool isOfSubject) = Find(call, image);
-        return call.Describe(image, schema, isOfSubject).Put("maxId", call.Url.Flag("fetchMaxId") ? image.HighestId(schema.Context) : null);
+        return call.Describe(image, schema, namesVersion: isOfSubject)
+            .Put("maxId", call.Url.Flag("fetchMaxId") ? image.HighestId(schema.Context) : null);
     });
 
     public static Task<JsonNode?> SubjectsAsync(RegistryCall call) => call.ReadAsync(image =>
@@ -68,7 +70,7 @@ internal static class SchemasApi
     {
         SchemaId id = IdOf(call.Url);
         string subject = call.Url.Qualify(call.Url.Query("subject") ?? "");
-        if (SubjectName.Parse(subject).Name is not "") subject = image.Resolve(subject);
+        if (SubjectName.Parse(subject).Name is not "") subject = image.Resolve(subject); // Follows an alias.
         StoredSchema? ofSubject = id.Guid is null ? Subjects.WithId(image, subject, id.Number) : null;
         IEnumerable<StoredSchema> uses = image.Uses(id, ofSubject?.Context ?? SubjectName.Parse(subject).Context);
         StoredSchema found = call.Permissions.DemandOne(ofSubject is null ? uses : uses.Prepend(ofSubject), id);

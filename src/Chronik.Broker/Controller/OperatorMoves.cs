@@ -5,7 +5,7 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>
 /// Remembers when an operator last placed partitions. The balancer then waits; otherwise it would undo an uneven placement within seconds.
-/// Forgotten when another node becomes the controller. Thread-safe.
+/// Kept only in this node's memory: another controller does not know it, but it still counts if this node takes over again. Thread-safe.
 /// </summary>
 internal sealed class OperatorMoves(TimeProvider time)
 {

@@ -69,10 +69,12 @@ internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMeta
         }
     }
 
+    /// <summary>Answers once this node's clients see the metadata up to the requested offset, or when the wait times out.</summary>
     public async Task<MetadataPropagated> AnswerAsync(AwaitMetadata wait)
     {
         Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataPropagation.MaxWait);
-        await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The other node waits no longer either.
+        // A timeout is no error: the asking node also stops waiting after MaxWait, and goes on.
+        await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return new MetadataPropagated();
     }
 

@@ -5,8 +5,12 @@ using Chronik.Replication;
 namespace Chronik.Broker.Partitions;
 
 /// <summary>
-/// One batch in format v2 for <see cref="Partition.Append"/>. When the replica has ended, /user/chronik refuses the batch.
+/// One batch in format v2 for <see cref="Partition.Append"/>.
 /// </summary>
+/// <remarks>
+/// If the replica has stopped, IDeadLetterSuppression makes Akka publish the request as a SuppressedDeadLetter. NodeActor (/user/chronik)
+/// subscribes to those and refuses the batch, so that the sink still gets an answer.
+/// </remarks>
 /// <param name="slot">Passed back to the sink, so that one sink can serve a request of many partitions.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AppendRequest(BufferSlice batch, RequiredAcks acks, IAppendSink? sink, int slot)

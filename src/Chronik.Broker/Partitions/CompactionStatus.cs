@@ -43,7 +43,7 @@ internal sealed class CompactionStatus : IDisposable
     /// <summary>The replicas of topics with key.erase.ms.</summary>
     public Partition[] Erasing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
-    /// <summary>The partitions whose files in the folder set-aside may have erased records.</summary>
+    /// <summary>The partitions whose files in the folder "set-aside" may have erased records.</summary>
     public PartitionId[] OverdueAside { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>Counted at each call, because a long pass may keep the compactor's thread busy.</summary>

@@ -51,8 +51,9 @@ internal static class AclCheckCommand
         AclSettings settings = await AclSettings.ReadAsync(cluster);
         Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
+        string[] topicsToCreate = DeliveryCheck.CreatedBy(needs);
         // Schedules and dead letters are delivered to other topics, so the check needs those targets too.
-        DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, DeliveryCheck.SourcesOf(needs), DeliveryCheck.CreatedBy(needs));
+        DeliveryLinks links = await DeliveryLinks.ReadAsync(cluster, DeliveryCheck.SourcesOf(needs), topicsToCreate);
         AccessVerdict verdict = AccessVerdict.Decide(check, needs, links.Targets);
 
         // An obstacle is a reason for a refusal other than the ACLs, and its text says what to do. The advice covers only the rest.
@@ -97,6 +98,7 @@ internal static class AclCheckCommand
         AclCheck unrestricted = check with { Authorizer = AuthorizerOf(settings with { AllowsUnprotected = true }) };
         if (settings.AllowsUnprotected is null && check.DiffersFrom(unrestricted, refused))
             yield return $"the broker does not show you {AclSettings.UnprotectedKey}; if true, resources without ACLs are open";
+        // Unless authorizer.class.name is set, chronik.kafka.acls decides. No request shows if it is "on", or "log", which only logs.
         if (!settings.NamesAuthorizer)
             yield return "the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals";
     }

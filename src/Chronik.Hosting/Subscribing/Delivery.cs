@@ -4,6 +4,7 @@ using Chronik.Clients;
 namespace Chronik.Hosting;
 
 /// <summary>A record that the application has taken. A late acknowledgement cannot count for another delivery of the record.</summary>
+/// <remarks>Not the glossary's delivery, in which a broker writes a scheduled record or a dead letter to its topic.</remarks>
 internal sealed class Delivery(Deliveries owner, AssignedPartition partition, ReadRecord record)
 {
     public AssignedPartition Partition => partition;
@@ -28,7 +29,7 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
 /// <param name="committed">The group's offset.</param>
 internal sealed class AssignedPartition(long committed)
 {
-    /// <summary>In place of <see cref="Committed"/>: the group's offset may belong to a deleted topic with this name.</summary>
+    /// <summary>A sentinel for <see cref="Committed"/>: the group's offset may belong to a deleted topic with this name.</summary>
     public const long OfOldTopic = -1;
 
     public long Fetched { get; set; } = committed;
@@ -52,6 +53,7 @@ internal sealed class AssignedPartition(long committed)
     {
         if (Committed == OfOldTopic) return false;
         if (groupOffset < 0) return Committed > 0;
+        // Committed may exceed Taken after the positions started again. That known offset is not another member's progress.
         return groupOffset > Taken && groupOffset != Committed;
     }
 }

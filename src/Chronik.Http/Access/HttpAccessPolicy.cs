@@ -23,8 +23,8 @@ internal sealed record ListenerSecurity(IPAddress Address, ListenerInfo Info, Tl
 
 /// <summary>Decides whether a Kafka listener would serve the caller of an HTTP port, and under which name.</summary>
 /// <remarks>
-/// The HTTP port must not be a way around the security of the Kafka listeners. Here, a port is the same as a listener. An open port demands
-/// neither a login nor a certificate. A caller on this machine can reach every port.
+/// The HTTP port must not be a way around the security of the Kafka listeners. An open listener demands neither a login nor a
+/// certificate. A caller on this machine can reach every listener.
 /// </remarks>
 /// <param name="key">The key that configures the HTTP port.</param>
 internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<ListenerSecurity> kafkaListeners, string key = "chronik.http")
@@ -41,13 +41,14 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     /// <summary>The user that the caller's certificate stands for; null if it has none, or if the HTTP port's rules refuse it.</summary>
     /// <remarks>
     /// If a Kafka listener identifies callers by this certificate, its mapping rules give the name, so that the same permissions apply on
-    /// both ports. Otherwise the HTTP port's rules give the name.
+    /// both listeners. Otherwise the HTTP port's rules give the name.
     /// </remarks>
     public string? CertifiedUser(CallerOrigin caller)
     {
-        if (UserOnPort(http, caller) is not { } httpUser) return null;
-        IEnumerable<ListenerSecurity> ports = Reachable(caller).Where(port => !port.Info.HasLogin && SharesTrustStore(port));
-        return ports.Select(port => UserOnPort(port, caller)).OfType<string>().FirstOrDefault(httpUser);
+        if (UserOnListener(http, caller) is not { } httpUser) return null;
+        IEnumerable<ListenerSecurity> listeners =
+            Reachable(caller).Where(listener => !listener.Info.HasLogin && SharesTrustStore(listener));
+        return listeners.Select(listener => UserOnListener(listener, caller)).OfType<string>().FirstOrDefault(httpUser);
     }
 
     /// <summary>True if a Kafka listener accepts the caller, at any address. ACLs for User:* cover only such callers.</summary>
@@ -55,10 +56,11 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     public bool HasKafkaIdentity(CallerOrigin caller) => DenialReason(caller with { IsLoopback = true }) is null;
 
     /// <summary>A login by OAUTHBEARER for each Kafka listener at which the caller could try one.</summary>
+    /// <remarks>The "other" mechanisms of a login are those besides SCRAM and PLAIN.</remarks>
     public IEnumerable<ISaslExchange> BearerLogins(CallerOrigin caller) => Reachable(caller)
-        .Where(port => port.Info.Login?.Mechanisms.Contains(BearerExchange.Name) == true)
-        .Where(port => port.Tls?.Clients != ClientCertificates.Required || IsCertified(port, caller))
-        .Select(port => port.Info.Login!.Others(BearerExchange.Name)).OfType<ISaslExchange>();
+        .Where(listener => listener.Info.Login?.Mechanisms.Contains(BearerExchange.Name) == true)
+        .Where(listener => listener.Tls?.Clients != ClientCertificates.Required || IsCertified(listener, caller))
+        .Select(listener => listener.Info.Login!.Others(BearerExchange.Name)).OfType<ISaslExchange>();
 
     /// <summary>Why no Kafka listener would serve a caller; null if one would.</summary>
     public string? DenialReason(CallerOrigin caller)
@@ -67,49 +69,50 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
         if (reachable.Length == 0)
             return $"no Kafka port listens at {caller.Reached} (chronik.kafka.listeners): use the console on the broker's own machine";
 
-        // A firewall may guard an open port beside a secured one. So callers without an identity are served only where all ports are open.
-        bool areAllOpen = !kafkaListeners.Any(kafka => kafka.NeedsProof);
-        bool needsPrivacy = !areAllOpen || reachable.All(kafka => kafka.IsEncrypted);
+        // A firewall may guard an open listener beside a secured one. So callers without an identity are served only where all are open.
+        bool areAllOpen = !kafkaListeners.Any(listener => listener.NeedsProof);
+        bool needsPrivacy = !areAllOpen || reachable.All(listener => listener.IsEncrypted);
         if (needsPrivacy && !IsPrivate(caller)) return $"passwords and records could be read on their way: set {TlsSetting}";
-        if (areAllOpen || reachable.Any(kafka => Admits(kafka, caller))) return null;
+        if (areAllOpen || reachable.Any(listener => Admits(listener, caller))) return null;
         // The caller is denied. The remaining checks only choose the most helpful reason.
         if (TakesPasswords && !caller.HasPassword) return "Kafka clients log in here: log in with a user and a password";
-        if (caller is { Certificate: { } name, HasPassword: false } && reachable.Any(kafka => UserOnPort(kafka, caller) is null))
+        if (caller is { Certificate: { } name, HasPassword: false }
+            && reachable.Any(listener => UserOnListener(listener, caller) is null))
             return $"no rule in ssl.principal.mapping.rules has a name for the certificate {name}";
-        return kafkaListeners.Any(kafka => kafka.Tls?.Clients == ClientCertificates.Required)
+        return kafkaListeners.Any(listener => listener.Tls?.Clients == ClientCertificates.Required)
             ? $"Kafka clients need a certificate here: use one of the same ssl.truststore.location, with {TlsSetting}"
             : "Kafka clients log in here in a way that the HTTP port does not know: it takes passwords and certificates";
     }
 
-    /// <summary>The user for the caller's certificate on a port; null without a certificate, or if no mapping rule fits.</summary>
-    private static string? UserOnPort(ListenerSecurity port, CallerOrigin caller) =>
-        caller.Certificate is { } name && port.Info.Names is { } rules ? rules.Map(name) : caller.Certificate;
+    /// <summary>The user for the caller's certificate on a listener; null without a certificate, or if no mapping rule fits.</summary>
+    private static string? UserOnListener(ListenerSecurity listener, CallerOrigin caller) =>
+        caller.Certificate is { } name && listener.Info.Names is { } mappingRules ? mappingRules.Map(name) : caller.Certificate;
 
-    private static bool HasPasswords(ListenerSecurity port) =>
-        port.Info.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
+    private static bool HasPasswords(ListenerSecurity listener) =>
+        listener.Info.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
 
-    private static bool ListensAt(ListenerSecurity port, IPAddress? reached)
+    private static bool ListensAt(ListenerSecurity listener, IPAddress? reached)
     {
-        IPAddress address = port.Address;
+        IPAddress address = listener.Address;
         return address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
             || address.Equals(reached is { IsIPv4MappedToIPv6: true } ? reached.MapToIPv4() : reached);
     }
 
     private IEnumerable<ListenerSecurity> Reachable(CallerOrigin caller) =>
-        kafkaListeners.Where(kafka => caller.IsLoopback || ListensAt(kafka, caller.Reached));
+        kafkaListeners.Where(listener => caller.IsLoopback || ListensAt(listener, caller.Reached));
 
-    private bool SharesTrustStore(ListenerSecurity port) =>
-        port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
+    private bool SharesTrustStore(ListenerSecurity listener) =>
+        listener.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
 
-    private bool IsCertified(ListenerSecurity port, CallerOrigin caller) =>
-        SharesTrustStore(port) && UserOnPort(http, caller) is not null && UserOnPort(port, caller) is not null;
+    private bool IsCertified(ListenerSecurity listener, CallerOrigin caller) =>
+        SharesTrustStore(listener) && UserOnListener(http, caller) is not null && UserOnListener(listener, caller) is not null;
 
-    private bool Admits(ListenerSecurity port, CallerOrigin caller)
+    private bool Admits(ListenerSecurity listener, CallerOrigin caller)
     {
-        bool isCertified = IsCertified(port, caller);
-        if (port.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
+        bool isCertified = IsCertified(listener, caller);
+        if (listener.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
 
         // A password wins over a certificate, so the caller is then the password's user.
-        return port.Info.HasLogin ? caller.HasPassword && HasPasswords(port) : isCertified && !caller.HasPassword;
+        return listener.Info.HasLogin ? caller.HasPassword && HasPasswords(listener) : isCertified && !caller.HasPassword;
     }
 }

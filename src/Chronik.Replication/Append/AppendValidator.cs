@@ -39,6 +39,7 @@ internal sealed class AppendValidator(
     /// <summary>Called when the key index or the term may have advanced.</summary>
     public void ReleaseMemory() => Versions?.Release();
 
+    /// <summary>Called when the replica ends. Forgets the key versions that accepted batches have recorded in memory.</summary>
     public void End() => Versions?.RollBack(KafkaOffset.Zero);
 
     public void ValidateAndAssignOffset(BatchAppend request, Proposal proposal)
@@ -107,12 +108,15 @@ internal sealed class AppendValidator(
         if (producer.IsMarker)
         {
             original = new OriginalBatch(machine.Producers.MarkerOf(producer.ProducerId), TimestampMs: -1);
-            return machine.Producers.ValidateMarker(producer, request.IsRaised, request.Decision);
+            bool isProducerEpochRaised = request.IsRaised;
+            long coordinatorDecisionNumber = request.Decision;
+            return machine.Producers.ValidateMarker(producer, isProducerEpochRaised, coordinatorDecisionNumber);
         }
 
         if (request.IsDelivery && machine.Producers.HasFirstSequence(producer, out original)) return SequenceVerdict.Duplicate;
         SequenceVerdict verdict = machine.Producers.ValidateSequence(producer, out original);
-        return verdict == SequenceVerdict.Append ? machine.Producers.ValidateTransaction(producer, request.ConfirmedAt) : verdict;
+        KafkaOffset? transactionConfirmedAt = request.ConfirmedAt;
+        return verdict == SequenceVerdict.Append ? machine.Producers.ValidateTransaction(producer, transactionConfirmedAt) : verdict;
     }
 
     private bool IsNewProducer(in ProducerBatch batch) =>
@@ -122,8 +126,12 @@ internal sealed class AppendValidator(
     /// Clients give up a transaction after INVALID_TXN_STATE, so that error needs certainty. The gateway asks the coordinator only while
     /// this leader has its lease. Without the lease, another leader may have written a marker.
     /// </summary>
-    private bool IsTransactionKnown(BatchAppend request, in ProducerBatch batch) =>
-        lease.IsValid && (request.ConfirmedAt is not null || batch.Kind == ProducerBatchKind.Records);
+    private bool IsTransactionKnown(BatchAppend request, in ProducerBatch batch)
+    {
+        bool isConfirmedByCoordinator = request.ConfirmedAt is not null;
+        bool isNonTransactional = batch.Kind == ProducerBatchKind.Records;
+        return lease.IsValid && (isConfirmedByCoordinator || isNonTransactional);
+    }
 
     private void AssignOffset(BatchAppend request, Proposal proposal, int records, ProducerBatch producer)
     {
@@ -151,6 +159,7 @@ internal sealed class AppendValidator(
             return (KafkaError.NotLeaderOrFollower, $"the batch is for the leader of epoch {request.Epoch}, which this node is not");
         if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
+        // The sender could not confirm the batch's transaction or schemas, and has left the refusal to this replica.
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
         if (Versions?.Delay(proposal.NextOffset) is { } whyNotYet) return (KafkaError.NotEnoughReplicas, whyNotYet);
         if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } tooFewInSync) return (KafkaError.NotEnoughReplicas, tooFewInSync);
@@ -218,11 +227,11 @@ internal sealed class AppendValidator(
         request.Batch.Release();
         PendingAppend duplicate = new(
             _core.LastIndex + proposal.Entries.Count, request, original.BaseOffset, appendTime, proposal.TakenAt, IsDuplicate: true);
-        bool isDurable = request.Acks == RequiredAcks.Leader && duplicate.Index <= purgatory.WrittenIndex;
+        bool isAcksOneSatisfied = request.Acks == RequiredAcks.Leader && duplicate.Index <= purgatory.WrittenIndex;
         bool isReplicatedEnough =
             request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
         bool isApplied = original.BaseOffset != KafkaOffset.Unknown && original.BaseOffset < machine.AppliedNext;
-        if (isDurable || (isReplicatedEnough && isApplied)) purgatory.Answer(duplicate);
+        if (isAcksOneSatisfied || (isReplicatedEnough && isApplied)) purgatory.Answer(duplicate);
         else purgatory.Add(duplicate);
         purgatory.AnswerCommitted();
     }

@@ -20,7 +20,10 @@ internal sealed class DeliveryBatch(TopicPartition target, TopicConfig config, i
     public const int RecordsMax = 500;
 
     /// <summary>What a batch needs besides the encoded record, at most.</summary>
-    public const int Overhead = RecordBatchView.HeaderSize + 12;
+    public const int Overhead = RecordBatchView.HeaderSize + RecordPrefixBytesMax;
+
+    // A record's length (a varint: up to 5), attributes (1), timestamp delta (1, as all have the same time) and offset delta (up to 5).
+    private const int RecordPrefixBytesMax = 12;
 
     private const int BytesMax = 64 << 10; // Unless one record is larger. This keeps buffers out of the large object heap.
 

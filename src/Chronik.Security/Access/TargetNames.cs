@@ -3,8 +3,8 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>
-/// Decides whether a topic may be created while a schedule or a group still names it. Their records would enter the new topic, which may
-/// belong to another team. See docs/decisions/delivery-permissions.md.
+/// Decides whether a topic may be created while a schedule or a group still names it as its delivery target. Their records would enter
+/// the new topic, which may belong to another team. See docs/decisions/delivery-permissions.md.
 /// </summary>
 /// <remarks>
 /// Such a schedule or group is a source. Its owners are the clients that an ACL lets control it: with Write on the schedule, or
@@ -15,7 +15,7 @@ namespace Chronik.Security;
 internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> allows)
 {
     /// <summary>Why the client may not create the topic; null if it may.</summary>
-    /// <param name="sources">The schedules and groups that name the topic.</param>
+    /// <param name="sources">The schedules and groups that name the topic as their delivery target.</param>
     public string? Refusal(Client creator, string topic, IEnumerable<ConfigResource> sources) =>
         sources.Select(source => Refusal(creator, topic, source)).FirstOrDefault(reason => reason is not null);
 
@@ -50,6 +50,7 @@ internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> all
             Client owner = rule.Principal == AclRule.AnyUser ? creator : new Client(Principal.Parse(rule.Principal), rule.Host);
             if (!allows(owner, control)) continue;
 
+            // An owner may control the source from one host and write to the topic from another, so each host is tried.
             IEnumerable<string> hosts = acls.Of(owner.Principal.Text, AclResourceType.Topic).Select(topicRule => topicRule.Host);
             foreach (string host in hosts.Append(owner.Host).Distinct()) yield return owner with { Host = host };
         }
