@@ -115,7 +115,7 @@ public sealed class ChronikNode : IBrokerNode
     /// The reason why nothing can be created or changed in the whole cluster, for people. This happens without a controller, for example on
     /// the smaller side of a divided network. Null while there is a controller, and during an election.
     /// </summary>
-    public string? ClusterProblem => _parts.Watch.Problem;
+    public string? ClusterProblem => _parts.ControllerMonitor.Problem;
 
     /// <summary>
     /// Number of live brokers in the metadata. Without a controller: the nodes that this one is in contact with, itself included.
@@ -318,8 +318,8 @@ public sealed class ChronikNode : IBrokerNode
     /// </summary>
     public Func<JsonElement, Task<JsonElement>>? Answers
     {
-        get => _parts.Requests.Answers;
-        set => _parts.Requests.Answers = value;
+        get => _parts.Requests.RequestHandler;
+        set => _parts.Requests.RequestHandler = value;
     }
 
     /// <summary>Asks a node, also this one.</summary>

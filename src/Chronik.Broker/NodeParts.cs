@@ -60,7 +60,7 @@ internal sealed class NodeParts : IDisposable
             NewestLevel = options.NewestLevel,
             Meters = storage.Meters,
         });
-        if (identity.IsFormed) peers.Form(identity.ClusterId);
+        if (identity.IsFormed) peers.SetClusterId(identity.ClusterId);
         Readiness = new NodeReadiness(storage, Partitions, peers, Published, time, options.Cluster is not null);
         Locator = new PartitionLocator(identity.NodeId, Partitions, peers.Leaders);
         PartitionMeters meters = new(storage.Meters, identity.NodeId, Partitions);
@@ -86,13 +86,13 @@ internal sealed class NodeParts : IDisposable
             Protocol = new ProtocolVersions(FeatureLevel.Oldest, options.NewestLevel),
             DataCenter = options.DataCenter,
         };
-        Watch = new ControllerMonitor(time, TimeoutsUntilControllerIsMissing * options.ElectionTimeout);
+        ControllerMonitor = new ControllerMonitor(time, TimeoutsUntilControllerIsMissing * options.ElectionTimeout);
         _controller = new ControllerSetup(
             Node, Partitions, _registration, options.Settings, options.MetadataLogRecords, _others, Published, Readiness.Fail)
         {
             FenceAfter = options.Cluster?.FenceAfter ?? TimeSpan.MaxValue,
             Refused = Refuse,
-            Watch = Watch,
+            Watch = ControllerMonitor,
             Balances = options.Balances,
             StorageStatus = () => Storage,
             Left = Leave,
@@ -134,8 +134,8 @@ internal sealed class NodeParts : IDisposable
         _sync = new SyncCheck(restarts);
         CatchUp = new CatchUpProbe(_sync, time);
         StopCheck = new StopCheck(restarts, _sync);
-        Published.Changed += Readiness.Check;
-        peers.Leaders.Changed += Readiness.Settle;
+        Published.Changed += Readiness.OnMetadataChanged;
+        peers.Leaders.Changed += Readiness.OnReplicaSettled;
     }
 
     public NodeContext Node { get; }
@@ -159,7 +159,7 @@ internal sealed class NodeParts : IDisposable
 
     public PartitionLocator Locator { get; }
 
-    public ControllerMonitor Watch { get; }
+    public ControllerMonitor ControllerMonitor { get; }
 
     public CommandRouter Router { get; }
 
@@ -223,7 +223,7 @@ internal sealed class NodeParts : IDisposable
         Requests,
         options.Cluster is null ? null : Bootstrap(system, options.Cluster),
         actors => _actors.TrySetResult(actors),
-        Readiness.Settle);
+        Readiness.OnReplicaSettled);
 
     /// <summary>Disposes of the parts that are not actors, but not of the storage.</summary>
     public void Dispose()

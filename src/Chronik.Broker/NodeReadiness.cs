@@ -47,7 +47,7 @@ internal sealed class NodeReadiness(
     }
 
     /// <summary>Call when the metadata has changed.</summary>
-    public void Check(MetadataImage image)
+    public void OnMetadataChanged(MetadataImage image)
     {
         lock (_readyLock)
         {
@@ -60,7 +60,7 @@ internal sealed class NodeReadiness(
     }
 
     /// <summary>Call when a replica has a leader, or has failed.</summary>
-    public void Settle(PartitionId partitionId)
+    public void OnReplicaSettled(PartitionId partitionId)
     {
         if (partitionId == PartitionId.Metadata && partitions.HasFailed(partitionId))
         {
@@ -93,7 +93,7 @@ internal sealed class NodeReadiness(
             _ =>
             {
                 lock (_readyLock) _awaitsFounders = false;
-                Check(published.Image);
+                OnMetadataChanged(published.Image);
             },
             TaskScheduler.Default);
         return true;

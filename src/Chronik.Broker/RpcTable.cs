@@ -38,7 +38,7 @@ internal static class RpcTable
             (node, _, sender) => DescribeQuorum(node.Services.Partitions, sender)),
         Request<TransferLeaders, LeadersTransferred>("move-leaders-1", "leaders-moved-1",
             (node, request, sender) => node.Leaderships.Tell(request, sender)),
-        OneWay<NodeStopping>("stopping-1", (node, stopping, _) => node.Peers.Stops(stopping.Node)),
+        OneWay<NodeStopping>("stopping-1", (node, stopping, _) => node.Peers.OnNodeStopping(stopping.Node)),
         Request<AskNode, NodeAnswered>("ask-node-1", "node-answered-1",
             (node, request, sender) => node.Services.Requests.AnswerAsync(request).PipeTo(sender)),
 

@@ -26,7 +26,7 @@ internal static class Words
     };
 
     /// <summary>The first few names, and how many more there are.</summary>
-    public static string Some(IEnumerable<string> names, int most = 3)
+    public static string FirstFew(IEnumerable<string> names, int most = 3)
     {
         string[] all = [.. names];
         return string.Join(", ", all.Take(most)) + (all.Length > most ? $" and {all.Length - most} more" : "");

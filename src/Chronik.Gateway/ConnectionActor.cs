@@ -50,12 +50,12 @@ internal sealed class ConnectionActor : UntypedActor
         _timer?.Dispose();
         AbandonRequests();
         if (!_sender.InFlight) _sender.Dispose();
-        _connection.Finish();
+        _connection.OnActorStopped();
     }
 
     protected override void OnReceive(object message)
     {
-        _connection.Quota.Begin(); // The time until End counts for the client's request quota.
+        _connection.Quota.BeginWork(); // The time until End counts for the client's request quota.
         try
         {
             switch (message)
@@ -103,7 +103,7 @@ internal sealed class ConnectionActor : UntypedActor
             Close("internal error");
         }
 
-        _connection.Quota.End();
+        _connection.Quota.EndWork();
         if (_closing) AbandonRequests();
         bool isAllSent = _waiting.Count == 0 && _running.Count == 0 && _unsentResponses == 0;
         if (_inputEnded && !_sender.InFlight && (_closing || isAllSent)) Context.Stop(Self);
@@ -277,7 +277,7 @@ internal sealed class ConnectionActor : UntypedActor
     {
         if (_closing) return;
         _closing = true;
-        _connection.Services.Metrics.Error("closed");
+        _connection.Services.Metrics.CountError("closed");
         if (_sender.InFlight) _connection.Abort(reason);
         else _connection.StopReading();
     }

@@ -58,14 +58,14 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     private void CloseIdleAndSlow()
     {
         GatewayLimits limits = _services.Limits;
-        bool isMemoryShort = _services.RequestMemory.IsShort;
-        _services.AnswerMemory.Sweep(); // If memory for answers is short, closes the connections that have held it too long.
+        bool isMemoryShort = _services.RequestMemory.HasWaiters;
+        _services.AnswerMemory.CloseOverdueHolders(); // If memory for answers is short, closes the connections that have held it too long.
         foreach (KafkaConnection open in _open.Values)
         {
-            if (open.Idle > limits.MaxIdle) open.CloseIdle();
+            if (open.IdleTime > limits.MaxIdle) open.CloseIdle();
 
             // Arriving is how long the current request has been coming in while it holds memory.
-            if (!isMemoryShort || open.Arriving <= limits.RequestMemoryPatience) continue;
+            if (!isMemoryShort || open.RequestReadTime <= limits.RequestMemoryPatience) continue;
             Log.TooSlow(
                 _services.Log, open.Remote, limits.RequestMemoryPatience, GatewayLimits.MaxRequestMemoryKey, _services.RequestMemory.Limit);
             open.Abort("the request arrived too slowly while memory was short");

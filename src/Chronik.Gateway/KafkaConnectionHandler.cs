@@ -27,7 +27,7 @@ public sealed class KafkaConnectionHandler(
         {
             if (!admission.IsServed)
             {
-                services.Metrics.Error("connections");
+                services.Metrics.CountError("connections");
                 if (admission.Wait > TimeSpan.Zero)
                 {
                     await Task.Delay(admission.Wait, services.Time, connection.ConnectionClosed)
@@ -41,7 +41,7 @@ public sealed class KafkaConnectionHandler(
             KafkaConnection kafka = new(services.NextConnectionId(), connection, services);
             if (kafka.Refusal is { } refusal)
             {
-                services.Logins.Failed(kafka.Client, refusal);
+                services.LoginLog.Failed(kafka.Client, refusal);
                 return;
             }
 

@@ -25,7 +25,7 @@ internal sealed class Group
     public GroupOffsets Offsets { get; } = new();
 
     /// <summary>Offsets that take effect when their transaction commits.</summary>
-    public PendingOffsets Pending { get; } = new();
+    public PendingOffsets PendingOffsets { get; } = new();
 
     /// <summary>Writes for this group that are neither committed nor failed.</summary>
     public int WritesInFlight { get; set; }
@@ -40,16 +40,16 @@ internal sealed class Group
     public bool AwaitsSweep { get; set; }
 
     /// <summary>Changes the group's type. Offsets stay; members stay only if the caller gives them to the next membership.</summary>
-    public T Become<T>(T next)
+    public T ChangeMembership<T>(T next)
         where T : Membership
     {
         // The first write of the new membership also deletes the records of the old one.
-        next.Outdated = Membership.IsUnused ? [] : [.. Membership.Tombstones()];
+        next.PendingTombstones = Membership.IsUnused ? [] : [.. Membership.Tombstones()];
         Membership.Unload();
         Membership = next;
         return next;
     }
 
     /// <summary>True when the group can be dropped: nothing is in the log, on its way there, or waiting.</summary>
-    public bool IsUnused => !IsDead && WritesInFlight == 0 && Offsets.Count == 0 && Pending.Count == 0 && Membership.IsUnused;
+    public bool IsUnused => !IsDead && WritesInFlight == 0 && Offsets.Count == 0 && PendingOffsets.Count == 0 && Membership.IsUnused;
 }

@@ -130,7 +130,7 @@ public sealed class GroupCoordinator : Coordinator
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
     /// <param name="id">The request's id.</param>
     /// <param name="answers">One for each partition.</param>
-    public void SharesOrdered(long id, IReadOnlyList<ShareAnswer> answers) => Step(() => _table.Shares.Answered(id, answers));
+    public void SharesOrdered(long id, IReadOnlyList<ShareAnswer> answers) => Step(() => _table.ShareRequests.OnAnswered(id, answers));
 
     /// <summary>Takes the topics that match a group's regular expressions. The coordinator has asked for this search.</summary>
     public void Found(TopicSearch search) => Step(() =>
@@ -140,7 +140,7 @@ public sealed class GroupCoordinator : Coordinator
     });
 
     /// <summary>Takes the result of validating a regular expression. The coordinator has asked for this check.</summary>
-    public void Checked(ExpressionCheck check) => Step(() => _consumers.Checked(check));
+    public void Checked(ExpressionCheck check) => Step(() => _consumers.OnExpressionChecked(check));
 
     /// <summary>Deletes the offsets of a deleted topic. Offsets that belong to another topic of that name stay.</summary>
     public void DeleteTopicOffsets(string topic, TopicId topicId) => Step(() => _deletions.DeleteTopicOffsets(topic, topicId));
@@ -173,10 +173,10 @@ public sealed class GroupCoordinator : Coordinator
                 _mixed.Sync(call, sync, group);
                 break;
             case HeartbeatRequest beat when _mixed.TryFind(beat.GroupId, out ConsumerMembership? group):
-                _mixed.Ask(call, beat, group);
+                _mixed.HeartbeatOrLeave(call, beat, group);
                 break;
             case LeaveGroupRequest leave when _mixed.TryFind(leave.GroupId, out ConsumerMembership? group):
-                _mixed.Ask(call, leave, group);
+                _mixed.HeartbeatOrLeave(call, leave, group);
                 break;
             case SyncGroupRequest sync: _sessions.Sync(call, sync); break;
             case HeartbeatRequest heartbeat: _sessions.Heartbeat(call, heartbeat); break;
@@ -212,7 +212,7 @@ public sealed class GroupCoordinator : Coordinator
             }
 
             if (!_table.Groups.TryGetValue(key.GroupId, out Group? group) || group.IsDead) continue;
-            if (group.Membership is ClassicMembership classic) _rebalances.Expire(classic, key);
+            if (group.Membership is ClassicMembership classic) _rebalances.OnTimerExpired(classic, key);
             else ((IImageMembership)group.Membership).Take(new GroupInput(key));
             _table.DropIfUnused(group);
         }

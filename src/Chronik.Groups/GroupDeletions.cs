@@ -18,7 +18,7 @@ internal sealed class GroupDeletions(GroupTable table)
             response.Results.Add(result);
             if (!table.TryFind(groupId, out Group? group) || group.IsDead)
                 result.ErrorCode = (short)KafkaError.GroupIdNotFound;
-            else if (!group.Membership.IsEmpty || group.Pending.Count > 0) result.ErrorCode = (short)KafkaError.NonEmptyGroup;
+            else if (!group.Membership.IsEmpty || group.PendingOffsets.Count > 0) result.ErrorCode = (short)KafkaError.NonEmptyGroup;
             else
             {
                 unfinished++;
@@ -89,7 +89,7 @@ internal sealed class GroupDeletions(GroupTable table)
             {
                 answered.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)refused });
                 TopicPartition key = new(topic.Name, partition.PartitionIndex);
-                bool hasOffset = group!.Offsets.TryGet(key, out _) || group.Offsets.IsInFlight(key) || group.Pending.Holds(key);
+                bool hasOffset = group!.Offsets.TryGet(key, out _) || group.Offsets.IsInFlight(key) || group.PendingOffsets.Holds(key);
                 if (refused == KafkaError.None && hasOffset) toDelete.Add(key);
             }
 
@@ -120,7 +120,7 @@ internal sealed class GroupDeletions(GroupTable table)
             }
 
             toDelete.AddRange(group.Offsets.InFlight.Where(partition => partition.Topic == topic));
-            toDelete.AddRange(group.Pending.Of(topic).Where(partition => !toDelete.Contains(partition)));
+            toDelete.AddRange(group.PendingOffsets.PartitionsOf(topic).Where(partition => !toDelete.Contains(partition)));
             if (toDelete.Count > 0) AppendTombstones(group, toDelete, trailing: [], _ => { });
         }
     }
@@ -140,7 +140,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 foreach ((int partition, CommittedOffset offset) in offsets)
                 {
                     TopicPartition key = new(topic, partition);
-                    bool isNew = offset.CommittedAtMs >= table.LoadedAt || group.Offsets.IsInFlight(key) || group.Pending.Holds(key);
+                    bool isNew = offset.CommittedAtMs >= table.LoadedAt || group.Offsets.IsInFlight(key) || group.PendingOffsets.Holds(key);
                     if (!isNew && !exists(topic, offset.TopicId)) toDelete.Add(key);
                 }
             }
@@ -159,7 +159,7 @@ internal sealed class GroupDeletions(GroupTable table)
             if (group.IsDead) continue;
             List<TopicPartition> expired = ExpiredOffsetsOf(group);
             bool isUnused = group.Membership is { IsEmpty: true, Expires: true };
-            bool mayDelete = isUnused && group.WritesInFlight == 0 && group.Pending.Count == 0 && expired.Count == group.Offsets.Count;
+            bool mayDelete = isUnused && group.WritesInFlight == 0 && group.PendingOffsets.Count == 0 && expired.Count == group.Offsets.Count;
             if (mayDelete) Delete(group, _ => { });
             else if (expired.Count > 0) AppendTombstones(group, expired, trailing: [], _ => { });
         }
@@ -177,7 +177,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 if (group.Membership.UnusedSinceMs(offset) is not { } since) continue;
                 long expiresAt = offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : since + table.Limits.OffsetsRetentionMs;
                 TopicPartition key = new(topic, partition);
-                if (expiresAt <= nowMs && !group.Offsets.IsInFlight(key) && !group.Pending.Holds(key)) expired.Add(key);
+                if (expiresAt <= nowMs && !group.Offsets.IsInFlight(key) && !group.PendingOffsets.Holds(key)) expired.Add(key);
             }
         }
 
@@ -221,7 +221,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 {
                     foreach (TopicPartition partition in removedByThisWrite)
                     {
-                        group.Pending.Remove(partition);
+                        group.PendingOffsets.Remove(partition);
                         if (group.Offsets.Remove(partition)) table.OffsetCount--;
                     }
                 }

@@ -28,7 +28,7 @@ public sealed class GroupMemory(long maxBytes = 128L << 20)
     internal void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
     /// <summary>Returns an error and its reason when the group may not use this many more bytes.</summary>
-    internal KafkaError Refuse(Membership group, long bytes, out string? refusal)
+    internal KafkaError CheckRoom(Membership group, long bytes, out string? refusal)
     {
         refusal = null;
         if (bytes <= 0) return KafkaError.None;

@@ -19,7 +19,7 @@ internal readonly record struct GroupRecordKey(short Type, string GroupId, strin
 
     public CoordinatorRecord Tombstone() => new(ToBytes(), null);
 
-    public CoordinatorRecord With<TValue>(TValue value, short version = 0)
+    public CoordinatorRecord ToRecord<TValue>(TValue value, short version = 0)
         where TValue : ICoordinatorValue<TValue> => new(ToBytes(), CoordinatorRecords.EncodeValue(value, version));
 
     private byte[] ToBytes()

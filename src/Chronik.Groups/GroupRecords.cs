@@ -111,7 +111,7 @@ internal static class GroupRecords
     {
         byte[] kept = value.ToArray();
         GroupMetadataValue body = CoordinatorRecords.DecodeValue<GroupMetadataValue>(kept);
-        group.Persisted = kept;
+        group.CommittedMetadata = kept;
         group.Generation = body.Generation;
         group.ProtocolType = body.ProtocolType.Length == 0 ? null : body.ProtocolType;
         group.ProtocolName = body.Protocol;

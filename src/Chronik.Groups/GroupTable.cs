@@ -37,7 +37,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public TimerQueue<GroupTimerKey> Timers { get; } = new();
 
     /// <summary>Requests to the leaders of partitions that share groups read.</summary>
-    public ShareLeaderRequests Shares => _shares ??= new ShareLeaderRequests(this);
+    public ShareLeaderRequests ShareRequests => _shares ??= new ShareLeaderRequests(this);
 
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>
     public long LoadedAt { get; set; }

@@ -37,7 +37,7 @@ internal abstract class Membership(Group group, GroupTable table)
     public abstract bool IsUnused { get; }
 
     /// <summary>After a change of the group's type: tombstones for the records of the former type. The next write includes them.</summary>
-    public IReadOnlyList<CoordinatorRecord> Outdated { get; set; } = [];
+    public IReadOnlyList<CoordinatorRecord> PendingTombstones { get; set; } = [];
 
     protected GroupTable Table { get; } = table;
 
@@ -78,10 +78,10 @@ internal abstract class Membership(Group group, GroupTable table)
     public virtual void Leave(Action<KafkaError> left) => left(KafkaError.None);
 
     /// <summary>Cancels all timers and gives back the memory: the group is deleted or changes its type, or the coordinator ends.</summary>
-    public virtual void Unload() => Charge(-Bytes);
+    public virtual void Unload() => ChargeMemory(-Bytes);
 
     /// <summary>Counts memory for this group and for the node. A negative number gives memory back.</summary>
-    protected void Charge(long bytes)
+    protected void ChargeMemory(long bytes)
     {
         Bytes += bytes;
         Table.Limits.Memory.Add(bytes);

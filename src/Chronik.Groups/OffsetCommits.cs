@@ -85,7 +85,7 @@ internal sealed class OffsetCommits(GroupTable table)
                 if (error != KafkaError.None) continue;
 
                 // Drops the partition's offsets in open transactions. This offset is later in the log, so it wins even if they commit.
-                group.Pending.Remove(partition);
+                group.PendingOffsets.Remove(partition);
                 if (group.Offsets.Put(partition, offset)) table.OffsetCount++;
             }
 

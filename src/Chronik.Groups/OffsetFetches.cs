@@ -132,7 +132,7 @@ internal sealed class OffsetFetches(GroupTable table)
         return isOfOtherTopic ? null : offset;
     }
 
-    private PendingOffsets? PendingOf(string groupId) => table.TryFind(groupId, out Group? group) ? group.Pending : null;
+    private PendingOffsets? PendingOf(string groupId) => table.TryFind(groupId, out Group? group) ? group.PendingOffsets : null;
 
     private readonly record struct RequestedTopic(string Name, Guid Id, IEnumerable<int> Partitions);
 

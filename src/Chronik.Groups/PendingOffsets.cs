@@ -24,14 +24,14 @@ internal sealed class PendingOffsets
     }
 
     /// <summary>The partitions of a topic with pending offsets.</summary>
-    public IEnumerable<TopicPartition> Of(string topic) =>
+    public IEnumerable<TopicPartition> PartitionsOf(string topic) =>
         _byProducer.Values.SelectMany(transaction => transaction.Offsets.Keys).Where(partition => partition.Topic == topic).Distinct();
 
     public void Put(long producerId, short epoch, TopicPartition partition, CommittedOffset offset)
     {
         if (!_byProducer.TryGetValue(producerId, out PendingTransaction? transaction) || transaction.Epoch != epoch)
         {
-            Take(producerId); // Drops the offsets of the producer's other epoch, if there are any.
+            RemoveTransaction(producerId); // Drops the offsets of the producer's other epoch, if there are any.
             transaction = new PendingTransaction(epoch);
             _byProducer.Add(producerId, transaction);
         }
@@ -51,7 +51,7 @@ internal sealed class PendingOffsets
     }
 
     /// <summary>Removes and returns a producer's transaction; null when there is none.</summary>
-    public PendingTransaction? Take(long producerId)
+    public PendingTransaction? RemoveTransaction(long producerId)
     {
         if (!_byProducer.Remove(producerId, out PendingTransaction? transaction)) return null;
         Count -= transaction.Offsets.Count;

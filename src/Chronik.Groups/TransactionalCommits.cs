@@ -47,7 +47,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
             {
                 TopicPartition at = new(topic.Name, partition.PartitionIndex);
                 string metadata = partition.CommittedMetadata ?? "";
-                KafkaError error = offsetCommits.CheckCommit(group, at, metadata, commits.Count + group.Pending.Count, ref refusal);
+                KafkaError error = offsetCommits.CheckCommit(group, at, metadata, commits.Count + group.PendingOffsets.Count, ref refusal);
                 answered.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)error });
                 if (error != KafkaError.None) continue;
                 CommittedOffset offset = new(
@@ -79,7 +79,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
 
     private void AddPendingOffset(Group group, CoordinatorTransaction transaction, TopicPartition partition, CommittedOffset offset)
     {
-        group.Pending.Put(transaction.ProducerId, transaction.ProducerEpoch, partition, offset);
+        group.PendingOffsets.Put(transaction.ProducerId, transaction.ProducerEpoch, partition, offset);
         if (!_groupsByProducer.TryGetValue(transaction.ProducerId, out HashSet<string>? groups))
         {
             groups = [];
@@ -107,7 +107,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         if (!_groupsByProducer.Remove(producerId, out HashSet<string>? groups)) return;
         foreach (string groupId in groups)
         {
-            if (!table.TryFind(groupId, out Group? group) || group.Pending.Take(producerId) is not { } transaction) continue;
+            if (!table.TryFind(groupId, out Group? group) || group.PendingOffsets.RemoveTransaction(producerId) is not { } transaction) continue;
             if (isCommit)
             {
                 foreach ((TopicPartition partition, CommittedOffset offset) in transaction.Offsets)
@@ -127,7 +127,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     {
         foreach (Group group in table.Groups.Values)
         {
-            foreach ((long producerId, PendingTransaction transaction) in group.Pending.ByProducer)
+            foreach ((long producerId, PendingTransaction transaction) in group.PendingOffsets.ByProducer)
             {
                 List<CoordinatorRecord> records =
                     [.. transaction.Offsets.Select(offset => GroupRecords.Offset(group.Id, offset.Key, offset.Value))];

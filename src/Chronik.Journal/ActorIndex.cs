@@ -53,7 +53,7 @@ internal sealed record ActorIndex(long DeletedTo, SnapshotEntry[] Snapshots)
         {
             ActorIndex? index = JsonSerializer.Deserialize<ActorIndex>(record.Value, Json);
             if (index is not { DeletedTo: >= 0 } || index.Snapshots.Any(entry => entry is null)) throw new JsonException();
-            return index with { Version = JournalHeaders.Number(record, JournalHeaders.Version, place) };
+            return index with { Version = JournalHeaders.ReadNumber(record, JournalHeaders.Version, place) };
         }
         catch (JsonException e)
         {

@@ -15,7 +15,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
     private readonly ActorQueues _queues = new();
 
     public async Task<ActorIndex> ReadAsync(string persistenceId) =>
-        await topic.LastAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record)) ?? ActorIndex.Empty;
+        await topic.ReadLastRecordAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record)) ?? ActorIndex.Empty;
 
     /// <summary>
     /// Reads an index for a recovery. After a standby's take-over, its snapshots and its deletion may cover events that were lost. They
@@ -24,7 +24,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
     public async Task<ActorIndex> RepairAsync(string persistenceId)
     {
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
-        if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
+        if (found.LastEvent == 0 || found.LastEvent <= await events.ReadHighestNumberAsync(persistenceId)) return found;
         // Events are missing. This throws if an operator has truncated the topic: the snapshots may then be all that is left.
         await events.RequireUntruncatedAsync(persistenceId);
         if (await _queues.RunAsync(persistenceId, () => TryWriteFillersAsync(persistenceId, found))) return found;
@@ -46,7 +46,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
             {
                 // The index is read before the highest sequence number. Otherwise it could cover newer events, which would seem lost.
                 ActorIndex before = await ReadAsync(persistenceId);
-                ActorIndex after = change(before, await events.HighestAsync(persistenceId));
+                ActorIndex after = change(before, await events.ReadHighestNumberAsync(persistenceId));
                 try
                 {
                     if (after != before) await WriteAsync(persistenceId, before, after, snapshot);

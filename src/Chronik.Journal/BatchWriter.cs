@@ -37,14 +37,14 @@ internal sealed class BatchWriter(
             List<PendingWrite> batch = [_taken[0]];
             try
             {
-                if (Stopwatch.GetElapsedTime(_taken[0].ArrivedAt) > timeout) throw client.TimedOut("earlier writes took all the time.");
+                if (Stopwatch.GetElapsedTime(_taken[0].ArrivedAt) > timeout) throw client.TimeoutError("earlier writes took all the time.");
                 batch = FillBatch(_producer);
                 CompleteWrites(batch, await SendAsync(_producer, batch[^1].ArrivedAt));
             }
             catch (Exception e)
             {
                 _producer = null; // It may still have the failed batch.
-                health.WriteFailed(topic.Name, TopicClient.Partition, e.Message);
+                health.OnWriteFailed(topic.Name, TopicClient.Partition, e.Message);
                 foreach (PendingWrite write in batch) write.TrySetException(e);
             }
 
@@ -86,12 +86,12 @@ internal sealed class BatchWriter(
     {
         if (result.Outcome == BatchOutcome.Written)
         {
-            health.Written(topic.Name, TopicClient.Partition);
+            health.OnWritten(topic.Name, TopicClient.Partition);
             batch.ForEach(write => write.SetResult());
             return;
         }
 
-        if (!result.IsAboutRecords) health.WriteFailed(topic.Name, TopicClient.Partition, ReasonOf(result));
+        if (!result.IsAboutRecords) health.OnWriteFailed(topic.Name, TopicClient.Partition, ReasonOf(result));
         // If the broker names a record, only its write fails. The others stay in _taken, and go into the next batch.
         if (OwnerOf(result.BadRecord, batch) is { } bad) Fail(bad, result);
         else batch.ForEach(write => Fail(write, result));

@@ -31,7 +31,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
         _queues.RunAsync(persistenceId, async () =>
         {
-            Task<long> highest = _store.Reader.HighestAsync(persistenceId);
+            Task<long> highest = _store.Reader.ReadHighestNumberAsync(persistenceId);
             Task<ActorIndex> index = _store.Indexes.RepairAsync(persistenceId);
             await Task.WhenAll(highest, index);
             return Math.Max(await highest, (await index).LastEvent); // A repair may have written fillers meanwhile.

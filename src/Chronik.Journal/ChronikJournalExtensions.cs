@@ -39,7 +39,7 @@ public static class ChronikJournalExtensions
             .WithActors((system, _) => StoreOf(system).StartAsync(system.Log))
             .WithHealthCheck(options.Identifier, (system, _, cancel) => StoreOf(system).CheckHealthAsync(cancel), tags: ["ready"]);
 
-        JournalStore StoreOf(ActorSystem system) => JournalStore.Of(system, JournalSettings.At(system, journal));
+        JournalStore StoreOf(ActorSystem system) => JournalStore.Of(system, JournalSettings.ReadAtPath(system, journal));
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ public sealed class ChronikReadJournal :
     internal ChronikReadJournal(ActorSystem system, string writePlugin)
     {
         _system = system;
-        _store = JournalStore.Of(system, JournalSettings.At(system, writePlugin));
+        _store = JournalStore.Of(system, JournalSettings.ReadAtPath(system, writePlugin));
         _adapters = global::Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
     }
 
@@ -105,7 +105,7 @@ public sealed class ChronikReadJournal :
     /// </summary>
     private async Task<long> StartOfLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
     {
-        long end = await _store.Events.EndAsync();
+        long end = await _store.Events.ReadEndOffsetAsync();
         long width = count;
         while (end > 0)
         {

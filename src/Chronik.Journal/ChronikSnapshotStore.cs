@@ -14,7 +14,7 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
 
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
     private readonly JournalStore _store =
-        JournalStore.Of(Context.System, JournalSettings.At(Context.System, JournalSettings.WritePluginOf(section)));
+        JournalStore.Of(Context.System, JournalSettings.ReadAtPath(Context.System, JournalSettings.WritePluginOf(section)));
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _store.Snapshots.CheckHealthAsync(cancellationToken);
@@ -30,7 +30,7 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
             if (entry is null) return null;
             if (entry == missing)
                 throw new ChronikJournalException($"Snapshot {entry.SequenceNr} of {persistenceId} is missing in {_store.Snapshots.Name}.");
-            if (await _store.Snapshots.LastAsync(entry.KeyOf(persistenceId), Deserialize) is { } snapshot)
+            if (await _store.Snapshots.ReadLastRecordAsync(entry.KeyOf(persistenceId), Deserialize) is { } snapshot)
                 return new SelectedSnapshot(new SnapshotMetadata(persistenceId, entry.SequenceNr, entry.Timestamp), snapshot);
             // An earlier incarnation of the actor may just have deleted this snapshot. Read the index again, and fail only if it still
             // lists the snapshot.

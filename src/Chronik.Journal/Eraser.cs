@@ -29,7 +29,7 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     private (long Next, long MarksEnd)? _unsaved; // A position to save once the backup of the events has reached MarksEnd.
     private (long End, long Since) _awaited; // An end of the snapshots' topic that _next must reach, and when the wait began.
 
-    private CancellationToken Stop => store.Events.Stop;
+    private CancellationToken Stop => store.Events.StopToken;
 
     public async Task RunAsync()
     {
@@ -61,9 +61,9 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
 
     private async Task RunRoundAsync(TopicClient client)
     {
-        long end = await store.Snapshots.EndAsync();
+        long end = await store.Snapshots.ReadEndOffsetAsync();
         await PauseAsync(); // Standbys get the records before that end meanwhile.
-        Position saved = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(Next: 0, Version: 0, Offset: -1);
+        Position saved = await store.Snapshots.ReadLastRecordAsync(PositionKey, Position.Read) ?? new Position(Next: 0, Version: 0, Offset: -1);
         _next = Math.Max(_next, saved.Next);
         // Skip the record that stores the position. Otherwise each save would advance the position, and cause another save.
         if (_next == saved.Offset) _next++;
@@ -89,7 +89,7 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
             (List<Deletion> found, long next) = TopicClient.Select<Deletion>(await client.FetchAsync(_next), end, DeletionOf);
             await Task.WhenAll(found.GroupBy(deletion => deletion.PersistenceId).Select(ofActor => EraseAsync(ofActor.Last())));
             _next = next;
-            if (_next >= end) _unsaved ??= (_next, await store.Events.EndAsync());
+            if (_next >= end) _unsaved ??= (_next, await store.Events.ReadEndOffsetAsync());
         }
     }
 
@@ -122,12 +122,12 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         string id = deletion.PersistenceId;
         KeyPage events = await store.Events.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(id));
         if (deletion.To <= events.DeletedTo) return;
-        Deletion? current = await store.Snapshots.LastAsync<Deletion>(ActorIndex.KeyOf(id), DeletionOf);
+        Deletion? current = await store.Snapshots.ReadLastRecordAsync<Deletion>(ActorIndex.KeyOf(id), DeletionOf);
         long to = Math.Min(Math.Min(deletion.To, events.Version), current?.To ?? 0);
         if (to <= events.DeletedTo) return;
         try
         {
-            await store.Events.WriteAsync(id, [StoredEvent.MarkOf(id, to)]);
+            await store.Events.WriteAsync(id, [StoredEvent.DeletionMarkOf(id, to)]);
         }
         catch (ChronikJournalException e) when (e.IsConflict)
         {

@@ -53,7 +53,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
         }
     }
 
-    public async Task<long> HighestAsync(string persistenceId) => (await StateAsync(persistenceId)).Highest;
+    public async Task<long> ReadHighestNumberAsync(string persistenceId) => (await StateAsync(persistenceId)).Highest;
 
     /// <exception cref="ChronikJournalException">A foreign tombstone has reset the actor's numbers.</exception>
     public async Task<(long Highest, long ErasedTo)> StateAsync(string persistenceId)

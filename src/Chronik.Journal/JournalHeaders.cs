@@ -21,7 +21,7 @@ internal static class JournalHeaders
 
     public static KeyValuePair<string, byte[]?> Of(string name, long number) => Of(name, number.ToString(CultureInfo.InvariantCulture));
 
-    public static string? Text(in RecordView record, string name)
+    public static string? FindText(in RecordView record, string name)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -32,9 +32,9 @@ internal static class JournalHeaders
     }
 
     public static long? NumberOrNull(in RecordView record, string name) =>
-        long.TryParse(Text(record, name), CultureInfo.InvariantCulture, out long number) ? number : null;
+        long.TryParse(FindText(record, name), CultureInfo.InvariantCulture, out long number) ? number : null;
 
-    public static long Number(in RecordView record, string name, RecordPlace place) => NumberOrNull(record, name)
+    public static long ReadNumber(in RecordView record, string name, RecordPlace place) => NumberOrNull(record, name)
         ?? throw place.Unreadable($"it has no number in the header {name}, so the journal has not written it.");
 
     public static string[] Tags(in RecordView record)

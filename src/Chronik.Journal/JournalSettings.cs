@@ -29,7 +29,7 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
     public static string WritePluginOf(Config section) => section.GetString("write-plugin", ChronikJournal.Identifier);
 
     /// <exception cref="ConfigurationException">The section is missing, or a value is not understood.</exception>
-    public static JournalSettings At(ActorSystem system, string path) => system.Settings.Config.HasPath(path)
+    public static JournalSettings ReadAtPath(ActorSystem system, string path) => system.Settings.Config.HasPath(path)
         ? Read(system.Settings.Config.GetConfig(path))
         : throw new ConfigurationException($"write-plugin must name the section of a Chronik journal, but {path} does not exist.");
 

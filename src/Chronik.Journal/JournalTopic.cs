@@ -36,7 +36,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     public LiveReader Live => LazyInitializer.EnsureInitialized(ref field, () => new LiveReader(NewClient, stop));
 
     /// <summary>Ends with the actor system.</summary>
-    public CancellationToken Stop => stop;
+    public CancellationToken StopToken => stop;
 
     /// <summary>The size at which a batch is closed. A recovery may read whole batches at the broker, so they are small.</summary>
     public int BatchBytes => Math.Min(BatchWriter.BatchBytes, _maxMessageBytes);
@@ -101,7 +101,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     }
 
     /// <summary>Returns null if the key has no record.</summary>
-    public async Task<T?> LastAsync<T>(byte[] key, RecordSelector<T> select)
+    public async Task<T?> ReadLastRecordAsync<T>(byte[] key, RecordSelector<T> select)
         where T : class
     {
         T? last = null;
@@ -110,7 +110,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     }
 
     /// <summary>The offset after all confirmed writes. Every read by key is linearizable and returns it, so the key is arbitrary.</summary>
-    public async Task<long> EndAsync() => (await ReadAsync(KeyQueryKind.State, "end"u8.ToArray())).End;
+    public async Task<long> ReadEndOffsetAsync() => (await ReadAsync(KeyQueryKind.State, "end"u8.ToArray())).End;
 
     /// <summary>Unhealthy if writes have just failed, or if a read fails. A read by key needs a majority of the replicas.</summary>
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancel)
@@ -120,7 +120,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
             if (dialer.Health.WhyWritesFail(Name) is { } problem) return new(PersistenceHealthStatus.Unhealthy, problem);
 
             // Checks share a pending read, or they would fill the readers' queue during an outage.
-            if (_healthRead.IsCompleted) _healthRead = EndAsync();
+            if (_healthRead.IsCompleted) _healthRead = ReadEndOffsetAsync();
             await _healthRead.WaitAsync(HealthTimeout, cancel);
             return new(PersistenceHealthStatus.Healthy);
         }

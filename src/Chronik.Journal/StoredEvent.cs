@@ -36,7 +36,7 @@ internal sealed record StoredEvent(
         [JournalHeaders.Of(JournalHeaders.Version, sequenceNr), JournalHeaders.Of(JournalHeaders.Rejected, "true")],
         Timestamp: null);
 
-    public static NewRecord MarkOf(string persistenceId, long deletedTo) =>
+    public static NewRecord DeletionMarkOf(string persistenceId, long deletedTo) =>
         new(KeyOf(persistenceId), Value: null, [JournalHeaders.Of(DeletionMark.Name, deletedTo)], Timestamp: null);
 
     /// <exception cref="ChronikJournalException">The journal has not written this record.</exception>
@@ -46,12 +46,12 @@ internal sealed record StoredEvent(
         return new StoredEvent(
             place,
             Encoding.UTF8.GetString(record.Key),
-            JournalHeaders.Number(record, JournalHeaders.Version, place),
+            JournalHeaders.ReadNumber(record, JournalHeaders.Version, place),
             JournalHeaders.NumberOrNull(record, JournalHeaders.Ticks)
                 ?? DateTime.UnixEpoch.Ticks + record.Timestamp * TimeSpan.TicksPerMillisecond,
-            JournalHeaders.Text(record, JournalHeaders.Rejected) is null ? StoredPayload.Read(record, place) : null,
-            JournalHeaders.Text(record, JournalHeaders.AdapterManifest) ?? "",
-            JournalHeaders.Text(record, JournalHeaders.Writer) ?? "",
+            JournalHeaders.FindText(record, JournalHeaders.Rejected) is null ? StoredPayload.Read(record, place) : null,
+            JournalHeaders.FindText(record, JournalHeaders.AdapterManifest) ?? "",
+            JournalHeaders.FindText(record, JournalHeaders.Writer) ?? "",
             JournalHeaders.Tags(record));
     }
 }

@@ -22,8 +22,8 @@ internal sealed record StoredPayload(int SerializerId, string Manifest, byte[] B
     });
 
     public static StoredPayload Read(in RecordView record, RecordPlace place) => new(
-        (int)JournalHeaders.Number(record, JournalHeaders.Serializer, place),
-        JournalHeaders.Text(record, JournalHeaders.Manifest) ?? "",
+        (int)JournalHeaders.ReadNumber(record, JournalHeaders.Serializer, place),
+        JournalHeaders.FindText(record, JournalHeaders.Manifest) ?? "",
         record.IsValueNull ? throw place.Unreadable("it is a tombstone.") : record.Value.ToArray());
 
     public List<KeyValuePair<string, byte[]?>> Headers(long version)

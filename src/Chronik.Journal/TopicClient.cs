@@ -65,16 +65,16 @@ internal sealed class TopicClient : IDisposable
             }
             catch (Exception e) when (e is ClientException or ConnectionLostException)
             {
-                if (e is ConnectionLostException lost) Cluster.Forget(lost);
+                if (e is ConnectionLostException lost) Cluster.DropConnection(lost);
                 if (_dialer.IsStopping) throw new ChronikJournalException($"{_topic}: the application is stopping.");
-                if (!retries.AllowsRetry()) throw TimedOut(e.Message);
+                if (!retries.AllowsRetry()) throw TimeoutError(e.Message);
             }
 
             await Task.Delay(RetryTimeout.Backoff, Cluster.Stop);
         }
     }
 
-    public ChronikJournalException TimedOut(string problem) =>
+    public ChronikJournalException TimeoutError(string problem) =>
         new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}") { IsTimeout = true };
 
     public async ValueTask<int> LeaderAsync()
@@ -116,7 +116,7 @@ internal sealed class TopicClient : IDisposable
     {
         _leader = null;
         Keys = new KeyReader(Cluster, _topic);
-        ClientConnection current = await Cluster.AnyAsync();
+        ClientConnection current = await Cluster.AnyBrokerAsync();
         if (current.Address != keptAddress) Cluster.ChangeBroker();
     }
 
@@ -129,7 +129,7 @@ internal sealed class TopicClient : IDisposable
     // The attempt has just read the metadata, so that connection is open.
     private async Task ShareFailoverAsync()
     {
-        ClientConnection connection = await Cluster.AnyAsync();
+        ClientConnection connection = await Cluster.AnyBrokerAsync();
         _knownFailover = new Failover(connection.Address);
         _dialer.LastFailover = _knownFailover;
     }

@@ -23,7 +23,7 @@ internal static class TopicScans
     {
         while (true)
         {
-            long end = await topic.EndAsync();
+            long end = await topic.ReadEndOffsetAsync();
             if (isLive && from > end) throw TopicClient.OutOfRange(topic.Name, from);
             using LiveReader.Listener? live = isLive ? topic.Live.Join(interest?.Bytes, end) : null;
             await foreach (T item in topic.RangeAsync(from, live?.From ?? end, select, interest, cancel)) yield return item;
@@ -42,7 +42,7 @@ internal static class TopicScans
     public static async IAsyncEnumerable<string> KeysAsync(
         this JournalTopic topic, bool isLive, RecordSelector<string> select, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        long end = await topic.EndAsync();
+        long end = await topic.ReadEndOffsetAsync();
         // If the cluster knows the ReadKeys request, its index lists the existing keys, and a scan only adds new ones. Otherwise the scan
         // reads the whole topic.
         long? next = 0;
@@ -62,7 +62,7 @@ internal static class TopicScans
         this JournalTopic topic, long from, long end, RecordSelector<T> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel)
     {
-        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(topic.Stop, cancel);
+        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(topic.StopToken, cancel);
         using TopicClient client = topic.NewClient(ended.Token);
         while (from < end)
         {

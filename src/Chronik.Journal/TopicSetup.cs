@@ -41,7 +41,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
 
     public async Task<(TopicInfo Topic, bool HasLevel6)> CreateOrCheckAsync(KafkaCluster cluster, short? replicas)
     {
-        bool hasLevel6 = await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.Recoverable);
+        bool hasLevel6 = await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), FeatureLevel.Recoverable);
         if (EraseMs is not null && !hasLevel6)
             throw new ChronikJournalException($"EraseWithin needs a Chronik cluster at level {FeatureLevel.Recoverable}.");
         (string, string)[] ofNewTopic = hasLevel6 ? [.. Settings, .. Advised, .. Erasure] : Settings;

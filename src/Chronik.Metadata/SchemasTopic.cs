@@ -26,7 +26,7 @@ internal static class SchemasTopic
     public static bool IsOfRegistry(string topic, BrokerSettings settings) => topic == Name && settings.HasRegistry;
 
     /// <summary>The topic gets as many replicas as __consumer_offsets.</summary>
-    public static NewTopic Describe(MetadataImage image, NodeId node, BrokerSettings settings, int expected)
+    public static NewTopic BuildNewTopic(MetadataImage image, NodeId node, BrokerSettings settings, int expected)
     {
         NewTopic offsets = InternalTopics.ConsumerOffsets(image, node, settings, expected);
         return offsets with
@@ -45,11 +45,11 @@ internal static class SchemasTopic
     /// metadata, even if the topic is lost.
     /// </summary>
     public static int SkippedIds(MetadataImage image) =>
-        (int)Math.Min((long)RecoveryGaps.CountBefore(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
+        (int)Math.Min((long)RecoveryGaps.CountRecoveries(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
 
     /// <summary>True for the registry's topic if its settings are safe. Commands must then neither delete it nor make it unsafe.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
-        IsOfRegistry(topic.Name, draft.Context.Settings) && Flaw(topic.Partitions.Length, topic.Configs) is null;
+        IsOfRegistry(topic.Name, draft.Context.Settings) && WhyNotSafe(topic.Partitions.Length, topic.Configs) is null;
 
     /// <summary>
     /// True if this is _schemas, and too few of its brokers are live to elect a leader. Deleting the topic then counts as a recovery, so
@@ -68,17 +68,17 @@ internal static class SchemasTopic
     {
         if (!IsOfRegistry(change.Name, change.Draft.Context.Settings)) return null;
         bool hasVersions = KeyIndexConfigs.ModeOf(change.Configs) == KeyIndexMode.Versions;
-        return hasVersions ? $"{Needs} another key.index than versions." : Flaw(change.AddedPartitions, change.Configs);
+        return hasVersions ? $"{Needs} another key.index than versions." : WhyNotSafe(change.AddedPartitions, change.Configs);
     }
 
     public static string? RefuseChange(TopicChange change)
     {
         if (!IsGuarded(change.Draft, change.Before)) return null;
-        return Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs);
+        return WhyNotSafe(change.Before.Partitions.Length + change.AddedPartitions, change.Configs);
     }
 
     /// <summary>Why such a topic could lose schemas, or their order; null if it is safe.</summary>
-    public static string? Flaw(int partitions, IReadOnlyDictionary<string, string> configs)
+    public static string? WhyNotSafe(int partitions, IReadOnlyDictionary<string, string> configs)
     {
         if (partitions != 1) return $"{Needs} 1 partition, not {partitions}.";
         if (configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) != "compact") return $"{Needs} {TopicConfigs.CleanupPolicy}=compact.";

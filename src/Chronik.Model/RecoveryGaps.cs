@@ -29,5 +29,5 @@ internal static class RecoveryGaps
     public const int SchemaIds = 1_000_000;
 
     /// <summary>Rises with each recovery of a cluster or of its predecessors; 0 if there was none.</summary>
-    public static int CountBefore(long nextProducerId) => (int)(nextProducerId / ProducerIds);
+    public static int CountRecoveries(long nextProducerId) => (int)(nextProducerId / ProducerIds);
 }

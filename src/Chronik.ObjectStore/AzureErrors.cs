@@ -8,12 +8,12 @@ namespace Chronik.ObjectStore;
 internal sealed class AzureErrors(AzureLocation location, string variable, TimeSpan timeout)
 {
     /// <param name="failure">Anything but a cancellation by the caller.</param>
-    public ObjectStoreException Explain(Exception failure) => failure switch
+    public ObjectStoreException ToStoreException(Exception failure) => failure switch
     {
-        AggregateException attempts => Explain(attempts.InnerExceptions[^1]),
-        OperationCanceledException => ConnectionErrors.Late(location.Name, timeout, failure),
-        RequestFailedException { Status: 0, InnerException: { } cause } => Explain(cause),
-        HttpRequestException or IOException => ConnectionErrors.Explain(location.Name, failure),
+        AggregateException attempts => ToStoreException(attempts.InnerExceptions[^1]),
+        OperationCanceledException => ConnectionErrors.TimeoutError(location.Name, timeout, failure),
+        RequestFailedException { Status: 0, InnerException: { } cause } => ToStoreException(cause),
+        HttpRequestException or IOException => ConnectionErrors.ToStoreException(location.Name, failure),
         RequestFailedException refused => new($"{location.Name}: {AdviceFor(refused)}") { IsTransient = IsTransient(refused) },
         AuthenticationFailedException => new(
             $"{location.Name}: credentials={location.Credentials} got no token: {FirstLine(failure)}. Check {variable}, and that the "

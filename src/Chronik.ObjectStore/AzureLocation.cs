@@ -37,7 +37,7 @@ internal sealed record AzureLocation(string Account, string Container, string Pr
     }
 
     /// <summary>True for an address or a connection string as Azure's portal shows it.</summary>
-    public static bool IsPasted(string location) =>
+    public static bool IsPortalFormat(string location) =>
         HasAccountSecret(location)
         || (Uri.TryCreate(location, UriKind.Absolute, out Uri? address)
             && address.Scheme is "http" or "https"
@@ -49,7 +49,7 @@ internal sealed record AzureLocation(string Account, string Container, string Pr
         || text.Contains("SharedAccessSignature=", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Why the location cannot be used; null if it can.</summary>
-    public string? Refusal()
+    public string? WhyNotValid()
     {
         if (Account.Length is < 3 or > 24 || !Account.All(IsLowerOrDigit))
             return $"names no storage account, which has 3 to 24 small letters and digits: {Advice}";

@@ -195,7 +195,7 @@ internal sealed class AzureStore : IVersionedStore
         catch (Exception failure) when (failure is not (ObjectStoreException or ObjectDisposedException or OutOfMemoryException))
         {
             cancellation.ThrowIfCancellationRequested(); // The SDK may wrap a cancellation, and reports a timeout as one.
-            throw _errors.Explain(failure);
+            throw _errors.ToStoreException(failure);
         }
     }
 }

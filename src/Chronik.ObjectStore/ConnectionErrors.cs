@@ -3,10 +3,10 @@ namespace Chronik.ObjectStore;
 /// <summary>Says why a store gave no answer, in the same words for every SDK.</summary>
 internal static class ConnectionErrors
 {
-    public static ObjectStoreException Late(string store, TimeSpan timeout, Exception failure) =>
+    public static ObjectStoreException TimeoutError(string store, TimeSpan timeout, Exception failure) =>
         new($"{store} did not answer within {timeout.TotalSeconds:0.#} s", failure) { IsTransient = true };
 
-    public static ObjectStoreException Explain(string store, Exception failure) => failure switch
+    public static ObjectStoreException ToStoreException(string store, Exception failure) => failure switch
     {
         HttpRequestException when failure.GetBaseException() is StoreCertificate.RefusedException refused =>
             new($"{store} cannot be used with TLS. {refused.Message}", failure),

@@ -23,8 +23,8 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
             if (!found.Key.StartsWith(prefix, StringComparison.Ordinal)) continue;
             if (found.Key[prefix.Length..].Split('-') is not [var kind, var epochText, var numberText]) continue;
             if (kind is not (StartKind or UnusedKind)) continue;
-            long epoch = StoreKeys.Number(epochText);
-            long number = StoreKeys.Number(numberText);
+            long epoch = StoreKeys.ParseNumber(epochText);
+            long number = StoreKeys.ParseNumber(numberText);
             if (epoch is < 0 or > int.MaxValue || number < 0) continue;
             yield return new DeletionNote(found, new LeaderEpoch((int)epoch), kind == StartKind ? new KafkaOffset(number) : null);
         }

@@ -16,10 +16,10 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private const string ConsumerOffsets = "__consumer_offsets";
 
     // All that the store has, as a restore without a point would plan it.
-    private readonly RestoredPartition _latest = planner.Choose(id, objects);
+    private readonly RestoredPartition _latest = planner.PlanLatestPartition(id, objects);
 
     // The plan with which the lost cluster once restored this partition; empty if that cluster did not begin with a restore.
-    private readonly RestoredPartition _former = planner.Before is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
+    private readonly RestoredPartition _former = planner.PreviousPlan is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
 
     /// <summary>The partition when the lost cluster began.</summary>
     private PartitionPoint Initial => new(Start: 0, StableEnd: _former.StableEnd ?? _former.End.Value, End: _former.End.Value)
@@ -36,7 +36,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         get
         {
             if (point.Find(id) is not null) return false;
-            RestoredPartition? former = planner.Before?.TryFind(id);
+            RestoredPartition? former = planner.PreviousPlan?.TryFind(id);
             return former is null || former.IsNewerThanOffsets;
         }
     }
@@ -99,9 +99,9 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private RestoredPartition? RecordsBefore(long cut, long stableEnd)
     {
         bool isRewrittenLater = _latest.Chosen().Any(range => range.IsRewritten && range.Next.Value > stableEnd);
-        RestoredPartition plan = isRewrittenLater ? planner.Choose(id, WithoutRewritesAfter(stableEnd)) : _latest;
+        RestoredPartition plan = isRewrittenLater ? planner.PlanLatestPartition(id, WithoutRewritesAfter(stableEnd)) : _latest;
         if (CountOffsets(plan) < CountOffsets(_latest)) return null;
-        plan = plan.With(plan.Chosen().Where(range => range.First.Value < cut));
+        plan = plan.WithRanges(plan.Chosen().Where(range => range.First.Value < cut));
         if (plan.Chosen() is not [.., var last] || last.Next.Value <= stableEnd) return plan;
         return plan with { Cut = Math.Min(cut, last.Next.Value), StableEnd = stableEnd };
 

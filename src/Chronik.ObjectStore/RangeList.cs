@@ -22,7 +22,7 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
         string prefix = $"{StoreKeys.Partition(partition)}{Kind}-";
         return objects.Where(found => found.Key.StartsWith(prefix, StringComparison.Ordinal))
             .OrderBy(found => found.Key, StringComparer.Ordinal)
-            .Select(found => new RangeList(found, (int)StoreKeys.Number(found.Key[prefix.Length..].Split('-')[0])));
+            .Select(found => new RangeList(found, (int)StoreKeys.ParseNumber(found.Key[prefix.Length..].Split('-')[0])));
     }
 
     public static bool IsKey(string key) => StoreKeys.NameOf(key).StartsWith($"{Kind}-", StringComparison.Ordinal);

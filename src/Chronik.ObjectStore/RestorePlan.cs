@@ -79,7 +79,7 @@ public sealed record RestorePlan
     }
 
     /// <summary>Returns the plan with a change applied to each partition.</summary>
-    internal RestorePlan Change(Func<RestoredTopic, RestoredPartition, RestoredPartition> change)
+    internal RestorePlan MapPartitions(Func<RestoredTopic, RestoredPartition, RestoredPartition> change)
     {
         return this with { Topics = [.. Topics.Select(ChangeTopic)] };
 

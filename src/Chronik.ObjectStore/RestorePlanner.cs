@@ -20,7 +20,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
 
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
-    public RestorePlan? Before { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
+    public RestorePlan? PreviousPlan { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
 
     /// <param name="isLatest">True to take all that the store has, and ignore its restore point.</param>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
@@ -28,7 +28,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         RestorePlan? plan = isLatest ? Plan(point: null) : PlanAtPoint();
         if (plan is null) throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
-        return plan.Change((_, partition) => partition with { Epoch = null }); // A restore uses the plan's one epoch for all partitions.
+        return plan.MapPartitions((_, partition) => partition with { Epoch = null }); // A restore uses the plan's one epoch for all partitions.
     }
 
     /// <summary>The plan for a surviving node that has taken the cluster over; null if the store has nothing.</summary>
@@ -38,12 +38,12 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
         // Each partition needs an epoch that is above all epochs of the old cluster, and below those of the survivor. The survivor adds the
         // whole jump to its own epochs, which may lag behind those in the store. Half the jump leaves room on both sides.
-        plan = plan.Change((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) });
+        plan = plan.MapPartitions((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) });
         return plan with { IsTakeOver = true };
     }
 
     /// <summary>The records that a restore without a point brings back. Each epoch is the highest that the store shows.</summary>
-    public RestoredTopic PlanLatest(StoredTopic topic) => PlanPartitions(topic, ListCopy(topic), Choose);
+    public RestoredTopic PlanLatest(StoredTopic topic) => PlanPartitions(topic, ListCopy(topic), PlanLatestPartition);
 
     /// <summary>All records that the store keeps, also deleted ones.</summary>
     /// <param name="asOf">By the store's clock. Later rewrites and a later change of the owner are left out.</param>
@@ -54,12 +54,12 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         Lazy<RestorePlan?> planAfterAsOf = new(() => FirstPlanFrom(ownerAfterAsOf));
         return PlanPartitions(topic, objects, (partition, itsObjects) =>
         {
-            RestoredPartition latest = Choose(partition, itsObjects);
+            RestoredPartition latest = PlanLatestPartition(partition, itsObjects);
             bool hasCutRanges = latest.CutRanges is not null;
 
             // A restore after asOf may have cut off records that existed at asOf. Include those records, and leave out the objects that
             // were written after that restore: their epochs are above lastEpoch.
-            RestorePlan? laterRestore = hasCutRanges ? planAfterAsOf.Value : Before;
+            RestorePlan? laterRestore = hasCutRanges ? planAfterAsOf.Value : PreviousPlan;
             int formerEpoch = laterRestore?.FormerEpochOf(partition) ?? 0;
             int lastEpoch = ownerAfterAsOf <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
             bool isBeforeRestore = lastEpoch < int.MaxValue;
@@ -73,7 +73,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             long start = expiredNotes.Max(note => note.LogStart?.Value) ?? 0;
             (string? key, List<RemoteRange> chosen) = ExtendBackToStart(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
             chosen.RemoveAll(range => range.Next.Value <= start);
-            RestoredPartition kept = latest.With(chosen) with
+            RestoredPartition kept = latest.WithRanges(chosen) with
             {
                 List = key,
                 From = Math.Max(start, chosen.FirstOrDefault().First.Value),
@@ -98,7 +98,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// </summary>
     private RestorePlan? FirstPlanFrom(int number)
     {
-        if (number >= owner) return Before;
+        if (number >= owner) return PreviousPlan;
         return StoredOwner.Read(store, number, cancellation)?.Restores ?? FirstPlanFrom(number + 1);
     }
 
@@ -161,33 +161,33 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         // Without a description, the owner was lost during its own restore. Partitions that were complete by then may have new records.
         StoredCluster? cluster = StoredCluster.ReadLatest(store, owner, cancellation);
-        IEnumerable<StoredTopic>? described = cluster?.Topics ?? Before?.Topics.Select(topic => topic.Topic);
+        IEnumerable<StoredTopic>? described = cluster?.Topics ?? PreviousPlan?.Topics.Select(topic => topic.Topic);
         if (described is null) return null;
         List<StoredTopic> stored = [.. described.Where(topic => point is null || !point.Deleted.Contains(topic.Id))];
         List<RestoredTopic> topics = [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), PlanTopic)];
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
         return new RestorePlan
         {
-            ClusterId = cluster?.ClusterId ?? Before!.ClusterId,
-            Epoch = epochs.Append(Before?.Epoch ?? 0).Max() + RecoveryGaps.Epochs, // Later leaders may not have written anything.
-            NextProducerId = Math.Max(cluster?.NextProducerId ?? 0, Before?.NextProducerId ?? 0) + RecoveryGaps.ProducerIds,
+            ClusterId = cluster?.ClusterId ?? PreviousPlan!.ClusterId,
+            Epoch = epochs.Append(PreviousPlan?.Epoch ?? 0).Max() + RecoveryGaps.Epochs, // Later leaders may not have written anything.
+            NextProducerId = Math.Max(cluster?.NextProducerId ?? 0, PreviousPlan?.NextProducerId ?? 0) + RecoveryGaps.ProducerIds,
             Topics = topics,
-            Settings = cluster is null ? Before!.Settings : cluster.Settings,
+            Settings = cluster is null ? PreviousPlan!.Settings : cluster.Settings,
             RestoredTo = point?.Time,
         };
 
         RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
             PlanPartitions(
-                topic, objects, point is null ? Choose : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
+                topic, objects, point is null ? PlanLatestPartition : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
     }
 
     /// <summary>
     /// Plans a partition with its latest records. The former cluster may have run on after it was replaced. So its notes, lists and
-    /// positions count only if <see cref="Before"/> has them.
+    /// positions count only if <see cref="PreviousPlan"/> has them.
     /// </summary>
-    public RestoredPartition Choose(PartitionId partition, IEnumerable<StoredObject> objects)
+    public RestoredPartition PlanLatestPartition(PartitionId partition, IEnumerable<StoredObject> objects)
     {
-        RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
+        RestoredPartition former = PreviousPlan?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
         List<RangeList> lists =
             [.. RangeList.Among(objects, partition).Where(found => found.Epoch > formerEpoch || found.Object.Key == former.List)];
@@ -200,14 +200,14 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
         // The node that took the cluster over may have missed the former cluster's last deletion of records. Once the new cluster has
         // written objects, only those say where the log begins.
-        long? formerStart = Before is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
+        long? formerStart = PreviousPlan is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
         long start = notes.Select(note => note.LogStart?.Value).Append(formerStart).Max() ?? 0;
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
         (list, chosen) = ExtendBackToStart(new Choice(list, chosen), lists, ranges, begin);
 
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
         HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
-        RestoredPartition planned = RestoredPartition.Empty.With(chosen.Where(range => range.Next.Value > begin)) with
+        RestoredPartition planned = RestoredPartition.Empty.WithRanges(chosen.Where(range => range.Next.Value > begin)) with
         {
             LogStart = start > 0 ? start : null,
             List = list,
@@ -271,7 +271,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// </summary>
     public IEnumerable<RemoteRange> RangesOf(PartitionId partition, IEnumerable<StoredObject> objects)
     {
-        RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
+        RestoredPartition former = PreviousPlan?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
         KafkaOffset end = former.End;
         List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition).Where(range => !former.HasCutOff(range))];
@@ -284,7 +284,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         }
     }
 
-    private int FormerEpochOf(PartitionId partition) => Before?.FormerEpochOf(partition) ?? 0;
+    private int FormerEpochOf(PartitionId partition) => PreviousPlan?.FormerEpochOf(partition) ?? 0;
 
     /// <summary>The ranges that make up a log, and the key of the <see cref="RangeList"/> that has the first ones, if any.</summary>
     private readonly record struct Choice(string? ListKey, List<RemoteRange> Ranges);

@@ -28,7 +28,7 @@ internal sealed record RestorePoint
     public static string Prefix(int owner) => $"points/{StoreKeys.Format(owner)}/";
 
     /// <summary>The point with which a restored cluster begins: each partition is as its plan says.</summary>
-    public static RestorePoint Before(RestorePlan plan) => new() { Time = plan.RestoredTo, Topics = [], Uncopied = [], Deleted = [] };
+    public static RestorePoint InitialFor(RestorePlan plan) => new() { Time = plan.RestoredTo, Topics = [], Uncopied = [], Deleted = [] };
 
     /// <summary>Null if the owner has none.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer, or the object is damaged.</exception>

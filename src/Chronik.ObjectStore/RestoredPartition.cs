@@ -125,7 +125,7 @@ public sealed record RestoredPartition
     internal static RestoredPartition ReadOutline(string outline) =>
         JsonSerializer.Deserialize(outline, StoredJsonContext.Default.RestoredPartition)!;
 
-    internal RestoredPartition With(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
+    internal RestoredPartition WithRanges(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
 
     internal RestoredPartition WithRecordsOf(RestoredPartition other) =>
         this with { Ranges = other.Ranges, List = other.List, Cut = other.Cut, StableEnd = other.StableEnd };
@@ -133,7 +133,7 @@ public sealed record RestoredPartition
     /// <summary>Leaves out the records before an offset.</summary>
     internal RestoredPartition StartingAt(long start)
     {
-        RestoredPartition later = With(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
+        RestoredPartition later = WithRanges(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
         bool isAllDeleted = Cut is { } cut && start >= cut;
         return isAllDeleted ? later with { Ranges = [], Cut = null, StableEnd = null } : later;
     }
@@ -175,20 +175,20 @@ public sealed record RestoredPartition
     /// ranges again.
     /// </summary>
     internal string ToOutline() => JsonSerializer.Serialize(
-        With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
+        WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
         StoredJsonContext.Default.RestoredPartition);
 
     /// <summary>
     /// Completes an outline with the earlier ranges. Their objects may differ from those of the original plan, but have the same records.
     /// </summary>
-    internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)
+    internal RestoredPartition CompleteOutline(IObjectStore store, PartitionId partition, CancellationToken cancellation)
     {
         if (Chosen() is not [.., var last]) return this;
         List<RemoteRange> listed = ReadList(store, cancellation);
         HashSet<RemoteRange> inList = [.. listed];
         IEnumerable<StoredObject> objects = store.List(StoreKeys.Partition(partition), cancellation);
         IEnumerable<RemoteRange> candidates = StoreKeys.RangesAmong(objects, partition).Where(IsEarlier).Append(last);
-        return With(RemoteRanges.ChooseKept(listed, candidates).Where(range => range.Next > Begin));
+        return WithRanges(RemoteRanges.ChooseKept(listed, candidates).Where(range => range.Next > Begin));
 
         bool IsEarlier(RemoteRange range)
         {

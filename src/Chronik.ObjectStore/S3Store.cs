@@ -199,7 +199,7 @@ internal sealed class S3Store : IVersionedStore
         }
         catch (TimeoutException late)
         {
-            throw ConnectionErrors.Late(Name, _timeout, late);
+            throw ConnectionErrors.TimeoutError(Name, _timeout, late);
         }
         catch (AmazonClientException failure)
         {
@@ -210,7 +210,7 @@ internal sealed class S3Store : IVersionedStore
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            throw ConnectionErrors.Explain(Name, failure);
+            throw ConnectionErrors.ToStoreException(Name, failure);
         }
     }
 

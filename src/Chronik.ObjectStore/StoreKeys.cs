@@ -20,12 +20,12 @@ public static class StoreKeys
 
     /// <summary>The highest number of an owner; 0 if there is none.</summary>
     public static int LatestOwner(IObjectStore store, CancellationToken cancellation) =>
-        store.List(Owners, cancellation).Select(found => (int)Number(found.Key[Owners.Length..])).DefaultIfEmpty().Max();
+        store.List(Owners, cancellation).Select(found => (int)ParseNumber(found.Key[Owners.Length..])).DefaultIfEmpty().Max();
 
     /// <summary>The number of the first owner that came after a time; the highest possible number if none did.</summary>
     internal static int FirstOwnerAfter(IObjectStore store, DateTimeOffset time, CancellationToken cancellation) =>
         store.List(Owners, cancellation).Where(found => found.Written > time)
-            .Select(found => (int)Number(found.Key[Owners.Length..])).FirstOrDefault(int.MaxValue);
+            .Select(found => (int)ParseNumber(found.Key[Owners.Length..])).FirstOrDefault(int.MaxValue);
 
     /// <summary>The prefix of an owner's <see cref="StoredCluster"/> objects.</summary>
     public static string ClustersOf(int owner) => $"{Clusters}{Format(owner)}/";
@@ -75,7 +75,7 @@ public static class StoreKeys
         string[] parts = text.Split('-');
         // The parts are in the order that Text describes.
         if (parts.Length is not (8 or 7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
-        long[] numbers = [.. parts.Select(Number)];
+        long[] numbers = [.. parts.Select(ParseNumber)];
         bool isRange = numbers.All(number => number >= 0) && numbers[1] > numbers[0] && numbers[2] <= int.MaxValue;
         if (!isRange) return null;
         RemoteRange range = new(
@@ -107,6 +107,6 @@ public static class StoreKeys
     internal static string Format(long number) => number.ToString("D19", CultureInfo.InvariantCulture);
 
     /// <summary>Parses a number in a key; -1 if the text is no number.</summary>
-    internal static long Number(string text) =>
+    internal static long ParseNumber(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1;
 }

@@ -14,8 +14,8 @@ public static class StoreLocation
     /// <summary>Why a setting names no store; null if it does.</summary>
     public static string? Refusal(string location)
     {
-        if (AzureLocation.IsPasted(location)) return $"is an address or a connection string of Azure: {AzureLocation.Advice}";
-        if (AzureLocation.Parse(location) is { } azure) return azure.Refusal();
+        if (AzureLocation.IsPortalFormat(location)) return $"is an address or a connection string of Azure: {AzureLocation.Advice}";
+        if (AzureLocation.Parse(location) is { } azure) return azure.WhyNotValid();
         if (Parse(location) is var (_, bucket, _)) return bucket.Length > 0 ? null : "names no bucket: it ends with BUCKET/PREFIX";
         if (location.Contains("://", StringComparison.Ordinal))
             return $"is none of s3://BUCKET/PREFIX, http://HOST:PORT/BUCKET/PREFIX, {AzureLocation.Form} and a folder";

@@ -28,7 +28,7 @@ public sealed class ChronikJournal : AsyncWriteJournal
     private readonly PayloadCodec _codec = new(Context.System);
 
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        _logs.Of(persistenceId).HighestAsync();
+        _logs.Of(persistenceId).ReadHighestNumberAsync();
 
     public override Task ReplayMessagesAsync(
         IActorContext context,

@@ -84,7 +84,7 @@ internal sealed class EventLog
     }
 
     /// <summary>The highest durable sequence number, once all pending writes have ended; 0 if there is none.</summary>
-    public async Task<long> HighestAsync()
+    public async Task<long> ReadHighestNumberAsync()
     {
         Task lastWrite;
         lock (_lock) lastWrite = _lastWrite;

@@ -22,7 +22,7 @@ internal sealed class EventLogs
     }
 
     public EventLog Of(string persistenceId) => _logs.GetOrAdd(
-        PersistenceGroup.Of(persistenceId, PersistenceGroup.EventsPartition),
+        PersistenceGroup.PartitionIdOf(persistenceId, PersistenceGroup.EventsPartition),
         static (partitionId, logs) => new EventLog(logs._storage, logs._pool, partitionId, null),
         this);
 

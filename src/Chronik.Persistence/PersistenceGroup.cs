@@ -20,7 +20,7 @@ public static class PersistenceGroup
     /// <summary>True if a recovered group belongs to the journal or the snapshot store, and not to a partition.</summary>
     public static bool Contains(PartitionId group) => group.Partition is EventsPartition or SnapshotsPartition;
 
-    internal static PartitionId Of(string persistenceId, int partition)
+    internal static PartitionId PartitionIdOf(string persistenceId, int partition)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(persistenceId), hash);

@@ -32,7 +32,7 @@ internal sealed class Snapshots
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<StoredSnapshot> Of(string persistenceId) =>
-        _sets.TryGetValue(PersistenceGroup.Of(persistenceId, PersistenceGroup.SnapshotsPartition), out SnapshotSet? set) ? set.Stored : [];
+        _sets.TryGetValue(PersistenceGroup.PartitionIdOf(persistenceId, PersistenceGroup.SnapshotsPartition), out SnapshotSet? set) ? set.Stored : [];
 
     /// <summary>Saves a snapshot, in place of one with the same sequence number. Completes when it is durable.</summary>
     public Task SaveAsync(string persistenceId, StoredSnapshot snapshot) => ChangeAsync(
@@ -45,7 +45,7 @@ internal sealed class Snapshots
 
     private async Task ChangeAsync(string persistenceId, Func<IReadOnlyList<StoredSnapshot>, StoredSnapshot[]> change)
     {
-        PartitionId partitionId = PersistenceGroup.Of(persistenceId, PersistenceGroup.SnapshotsPartition);
+        PartitionId partitionId = PersistenceGroup.PartitionIdOf(persistenceId, PersistenceGroup.SnapshotsPartition);
         SnapshotSet set = _sets.GetOrAdd(partitionId, static _ => new SnapshotSet());
         await set.ChangeLock.WaitAsync().ConfigureAwait(false);
         try

@@ -7,7 +7,7 @@ internal static class CatalogEmitter
     {
         CodeText code = Begin();
         code.Summary("The APIs of the Kafka protocol that a client may call, by their wire value.");
-        code.Hidden().Open("public enum ApiKey : short");
+        code.HideNextType().Open("public enum ApiKey : short");
         foreach (Schema api in apis) code.Summary($"{api.Name}, versions {api.Versions}.").Line($"{api.Name} = {api.Key},");
         return code.Close().ToString();
     }
@@ -22,7 +22,7 @@ internal static class CatalogEmitter
         foreach (Schema api in apis)
         {
             string flexible = api.Flexible.IsEmpty ? "ApiInfo.NeverFlexible" : $"{api.Flexible.Low}";
-            code.Line($"    new(ApiKey.{api.Name}, \"{api.Name}\", {api.Versions.Low}, {api.Versions.High}, {api.Served}, {flexible}),");
+            code.Line($"    new(ApiKey.{api.Name}, \"{api.Name}\", {api.Versions.Low}, {api.Versions.High}, {api.MinServedVersion}, {flexible}),");
         }
 
         return code.Line("];").Close().ToString();

@@ -32,7 +32,7 @@ internal sealed class CodeText
     }
 
     /// <summary>Hides the next type from the IntelliSense of users.</summary>
-    public CodeText Hidden() => Line("[System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]");
+    public CodeText HideNextType() => Line("[System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]");
 
     public override string ToString() => _text.ToString();
 }

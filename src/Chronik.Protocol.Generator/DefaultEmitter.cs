@@ -4,7 +4,7 @@ namespace Chronik.Protocol.Generator;
 internal static class DefaultEmitter
 {
     /// <summary>The initializer of an auto-property; empty when the value is C#'s own default.</summary>
-    public static string Initial(Field field)
+    public static string InitializerOf(Field field)
     {
         if (field.DefaultsToNull) return "";
         if (field.IsArray) return "new()";
@@ -19,9 +19,9 @@ internal static class DefaultEmitter
     }
 
     /// <summary>A condition that is true when the field differs from its default.</summary>
-    public static string Differs(Field field)
+    public static string NonDefaultCondition(Field field)
     {
-        string value = Names.Stored(field);
+        string value = Names.StorageMemberOf(field);
         if (field.DefaultsToNull) return $"{value} is not null";
         if (field.IsArray) return field.IsNullable ? $"{value} is not {{ Count: 0 }}" : $"{value} is {{ Count: > 0 }}";
         return field.Kind switch
@@ -37,9 +37,9 @@ internal static class DefaultEmitter
     }
 
     /// <summary>Generates the property that is true when all fields of a struct have their defaults.</summary>
-    public static void Check(CodeText code, Message message, StructType type)
+    public static void EmitDefaultCheck(CodeText code, Message message, StructType type)
     {
-        string any = string.Join(" || ", type.Fields.Select(Differs).Select(text => text.Contains("&&") ? $"({text})" : text));
+        string any = string.Join(" || ", type.Fields.Select(NonDefaultCondition).Select(text => text.Contains("&&") ? $"({text})" : text));
         code.Line($"internal bool IsDefault => !({(any.Length == 0 ? "false" : any)});");
     }
 }

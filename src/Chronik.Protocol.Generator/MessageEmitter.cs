@@ -11,7 +11,7 @@ internal static class MessageEmitter
         code.Line("namespace Chronik.Protocol.Messages;").Line();
 
         Schema schema = message.Schema;
-        code.Summary(About(message)).Hidden();
+        code.Summary(About(message)).HideNextType();
         code.Open($"{(schema.IsInternal ? "internal" : "public")} sealed class {message.Name} : {Interfaces(message)}");
         if (schema.IsApi)
         {
@@ -41,7 +41,7 @@ internal static class MessageEmitter
             code.Summary($"Part of <see cref=\"{message.Name}\"/>, versions {type.Versions}.");
             code.Open($"public sealed class {type.Name}");
             Body(code, message, type.Name, type.Fields, type.Versions, isMessage: false);
-            if (type.NeedsDefaultCheck) DefaultEmitter.Check(code.Line(), message, type);
+            if (type.NeedsDefaultCheck) DefaultEmitter.EmitDefaultCheck(code.Line(), message, type);
             code.Close();
         }
 
@@ -70,7 +70,7 @@ internal static class MessageEmitter
             return;
         }
 
-        string initial = DefaultEmitter.Initial(field);
+        string initial = DefaultEmitter.InitializerOf(field);
         code.Line($"public {type} {field.Name} {{ get; set; }}{(initial.Length > 0 ? $" = {initial};" : "")}").Line();
     }
 

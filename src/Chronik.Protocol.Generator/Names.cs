@@ -33,7 +33,7 @@ internal static class Names
     public static string Backing(Field field) => "_" + char.ToLowerInvariant(field.Name[0]) + field.Name.Substring(1);
 
     /// <summary>The member to read when writing. Never a lazy property, which would create an object.</summary>
-    public static string Stored(Field field) => IsLazy(field) ? Backing(field) : field.Name;
+    public static string StorageMemberOf(Field field) => IsLazy(field) ? Backing(field) : field.Name;
 
     /// <summary>The name of a local variable. The suffix keeps it from being a keyword.</summary>
     public static string Local(Field field, string suffix) => char.ToLowerInvariant(field.Name[0]) + field.Name.Substring(1) + suffix;

@@ -51,7 +51,7 @@ internal static class ReadEmitter
         code.Open("switch (tags.Tag)");
         foreach (Field field in tagged)
         {
-            string condition = Names.Condition(field.Versions, versions.And(message.Schema.Flexible));
+            string condition = Names.Condition(field.Versions, versions.Intersect(message.Schema.Flexible));
             code.Line($"case {field.Tag}{(condition == "" ? "" : $" when {condition}")}:");
             code.Open("");
             EmitValue(code, message, field, field.Versions);
@@ -68,7 +68,7 @@ internal static class ReadEmitter
 
     private static void EmitValue(CodeText code, Message message, Field field, VersionRange versions)
     {
-        string target = "value." + Names.Stored(field);
+        string target = "value." + Names.StorageMemberOf(field);
         string flexible = FlexibleArgument(message, field);
         string nullable = Names.Condition(field.Nullable, versions);
         if (field.IsArray) EmitArray(code, message, field, target, flexible, nullable);
@@ -124,5 +124,5 @@ internal static class ReadEmitter
     }
 
     private static string FlexibleArgument(Message message, Field field) =>
-        field.Plain || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.And(field.Versions).IsEmpty ? "false" : "flexible";
+        field.IsNeverCompact || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.Intersect(field.Versions).IsEmpty ? "false" : "flexible";
 }

@@ -33,7 +33,7 @@ internal static class SchemaChecker
         WireKind.Int32 => 4,
         WireKind.Int64 or WireKind.Float64 => 8,
         WireKind.Uuid => 16,
-        WireKind.String => flexible && !field.Plain ? 1 : 2,
+        WireKind.String => flexible && !field.IsNeverCompact ? 1 : 2,
         WireKind.Bytes or WireKind.Records => flexible ? 1 : 4,
         _ => Math.Max(1, StructOf(message, field).SmallestSize),
     };

@@ -21,7 +21,7 @@ internal readonly struct VersionRange
 
     public bool Covers(VersionRange other) => other.IsEmpty || (Low <= other.Low && High >= other.High);
 
-    public VersionRange And(VersionRange other) => new(Math.Max(Low, other.Low), Math.Min(High, other.High));
+    public VersionRange Intersect(VersionRange other) => new(Math.Max(Low, other.Low), Math.Min(High, other.High));
 
     public override string ToString() => Low == High ? $"{Low}" : $"{Low} to {High}";
 }
@@ -61,7 +61,7 @@ internal sealed class Field
     public string? Default { get; set; }
 
     /// <summary>True when flexible versions also use the old encoding.</summary>
-    public bool Plain { get; set; }
+    public bool IsNeverCompact { get; set; }
 
     public List<Field> Fields { get; } = new();
 
@@ -136,7 +136,7 @@ internal sealed class Schema
     public VersionRange Versions { get; set; }
 
     /// <summary>The lowest version that Kafka still serves.</summary>
-    public int Served { get; set; }
+    public int MinServedVersion { get; set; }
 
     /// <summary>The versions with compact encodings and tagged fields.</summary>
     public VersionRange Flexible { get; set; } = VersionRange.None;

@@ -64,10 +64,10 @@ internal sealed class SchemaParser
                 break;
             case "versions":
                 _schema.Versions = Range(Word(words, 1, at), short.MaxValue, at);
-                _schema.Served = _schema.Versions.Low;
+                _schema.MinServedVersion = _schema.Versions.Low;
                 break;
             case "served":
-                _schema.Served = Range(Word(words, 1, at), _schema.Versions.High, at).Low;
+                _schema.MinServedVersion = Range(Word(words, 1, at), _schema.Versions.High, at).Low;
                 break;
             case "flexible":
                 if (Word(words, 1, at) != "none") _schema.Flexible = Range(words[1], _schema.Versions.High, at);
@@ -175,14 +175,14 @@ internal sealed class SchemaParser
         if (words.Length == 0) throw new SchemaException(at, "an empty option");
         if (char.IsDigit(words[0][0]))
         {
-            field.Versions = Range(words[0], _schema.Versions.High, at).And(field.Versions);
+            field.Versions = Range(words[0], _schema.Versions.High, at).Intersect(field.Versions);
             return;
         }
 
         switch (words[0])
         {
             case "nullable":
-                field.Nullable = words.Length > 1 ? Range(words[1], _schema.Versions.High, at).And(field.Versions) : field.Versions;
+                field.Nullable = words.Length > 1 ? Range(words[1], _schema.Versions.High, at).Intersect(field.Versions) : field.Versions;
                 break;
             case "tag":
                 field.Tag = int.Parse(Word(words, 1, at), CultureInfo.InvariantCulture);
@@ -191,7 +191,7 @@ internal sealed class SchemaParser
                 field.Default = Word(words, 1, at);
                 break;
             case "plain":
-                field.Plain = true;
+                field.IsNeverCompact = true;
                 break;
             default:
                 throw new SchemaException(at, $"'{words[0]}' is not an option");

@@ -39,8 +39,8 @@ internal static class WriteEmitter
         code.Open("if (flexible)");
         foreach (Field field in tagged)
         {
-            string condition = Names.Condition(field.Versions, versions.And(message.Schema.Flexible));
-            string differs = DefaultEmitter.Differs(field);
+            string condition = Names.Condition(field.Versions, versions.Intersect(message.Schema.Flexible));
+            string differs = DefaultEmitter.NonDefaultCondition(field);
             code.Line($"bool {Names.Local(field, "Present")} = {(condition == "" ? differs : $"{condition} && ({differs})")};");
         }
 
@@ -60,7 +60,7 @@ internal static class WriteEmitter
 
     private static void EmitValue(CodeText code, Message message, string owner, Field field, VersionRange versions)
     {
-        string source = Names.Stored(field);
+        string source = Names.StorageMemberOf(field);
         string flexible = FlexibleArgument(message, field);
         string nullable = Names.Condition(field.Nullable, versions);
         if (field.IsArray) EmitArray(code, owner, field, source, flexible, nullable);
@@ -122,5 +122,5 @@ internal static class WriteEmitter
     }
 
     private static string FlexibleArgument(Message message, Field field) =>
-        field.Plain || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.And(field.Versions).IsEmpty ? "false" : "flexible";
+        field.IsNeverCompact || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.Intersect(field.Versions).IsEmpty ? "false" : "flexible";
 }

@@ -74,7 +74,7 @@ internal sealed class Elections(
         if (granted && mayCastNewVote) // A repeated request must not end the loyalty to the leader that the first one elected.
         {
             state.HardState = new HardState(state.Term, request.From);
-            stickiness.Forget();
+            stickiness.EndLoyalty();
             timer.UseFullWait();
             timer.Restart();
         }
@@ -145,7 +145,7 @@ internal sealed class Elections(
     {
         if (state.IsLeader || !stickiness.HeardLastFrom(node)) return;
         bool wasLoyal = stickiness.IsLoyal;
-        stickiness.Forget();
+        stickiness.EndLoyalty();
         LeaderLost();
         if (!wasLoyal || state.Role != RaftRole.Follower) return;
         if (CanCampaign && timer.IsFirstInTurn)
@@ -226,7 +226,7 @@ internal sealed class Elections(
     private void Campaign(bool isTransfer)
     {
         state.HardState = new HardState(state.Term.Next, state.Self);
-        stickiness.Forget();
+        stickiness.EndLoyalty();
         timer.UseFullWait();
         BecomeCandidate(RaftRole.Candidate);
         if (members.Quorum.IsElected) leader.Begin();

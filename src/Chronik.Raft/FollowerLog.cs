@@ -20,7 +20,7 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
     }
 
     /// <summary>Handles entries from the leader (Raft paper, figure 2, "AppendEntries").</summary>
-    public void TakeEntries(in RaftMessage message)
+    public void OnEntries(in RaftMessage message)
     {
         LogIndex previous = message.Index;
         if (previous <= state.CommitIndex) RequireCommitted(previous, message.LogTerm);
@@ -44,13 +44,13 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
         replies.Send(message, MessageKind.AppendReply, index: match);
     }
 
-    public void TakeHeartbeat(in RaftMessage message)
+    public void OnHeartbeat(in RaftMessage message)
     {
         // This log may have lost entries that the leader has heard of. So only entries that were seen to agree with the leader's log are
         // committed.
         state.Commit(message.Commit < Agreed ? message.Commit : Agreed);
         bool asksToSleep = message.Has(MessageFlags.Sleep) || message.Has(MessageFlags.Quiesce);
-        bool sleeps = asksToSleep && quiescence.FallAsleep(message);
+        bool sleeps = asksToSleep && quiescence.TryFallAsleep(message);
         // Round 0 needs no answer. Nor does an accepted Quiesce, which is an older version's request to sleep.
         if (message.Round == 0 || (sleeps && message.Has(MessageFlags.Quiesce))) return;
         LogIndex held = Agreed > state.CommitIndex ? Agreed : state.CommitIndex;

@@ -32,7 +32,7 @@ internal sealed class ForwardedReads(RaftState state, ulong firstRequestId)
     }
 
     /// <summary>Returns all reads when this member leads: it can answer them itself.</summary>
-    public ImmutableArray<ulong> Take()
+    public ImmutableArray<ulong> TakeAll()
     {
         if (!Any) return [];
         ImmutableArray<ulong> all = [.. _asked, .. _waiting];
@@ -41,7 +41,7 @@ internal sealed class ForwardedReads(RaftState state, ulong firstRequestId)
         return all;
     }
 
-    public void TakeReply(in RaftMessage reply)
+    public void OnReply(in RaftMessage reply)
     {
         if (reply.From != state.Leader || reply.Round != _requestId || _asked.Count == 0) return;
         foreach (ulong id in _asked)

@@ -28,7 +28,7 @@ internal sealed class LeaderRole(
         members.Own.Round = ulong.MaxValue; // A leader always hears itself.
         Append(EntryKind.NoOp, state.Log.NextOffset, BufferSlice.Empty);
         replication.SendToAll();
-        foreach (ulong id in forwarded.Take()) Read(state.Self, id);
+        foreach (ulong id in forwarded.TakeAll()) Read(state.Self, id);
     }
 
     public void StepDown(Term term)
@@ -83,17 +83,17 @@ internal sealed class LeaderRole(
         if (reads.Add(from, id, rounds.Latest + 1)) rounds.Begin();
     }
 
-    public void TakeHeartbeatReply(in RaftMessage reply)
+    public void OnHeartbeatReply(in RaftMessage reply)
     {
         if (!state.IsLeader || members.Find(reply.From) is not { } peer || !TryAcceptReply(peer, reply)) return;
         rounds.Confirm();
         bool peerForgotMatch = peer.State == ReplicationState.Replicate && peer.IsIdle && reply.Index < peer.Match;
         if (peerForgotMatch) peer.Probe(peer.Match.Next); // A restarted peer does not know yet that its log equals this leader's.
         replication.Send(peer);
-        if (reply.Has(MessageFlags.Sleep)) quiescence.TakeReply(peer, reply.Round);
+        if (reply.Has(MessageFlags.Sleep)) quiescence.OnSleepReply(peer, reply.Round);
     }
 
-    public void TakeAppendReply(in RaftMessage reply)
+    public void OnAppendReply(in RaftMessage reply)
     {
         if (!state.IsLeader || members.Find(reply.From) is not { } peer || !TryAcceptReply(peer, reply)) return;
         peer.NextOffset = reply.NextOffset;
@@ -113,7 +113,7 @@ internal sealed class LeaderRole(
     /// Handles a reply that arrives after this leader fell asleep: only stores the follower's log end offset. A message in return would
     /// wake the follower, and end the promise not to vote on which a sleeping leader's lease rests.
     /// </summary>
-    public void TakeLateReply(in RaftMessage reply)
+    public void OnLateReply(in RaftMessage reply)
     {
         if (reply.Kind == MessageKind.AppendReply && members.Find(reply.From) is { } peer) peer.NextOffset = reply.NextOffset;
     }
@@ -220,7 +220,7 @@ internal sealed class LeaderRole(
     {
         if (!recovering.AcceptsReply(peer, reply)) return false;
         peer.HeardAt = state.Now;
-        peer.Answered(reply.Round, state.Now);
+        peer.OnRoundAnswered(reply.Round, state.Now);
         if (reply.Round > peer.Round && reply.Round <= rounds.Latest) peer.Round = reply.Round;
         recovering.Invite();
         return true;

@@ -19,7 +19,7 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     public bool IsHandingOver => state.IsLeader && _successor.IsSome && _hasCaughtUp;
 
     /// <summary>True if a voter was told to start an election in this term. It may win at any time, so there is no lease.</summary>
-    public bool WasSent { get; private set; }
+    public bool HasSentTimeoutNow { get; private set; }
 
     /// <summary>True after half an election timeout, plus the travel time of an acknowledgement and an election.</summary>
     public bool HasTakenTooLong
@@ -64,9 +64,9 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
         _hasCaughtUp |= peer.Match >= _lastIndexAtStart;
         LogIndex last = state.Log.Last;
         bool isSuccessorReady = peer.Match >= last && state.CommitIndex >= last;
-        bool wasSentThisTick = WasSent && _sentAt == state.Now;
+        bool wasSentThisTick = HasSentTimeoutNow && _sentAt == state.Now;
         if (!isSuccessorReady || wasSentThisTick) return;
-        WasSent = true;
+        HasSentTimeoutNow = true;
         _sentAt = state.Now;
         SendTimeoutNow(peer.Id);
     }
@@ -81,13 +81,13 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     public bool GiveUp()
     {
         _successor = NodeId.None;
-        return WasSent;
+        return HasSentTimeoutNow;
     }
 
     public void Reset()
     {
         _successor = NodeId.None;
-        WasSent = false;
+        HasSentTimeoutNow = false;
     }
 
     /// <summary>Asks the voter with the longest log to take over, because this member leaves the group (thesis, 4.2.2).</summary>

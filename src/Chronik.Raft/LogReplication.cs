@@ -49,7 +49,7 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
         foreach (Progress peer in members.Peers)
         {
             if (!peer.IsOverdue(state.TimeoutWith(peer.RoundTrip), state.Options.InflightBytes, state.Now)) continue;
-            peer.Resend();
+            peer.RewindToMatch();
             Send(peer);
         }
     }

@@ -14,7 +14,7 @@ internal sealed class MessageReceiver(
         if (message.To != state.Self || message.From == state.Self) return;
         if (IsLateReply(message))
         {
-            leader.TakeLateReply(message);
+            leader.OnLateReply(message);
             return;
         }
 
@@ -47,22 +47,22 @@ internal sealed class MessageReceiver(
                 elections.CountVote(message);
                 break;
             case MessageKind.Append:
-                followerLog.TakeEntries(elections.Follow(message) ? message : WithoutPromise(message));
+                followerLog.OnEntries(elections.Follow(message) ? message : WithoutPromise(message));
                 break;
             case MessageKind.Heartbeat:
-                followerLog.TakeHeartbeat(elections.Follow(message) ? message : WithoutPromise(message));
+                followerLog.OnHeartbeat(elections.Follow(message) ? message : WithoutPromise(message));
                 break;
             case MessageKind.AppendReply:
-                leader.TakeAppendReply(message);
+                leader.OnAppendReply(message);
                 break;
             case MessageKind.HeartbeatReply:
-                leader.TakeHeartbeatReply(message);
+                leader.OnHeartbeatReply(message);
                 break;
             case MessageKind.TimeoutNow:
                 elections.CampaignNow();
                 break;
             case MessageKind.ReadIndexReply:
-                forwardedReads.TakeReply(message);
+                forwardedReads.OnReply(message);
                 break;
         }
     }

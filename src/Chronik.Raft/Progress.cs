@@ -109,14 +109,14 @@ internal sealed class Progress(NodeId id)
     }
 
     /// <summary>Starts to measure the round trip, unless a measurement is under way.</summary>
-    public void Asked(ulong round, long now)
+    public void StartTiming(ulong round, long now)
     {
         if (_timedRound != 0) return;
         _timedRound = round;
         _timedFrom = now;
     }
 
-    public void Answered(ulong round, long now)
+    public void OnRoundAnswered(ulong round, long now)
     {
         if (_timedRound == 0 || round < _timedRound) return;
         if (round == _timedRound) SetRoundTrip(now - _timedFrom);
@@ -182,7 +182,7 @@ internal sealed class Progress(NodeId id)
     }
 
     /// <summary>Goes back to the entry after <see cref="Match"/>, so that the caller sends from there again.</summary>
-    public void Resend()
+    public void RewindToMatch()
     {
         int resent = Math.Min(_resendCount + 1, MaxTimeoutDoublings);
         Probe(Match.Next);

@@ -81,14 +81,14 @@ internal sealed class Quiescence(
 
     public void CancelSleep() => _sleepRound = 0;
 
-    public void TakeReply(Progress peer, ulong round)
+    public void OnSleepReply(Progress peer, ulong round)
     {
         peer.SleepRound = round;
         SleepIfAllDo();
     }
 
     /// <summary>Handles the leader's request to sleep. A follower sleeps if it has the leader's log and nothing to do.</summary>
-    public bool FallAsleep(in RaftMessage message)
+    public bool TryFallAsleep(in RaftMessage message)
     {
         bool sleeps = message.Index == state.Log.Last && message.LogTerm == state.Log.LastTerm && HasEverything();
         if (!sleeps) return false;
@@ -127,7 +127,7 @@ internal sealed class Quiescence(
             if (!peer.IsLost && !peer.HasAgreedToSleep) return;
         }
 
-        rounds.Count(); // Answers to earlier messages then have an older round, and wake no member.
+        rounds.BeginSilentRound(); // Answers to earlier messages then have an older round, and wake no member.
         state.IsAsleep = true;
     }
 

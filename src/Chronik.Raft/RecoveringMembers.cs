@@ -63,7 +63,7 @@ internal sealed class RecoveringMembers(RaftState state, Members members, Heartb
             bool isConfirmedLearner = members.IsLatestCommitted && !members.Latest.IsJoint && !members.Latest.IsVoter(peer.Id)
                 && members.Quorum.Round >= peer.RecoveryRound;
             if (!allVotersAnswered && !isConfirmedLearner) continue;
-            rounds.Count();
+            rounds.BeginSilentRound();
             peer.IsInvited = true;
             peer.InvitedRound = rounds.Latest;
             rounds.Send(peer);

@@ -27,7 +27,7 @@ internal static class Answers
     {
         SetHeaders(context);
         context.Response.ContentLength = Encoding.UTF8.GetByteCount(text);
-        context.Features.Get<RegistryQuota>()?.Sent(context.Response.ContentLength.Value);
+        context.Features.Get<RegistryQuota>()?.CountSentBytes(context.Response.ContentLength.Value);
         return context.Response.WriteAsync(text, context.RequestAborted);
     }
 
@@ -46,7 +46,7 @@ internal static class Answers
             }
 
             writer.WriteEndArray();
-            context.Features.Get<RegistryQuota>()?.Sent(writer.BytesCommitted + writer.BytesPending);
+            context.Features.Get<RegistryQuota>()?.CountSentBytes(writer.BytesCommitted + writer.BytesPending);
         }
     }
 
@@ -55,6 +55,6 @@ internal static class Answers
         context.Response.Headers.XContentTypeOptions = "nosniff";
         context.Response.ContentType = context.Request.GetTypedHeaders().Accept
             .OrderByDescending(type => type.Quality ?? 1).Select(type => type.MediaType.ToString())
-            .FirstOrDefault(RegistryContentTypes.OfAnswers.Contains, RegistryContentTypes.OfAnswers[0]);
+            .FirstOrDefault(RegistryContentTypes.ResponseTypes.Contains, RegistryContentTypes.ResponseTypes[0]);
     }
 }

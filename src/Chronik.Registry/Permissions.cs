@@ -24,7 +24,7 @@ internal sealed class Permissions(HttpCaller caller)
     /// Returns the first of the versions with this schema id that the caller may read, or throws. The refusal names no subject, because
     /// anybody could learn the subjects by trying all ids.
     /// </summary>
-    public StoredSchema DemandOne(IEnumerable<StoredSchema> uses, SchemaId id)
+    public StoredSchema DemandFirstReadable(IEnumerable<StoredSchema> uses, SchemaId id)
     {
         StoredSchema found = uses.FirstOrDefault(MayRead) ?? uses.FirstOrDefault() ?? throw RegistryErrors.NoSchema($"{id}");
         return AllowsOnTopic(AclOperation.Read, SubjectAccess.TopicOf(found.Subject))

@@ -37,12 +37,12 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         HttpMethods.IsPost(http.Request.Method) || Format is not null || Url.Flag("invalidOnly") || Url.Query("key") is not null;
 
     /// <summary>The subject in the path, or the one that it is an alias of. The caller needs the permission on both.</summary>
-    public string Subject(RegistryImage image, AclOperation operation = AclOperation.Read) => Resolve(image, Url.Subject, operation);
+    public string ResolveSubject(RegistryImage image, AclOperation operation = AclOperation.Read) => Resolve(image, Url.Subject, operation);
 
     public string Resolve(RegistryImage image, string named, AclOperation operation)
     {
         Permissions.Demand(operation, named);
-        string subject = image.Resolve(named);
+        string subject = image.ResolveAlias(named);
         if (subject != named) Permissions.Demand(operation, subject);
         return subject;
     }
@@ -127,7 +127,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         limit.CancelAfter(RequestLimits.Timeout);
         try
         {
-            return await node.Work.RunAsync(_quota.User, WorkWithoutTimeLimit, _quota.Worked, limit.Token).ConfigureAwait(false);
+            return await node.Work.RunAsync(_quota.User, WorkWithoutTimeLimit, _quota.CountRequestTime, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
         {
@@ -149,7 +149,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
 
         // A disconnect does not cancel the change, so that the audit log records it.
         await node.ChangeAsync(_quota.User, Decide, CancellationToken.None).ConfigureAwait(false);
-        node.Memory.Count(_quota.User, takenFromMemoryReserve);
+        node.Memory.ChargeReserve(_quota.User, takenFromMemoryReserve);
         return lastDecision!;
 
         RegistryChange<T> Decide(RegistryImage image)
@@ -168,7 +168,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
             }
             finally
             {
-                _quota.Worked(watch.Elapsed);
+                _quota.CountRequestTime(watch.Elapsed);
             }
         }
     }

@@ -34,12 +34,12 @@ internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
             StatusCodes.Status429TooManyRequests, $"{_client.Principal} is above the quota {bytes}. Try again in {seconds} s.");
     }
 
-    public void Received(long bytes) => Count(QuotaKeys.ProducerByteRate, bytes);
+    public void CountReceivedBytes(long bytes) => Count(QuotaKeys.ProducerByteRate, bytes);
 
-    public void Sent(long bytes) => Count(QuotaKeys.ConsumerByteRate, bytes);
+    public void CountSentBytes(long bytes) => Count(QuotaKeys.ConsumerByteRate, bytes);
 
-    public void Worked(TimeSpan time) => Count(QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
+    public void CountRequestTime(TimeSpan time) => Count(QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
 
     /// <summary>Adds to the user's usage, and returns the pause that is due, in milliseconds. An amount of 0 only asks.</summary>
-    private long Count(string key, double amount) => quotas is { IsUsed: true } ? quotas.Count(key, _client.Principal.Name, "", amount) : 0;
+    private long Count(string key, double amount) => quotas is { IsUsed: true } ? quotas.RecordAndGetThrottleMs(key, _client.Principal.Name, "", amount) : 0;
 }

@@ -99,7 +99,7 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
         context.Features.Set(new RegistryUrl(context));
         using IDisposable? turn = await _limits.TurnForBodyAsync(context, quota.User).ConfigureAwait(false);
         await quota.PauseAsync().ConfigureAwait(false);
-        quota.Received(content.Text.Length);
+        quota.CountReceivedBytes(content.Text.Length);
         return await ConsoleRegistration.RunAsync(CallOf(context), subject, content, isDry).ConfigureAwait(false);
     }
 

@@ -34,9 +34,9 @@ internal sealed class RegistryUrl
     public string Path { get; }
 
     /// <summary>The subject in the path; without one, the context or the registry.</summary>
-    public string Subject => Qualify(Value("subject") ?? "");
+    public string Subject => Qualify(RouteValue("subject") ?? "");
 
-    public int? Version => Value("version") is { } text ? Subjects.ParseVersion(text) : null;
+    public int? Version => RouteValue("version") is { } text ? Subjects.ParseVersion(text) : null;
 
     public bool IncludesDeleted => Flag("deleted") || Flag("deletedOnly");
 
@@ -61,7 +61,7 @@ internal sealed class RegistryUrl
 
     public string Qualify(string subject) => SubjectName.Qualify(subject, _context ?? SubjectName.DefaultContext);
 
-    public string? Value(string name) => _request.RouteValues[name] is string value ? Uri.UnescapeDataString(value) : null;
+    public string? RouteValue(string name) => _request.RouteValues[name] is string value ? Uri.UnescapeDataString(value) : null;
 
     public string? Query(string name) => Queries(name).FirstOrDefault();
 

@@ -32,7 +32,7 @@ internal sealed class RequestLimits
         {
             while (await context.Request.Body.ReadAsync(chunk, limit.Token).ConfigureAwait(false) is int count and > 0)
             {
-                quota.Received(count);
+                quota.CountReceivedBytes(count);
                 if (body.Length + count > BodyBytes) throw TooLarge();
                 body.Write(chunk, 0, count);
             }

@@ -60,7 +60,7 @@ internal static class SchemasApi
 
     /// <summary>The versions of all subjects that have the schema in the path, as far as the caller may read them.</summary>
     private static IEnumerable<StoredSchema> Uses(RegistryCall call, RegistryImage image) =>
-        image.Uses(IdOf(call.Url), Find(call, image).Schema.Context).Where(call.Permissions.MayRead);
+        image.VersionsWithId(IdOf(call.Url), Find(call, image).Schema.Context).Where(call.Permissions.MayRead);
 
     /// <summary>
     /// Finds the schema whose id is in the path. The query parameter <c>subject</c> picks the context. The schema may belong to another
@@ -70,18 +70,18 @@ internal static class SchemasApi
     {
         SchemaId id = IdOf(call.Url);
         string subject = call.Url.Qualify(call.Url.Query("subject") ?? "");
-        if (SubjectName.Parse(subject).Name is not "") subject = image.Resolve(subject); // Follows an alias.
+        if (SubjectName.Parse(subject).Name is not "") subject = image.ResolveAlias(subject); // Follows an alias.
         StoredSchema? ofSubject = id.Guid is null ? Subjects.WithId(image, subject, id.Number) : null;
-        IEnumerable<StoredSchema> uses = image.Uses(id, ofSubject?.Context ?? SubjectName.Parse(subject).Context);
-        StoredSchema found = call.Permissions.DemandOne(ofSubject is null ? uses : uses.Prepend(ofSubject), id);
+        IEnumerable<StoredSchema> uses = image.VersionsWithId(id, ofSubject?.Context ?? SubjectName.Parse(subject).Context);
+        StoredSchema found = call.Permissions.DemandFirstReadable(ofSubject is null ? uses : uses.Prepend(ofSubject), id);
         return (found, ReferenceEquals(found, ofSubject));
     }
 
     private static SchemaId IdOf(RegistryUrl url)
     {
-        if (int.TryParse(url.Value("id"), out int number)) return new SchemaId(number);
-        if (Guid.TryParse(url.Value("guid"), out Guid guid)) return new SchemaId(0, guid);
-        throw RegistryErrors.NoSchema(url.Value("id") ?? url.Value("guid"));
+        if (int.TryParse(url.RouteValue("id"), out int number)) return new SchemaId(number);
+        if (Guid.TryParse(url.RouteValue("guid"), out Guid guid)) return new SchemaId(0, guid);
+        throw RegistryErrors.NoSchema(url.RouteValue("id") ?? url.RouteValue("guid"));
     }
 
     private static bool HasRule(StoredSchema schema, string type) => DataContract.Parse(schema.Content.RuleSet) is { } rules

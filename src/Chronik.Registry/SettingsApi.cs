@@ -66,7 +66,7 @@ internal static class SettingsApi
     public static async Task<JsonNode?> DeleteContextAsync(RegistryCall call)
     {
         call.Permissions.DemandOnCluster();
-        string context = RegistryUrl.ContextOf(call.Url.Value("context")!);
+        string context = RegistryUrl.ContextOf(call.Url.RouteValue("context")!);
         await call.ChangeAsync(image => Deletion.DeleteContext(image, context), _ => $"deleted the context {context}")
             .ConfigureAwait(false);
         return null;

@@ -16,7 +16,7 @@ internal static class SubjectsApi
 
     public static Task<JsonNode?> VersionsAsync(RegistryCall call) => call.ReadAsync(image =>
     {
-        string subject = call.Subject(image);
+        string subject = call.ResolveSubject(image);
         Subjects.CheckExists(image, subject, call.Url.IncludesDeleted);
         bool marksDeleted = call.Url.Flag("deletedAsNegative");
         IEnumerable<StoredSchema> versions = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderBy(schema => schema.Version);
@@ -40,7 +40,7 @@ internal static class SubjectsApi
 
     public static Task<JsonNode?> WithMetadataAsync(RegistryCall call) => call.ReadAsync(image =>
     {
-        string subject = call.Subject(image);
+        string subject = call.ResolveSubject(image);
         Subjects.CheckExists(image, subject, call.Url.IncludesDeleted);
         (string Key, string Value)[] wanted = [.. call.Url.Queries("key").Zip(call.Url.Queries("value")).Distinct()];
         if (call.Url.Queries("key").Count() != call.Url.Queries("value").Count())
@@ -64,7 +64,7 @@ internal static class SubjectsApi
 
         RegistryChange<StoredSchema> Decide(RegistryImage image)
         {
-            string subject = call.Subject(image, AclOperation.Write);
+            string subject = call.ResolveSubject(image, AclOperation.Write);
             RegistryChange<StoredSchema> change = Registration.Register(image, call.Cache, subject, request);
             answer = call.TakesNewFields ? call.Describe(image, change.Answer) : new JsonObject { ["id"] = change.Answer.Id };
             return change;
@@ -79,7 +79,7 @@ internal static class SubjectsApi
         SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
         return await call.FindAsync(image =>
         {
-            string subject = call.Subject(image, AclOperation.Read);
+            string subject = call.ResolveSubject(image, AclOperation.Read);
             return call.Describe(image, Registration.LookUp(image, call.Cache, subject, request, call.Url.IncludesDeleted));
         }).ConfigureAwait(false);
     }
@@ -89,8 +89,8 @@ internal static class SubjectsApi
         SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
         return await call.ReadAsync(image =>
         {
-            string subject = call.Subject(image, AclOperation.Read);
-            string[] problems = Compatibility.Check(image, call.Cache, subject, request, call.Url.Version);
+            string subject = call.ResolveSubject(image, AclOperation.Read);
+            string[] problems = Compatibility.FindProblems(image, call.Cache, subject, request, call.Url.Version);
             JsonObject answer = new() { ["is_compatible"] = problems.Length == 0 };
             if (call.Url.Flag("verbose")) answer["messages"] = new JsonArray([.. problems]);
             return answer;
@@ -107,7 +107,7 @@ internal static class SubjectsApi
 
         RegistryChange<int[]> Decide(RegistryImage image)
         {
-            subject = call.Subject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
+            subject = call.ResolveSubject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
             return Deletion.DeleteSubject(image, subject, isPermanent);
         }
     }
@@ -123,7 +123,7 @@ internal static class SubjectsApi
 
         RegistryChange<int> Decide(RegistryImage image)
         {
-            subject = call.Subject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
+            subject = call.ResolveSubject(image, AclOperation.Delete); // The audit log names the subject behind an alias.
             return Deletion.DeleteVersion(image, subject, version, isPermanent);
         }
     }
@@ -131,7 +131,7 @@ internal static class SubjectsApi
     private static string Deleted(bool isPermanent) => isPermanent ? "permanently deleted" : "soft-deleted";
 
     private static StoredSchema VersionOf(RegistryCall call, RegistryImage image, bool includesDeleted) =>
-        Subjects.Version(image, call.Subject(image), call.Url.Version!.Value, includesDeleted);
+        Subjects.Version(image, call.ResolveSubject(image), call.Url.Version!.Value, includesDeleted);
 
     private static async Task<SchemaRequest> RequestAsync(RegistryCall call, AclOperation operation)
     {

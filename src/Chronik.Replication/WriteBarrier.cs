@@ -12,12 +12,12 @@ internal sealed class WriteBarrier
     private ulong _lastAwaited; // The write for which the newest message waits.
 
     /// <summary>The number of the newest write, which may still be pending.</summary>
-    public ulong Latest { get; set; }
+    public ulong LatestWrite { get; set; }
 
     public ulong Durable { get; private set; }
 
     /// <summary>Called when the oldest pending write is durable; returns its number.</summary>
-    public ulong Complete() => ++Durable;
+    public ulong CompleteOldestWrite() => ++Durable;
 
     /// <summary>
     /// Holds a message, and retains its payloads. If it repeats an older message for the same write, the older one is dropped.

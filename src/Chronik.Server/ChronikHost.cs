@@ -141,7 +141,7 @@ public sealed class ChronikHost : IAsyncDisposable
         if (SuperUsers.WhyNoneEver(options, parts) is { } lockedOut) throw new ChronikStartException(lockedOut);
         OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
         DataFolder.RequireReadable(options.Storage.DataDirectory);
-        files.Require(options.Storage.DataDirectory);
+        files.RequireEnoughFor(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? memoryWarning);
 
         // A frame between nodes must hold the largest request or the largest delivery, with 1 MiB to spare.
@@ -149,16 +149,16 @@ public sealed class ChronikHost : IAsyncDisposable
         int frameBytes = Math.Max(options.Gateway.Limits.MaxRequestBytes, DeliveryRouter.CallBytes(deliveryBytes)) + (1 << 20);
         fitting = fitting with { Partitions = fitting.Partitions with { DeliveryBytes = deliveryBytes } };
         ChronikHost host = new(fitting, progress, parts, files, frameBytes);
-        if (memoryWarning is not null) host._log.Say(LogLevel.Warning, memoryWarning);
-        foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
+        if (memoryWarning is not null) host._log.LogLine(LogLevel.Warning, memoryWarning);
+        foreach (string warning in options.Warnings) host._log.LogLine(LogLevel.Warning, warning);
         foreach (BearerKeys keys in options.BearerKeys)
-            _ = keys.RefreshAsync((level, line) => host._log.Say(level, line), host._backgroundWork.Token);
+            _ = keys.RefreshAsync((level, line) => host._log.LogLine(level, line), host._backgroundWork.Token);
         try
         {
             await host._ports.BindAsync().ConfigureAwait(false);
             host.OpenStorage();
-            foreach (string row in host._endpoints.Table) host._log.Say(LogLevel.Information, row);
-            foreach (string warning in host._endpoints.Warnings) host._log.Say(LogLevel.Warning, warning);
+            foreach (string row in host._endpoints.Table) host._log.LogLine(LogLevel.Information, row);
+            foreach (string warning in host._endpoints.Warnings) host._log.LogLine(LogLevel.Warning, warning);
             host.StartNode();
             return host;
         }
@@ -233,7 +233,7 @@ public sealed class ChronikHost : IAsyncDisposable
     internal BrokenLinks BrokenLinks => BrokenLinks.Of(Actors);
 
     /// <summary>Tells the node that a test has set its clock ahead.</summary>
-    internal void NoteTime() => _node?.NoteTime();
+    internal void OnClockAdvanced() => _node?.NoteTime();
 
     /// <summary>Null if the node has caught up since its start. Ask only a node that is ready.</summary>
     internal Task<string?> WhyNotCaughtUpAsync() => _node!.CatchUp.WhyNotAsync();
@@ -251,7 +251,7 @@ public sealed class ChronikHost : IAsyncDisposable
     internal string ConsoleLine =>
         $"Console: {(HttpAddress.Host is "0.0.0.0" or "[::]" ? new UriBuilder(HttpAddress) { Host = "localhost" }.Uri : HttpAddress)}";
 
-    internal void LogConsoleLine() => _log.Say(LogLevel.Information, ConsoleLine);
+    internal void LogConsoleLine() => _log.LogLine(LogLevel.Information, ConsoleLine);
 
     /// <summary>Null until the node is ready.</summary>
     internal NodeSchemas? Schemas => _ready.Task.IsCompletedSuccessfully ? _node!.Schemas.Value : null;
@@ -260,7 +260,7 @@ public sealed class ChronikHost : IAsyncDisposable
     internal NodeConsole? Console => _console;
 
     /// <summary>A problem of a node that serves clients, such as a full disk; null if there is none.</summary>
-    internal string? Remark => ServingProblem?.Text;
+    internal string? ServingProblemText => ServingProblem?.Text;
 
     private NodeProblem? ServingProblem
     {
@@ -329,7 +329,7 @@ public sealed class ChronikHost : IAsyncDisposable
         bool isAkkaLoopback =
             akkaHost == "localhost" || (IPAddress.TryParse(akkaHost, out IPAddress? address) && IPAddress.IsLoopback(address));
         if (IPAddress.IsLoopback(bound) && !isAkkaLoopback)
-            _log.Say(
+            _log.LogLine(
                 LogLevel.Warning,
                 $"chronik.kafka.listeners = {bound}: only clients on this machine reach this broker, but others send all clients to it");
         return bound.ToString();
@@ -367,7 +367,7 @@ public sealed class ChronikHost : IAsyncDisposable
                     BootstrapExpect = cluster.BootstrapExpect,
                     Seeds = cluster.Seeds,
                     Discovers = cluster.Discovery is not null,
-                    Progress = line => _log.Say(LogLevel.Information, line),
+                    Progress = line => _log.LogLine(LogLevel.Information, line),
                 }
                 : null,
         });
@@ -441,11 +441,11 @@ public sealed class ChronikHost : IAsyncDisposable
                 Answered = _parts.Answered,
                 ForwardingTls = InterBrokerTls,
             };
-            _http.Begin(services);
+            _http.OnNodeReady(services);
             IActorRef connections = await node.ActorOfAsync(ConnectionsActor.Props(services), "connections").ConfigureAwait(false);
             _clients.Admit(new KafkaConnectionHandler(services, connections, () => _files.ForClients, _files.Limit));
             _ready.TrySetResult();
-            _log.Say(LogLevel.Information, $"ready: version {typeof(ChronikHost).Assembly.GetName().Version?.ToString(3)}");
+            _log.LogLine(LogLevel.Information, $"ready: version {typeof(ChronikHost).Assembly.GetName().Version?.ToString(3)}");
 
             // The metrics come last, because building them takes 0.1 s. Requests for /metrics wait for that, and Kafka clients do not.
             lock (_stoppingLock)
@@ -457,7 +457,7 @@ public sealed class ChronikHost : IAsyncDisposable
         }
         catch (Exception e)
         {
-            if (_ready.Task.IsCompletedSuccessfully) _log.Say(LogLevel.Error, "this node has no metrics", e);
+            if (_ready.Task.IsCompletedSuccessfully) _log.LogLine(LogLevel.Error, "this node has no metrics", e);
             _ready.TrySetException(new ChronikStartException($"the node cannot serve: {e.Message}", e));
         }
 
@@ -477,7 +477,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private async Task StopWhenLeftAsync(ChronikNode node)
     {
         await node.Left.ConfigureAwait(false);
-        _log.Say(LogLevel.Warning, $"{RemovedText}, and stops");
+        _log.LogLine(LogLevel.Warning, $"{RemovedText}, and stops");
         await StopAsync().ConfigureAwait(false);
     }
 
@@ -497,7 +497,7 @@ public sealed class ChronikHost : IAsyncDisposable
         _ports.Certificates.Dispose();
         _storage?.Dispose();
         _objectStore?.Dispose();
-        if (_node is not null) _log.Say(LogLevel.Information, "stopped");
+        if (_node is not null) _log.LogLine(LogLevel.Information, "stopped");
         _metrics?.Dispose();
         _gatewayMetrics.Dispose();
 

@@ -74,7 +74,7 @@ internal static class CommandLine
     }
 
     /// <summary>Advice on a failed start, to add to the message; empty if the message is enough.</summary>
-    public static string CureOf(ChronikStartException failure) => failure.InnerException switch
+    public static string AdviceFor(ChronikStartException failure) => failure.InnerException switch
     {
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } =>
             ". Stop the program that listens there, or name another address with --kafka, --http, --registry or --akka.",

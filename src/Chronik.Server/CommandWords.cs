@@ -6,7 +6,7 @@ namespace Chronik.Server;
 internal static class CommandWords
 {
     /// <summary>Returns the command line in the form that the parsers know.</summary>
-    public static string[] Plain(string[] args) => args switch
+    public static string[] Normalize(string[] args) => args switch
     {
         ["help"] or ["help", "start" or "help" or "version" or "--help" or "-h"] or ["-?"] => ["--help"],
         ["help", var command, .. var rest] when IsCommand(command) => [command, .. rest, "--help"],

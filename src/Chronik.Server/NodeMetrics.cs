@@ -50,7 +50,7 @@ internal sealed class NodeMetrics : IDisposable
         ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Chronik.Metrics");
         _groups = new GroupLags(
             node, host.Console!.View.OwnGroups, TimeProvider.System,
-            e => log.Say(LogLevel.Warning, "Could not measure the lag of groups. The next scrape tries again.", e));
+            e => log.LogLine(LogLevel.Warning, "Could not measure the lag of groups. The next scrape tries again.", e));
         _meter = storage.Meters.Create("Chronik.Node");
         Gauge("chronik.ready", "{flag}", "1 while this node serves clients and accepts writes.",
             () => host.WhyNotReady is null && storage.HasRoom ? 1 : 0);

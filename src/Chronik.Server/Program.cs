@@ -4,7 +4,7 @@ using Chronik.Server;
 using Chronik.Server.Configuration;
 
 if (OperatingSystem.IsWindows()) RedirectedOutput.UseUtf8();
-args = CommandWords.Plain(args);
+args = CommandWords.Normalize(args);
 if (args is [var command, ..] && DailyCommands.Has(command)) return DailyCommands.Run(args);
 
 // Runs the continuations of socket operations on the thread that noticed the event. They frame requests and send messages to actors, and
@@ -52,7 +52,7 @@ try
 catch (Exception failure) when (failure is ChronikStartException or IOException or UnauthorizedAccessException)
 {
     ChronikStartException e = failure as ChronikStartException ?? new(failure.Message.ReplaceLineEndings(" "), failure);
-    string cure = CommandLine.CureOf(e);
+    string cure = CommandLine.AdviceFor(e);
     Console.Error.WriteLine($"chronik: {(cure.Length > 0 ? e.Message.TrimEnd('.') : e.Message)}{cure}");
     return e.IsUnknownCommand ? ExitCodes.Usage : ExitCodes.Refused;
 }

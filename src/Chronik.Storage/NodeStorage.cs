@@ -45,7 +45,7 @@ public sealed class NodeStorage : IDisposable
         SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, context.Time, context.Ballast, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal);
-        foreach (RecoveringGroup group in recovery.Found.Values)
+        foreach (RecoveringGroup group in recovery.GroupsById.Values)
         {
             _recovered[group.Id] = new RecoveredGroup(group.HardState, group.Stored?.Checkpoint, group.Entries);
             _groups[group.Id] = new GroupFiles { Stored = group.Stored?.WithoutState(), Referenced = group.ReferencedFiles() };
@@ -62,7 +62,7 @@ public sealed class NodeStorage : IDisposable
         _meters.Observe("chronik.storage.failed", "{flag}", "1 after a disk error: the node writes nothing until it is restarted.",
             () => _latch.Failure is null ? 0 : 1);
         _meters.Observe("chronik.storage.aside", "By", "Bytes of records in the folder set-aside.", () => SetAside.Bytes);
-        _meters.Recovered(recovery.Time);
+        _meters.RecordRecovery(recovery.Time);
         long recovered = recovery.BytesRead;
         _meters.Observe("chronik.wal.recovered", "By", "Bytes of the WAL that the last start read.", () => recovered);
         _meters.Observe("chronik.disk.free", "By", "Free bytes on the file system of the data directory.", () => FreeBytes);

@@ -253,12 +253,12 @@ internal sealed class StorageMaintenance(
         foreach (CheckpointJob job in jobs)
         {
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
-            job.Capture?.Log.MadeDurable(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
+            job.Capture?.Log.OnCheckpointed(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
             SegmentDeletion.Delete(job.Capture?.Removed ?? [], context.Disk, writeback.Run);
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 
-        meters.Checkpointed(Stopwatch.GetElapsedTime(started));
+        meters.RecordCheckpoint(Stopwatch.GetElapsedTime(started));
     }
 
     private static void ReleaseSegments(LogCapture capture)

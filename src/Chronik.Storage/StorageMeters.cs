@@ -32,7 +32,7 @@ internal sealed class StorageMeters : IDisposable
         _checkpointTime = _meter.CreateDurationHistogram("chronik.checkpoint.duration", "Seconds to write one checkpoint to the disk.");
     }
 
-    public void Written(long bytes, long referenced, int appends, TimeSpan time)
+    public void RecordWrite(long bytes, long referenced, int appends, TimeSpan time)
     {
         _walBytes.Add(bytes);
         _referencedBytes.Add(referenced);
@@ -41,18 +41,18 @@ internal sealed class StorageMeters : IDisposable
         _walWriteTime.Record(time.TotalSeconds);
     }
 
-    public void Synced(TimeSpan time)
+    public void RecordSync(TimeSpan time)
     {
         _walSyncTime.Record(time.TotalSeconds);
         SyncTimes.Add(time);
     }
 
-    public void Checkpointed(TimeSpan time) => _checkpointTime.Record(time.TotalSeconds);
+    public void RecordCheckpoint(TimeSpan time) => _checkpointTime.Record(time.TotalSeconds);
 
     public DurationCounts SyncTimes { get; } = new();
 
     /// <summary>Reports how long the last start read the WAL. Call it once.</summary>
-    public void Recovered(TimeSpan time) => _meter.CreateObservableGauge(
+    public void RecordRecovery(TimeSpan time) => _meter.CreateObservableGauge(
         "chronik.wal.recovery.duration", () => time.TotalSeconds, "s", "Seconds that the last start took to read the WAL.");
 
     public void Observe(string name, string unit, string description, Func<long> value) =>

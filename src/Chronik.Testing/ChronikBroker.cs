@@ -119,7 +119,7 @@ public sealed class ChronikBroker : IAsyncDisposable
     public void AdvanceTime(TimeSpan time)
     {
         _clock.Advance(time);
-        _node.NoteTime();
+        _node.OnClockAdvanced();
     }
 
     /// <summary>

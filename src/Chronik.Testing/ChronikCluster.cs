@@ -178,7 +178,7 @@ public sealed class ChronikCluster : IAsyncDisposable
     public void AdvanceTime(TimeSpan time)
     {
         _clock.Advance(time);
-        foreach (TestNode node in Running) node.NoteTime();
+        foreach (TestNode node in Running) node.OnClockAdvanced();
     }
 
     /// <summary>Stops all nodes, and deletes their data. Dispose of your Kafka clients first.</summary>

@@ -109,7 +109,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
     }
 
     /// <summary>Tells the node that its clock was set ahead.</summary>
-    public void NoteTime() => _host?.NoteTime();
+    public void OnClockAdvanced() => _host?.OnClockAdvanced();
 
     /// <summary>Creates a topic. Completes when its partitions have leaders.</summary>
     public async Task CreateTopicAsync(

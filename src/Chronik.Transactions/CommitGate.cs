@@ -49,7 +49,7 @@ internal sealed class CommitGate(TransactionTable table)
         if (table.Now >= _heldToMs) Open();
         if (_hold is null) return false;
         transaction.RetryAtMs = _heldToMs;
-        table.Wait(transaction, call);
+        table.DeferCall(transaction, call);
         _waiting.Enqueue(transaction);
         return true;
     }

@@ -17,11 +17,11 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
         else if (image is null) GrantNextEpoch(transaction, call, null, request);
         else if (hasId && IsRepeat(image, request)) table.Reply(call, Granted(image)); // The response was lost.
         else if (hasId && !IsCurrent(image, request.ProducerId, request.ProducerEpoch)) table.Refuse(call, KafkaError.ProducerFenced);
-        else if (image.IsEnding) table.Wait(transaction, call);
+        else if (image.IsEnding) table.DeferCall(transaction, call);
         else if (image.Status == TransactionStatus.Ongoing)
         {
             Fence(transaction, hasId ? image.Epoch : TransactionImage.NoEpoch);
-            table.Wait(transaction, call);
+            table.DeferCall(transaction, call);
         }
         else GrantNextEpoch(transaction, call, image, request);
     }
@@ -33,7 +33,7 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
         long producerId = image?.ProducerId ?? TransactionImage.NoProducer;
         if (needsId && !producerIds.TryTake(transaction, out producerId))
         {
-            table.Wait(transaction, call);
+            table.DeferCall(transaction, call);
             return;
         }
 
@@ -61,7 +61,7 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
     /// <param name="retriedEpoch">The epoch with which the same producer may repeat its request; none if another one takes over.</param>
     public void Fence(Transaction transaction, short retriedEpoch)
     {
-        TransactionImage next = transaction.Image!.Ended(isCommit: false, bumpsEpoch: true, TransactionImage.NoProducer, table.Now);
+        TransactionImage next = transaction.Image!.WithDecision(isCommit: false, bumpsEpoch: true, TransactionImage.NoProducer, table.Now);
         ends.Decide(transaction, next with { RetriedEpoch = retriedEpoch }, _ => { });
     }
 

@@ -18,7 +18,7 @@ internal sealed class Transaction(string id)
     public Queue<TransactionCall> Waiting { get; } = new();
 
     /// <summary>The log offset of the decision to commit or abort. The markers carry this offset as their sequence number.</summary>
-    public long Decision { get; set; } = -1;
+    public long DecisionOffset { get; set; } = -1;
 
     /// <summary>The partitions that have not confirmed their markers.</summary>
     public SortedSet<TopicPartition> PendingMarkers { get; } = new(TransactionImage.Order);

@@ -84,7 +84,7 @@ public sealed class TransactionCoordinator : Coordinator
     /// partition is gone for good.
     /// </summary>
     public void Marked(string transactionalId, long decision, TopicPartition partition, KafkaError error) =>
-        Step(() => _ends.Marked(transactionalId, decision, partition, error));
+        Step(() => _ends.OnMarkerResult(transactionalId, decision, partition, error));
 
     public override long EstimateLiveBytes() => _log.EstimateLiveBytes();
 
@@ -135,7 +135,7 @@ public sealed class TransactionCoordinator : Coordinator
         }
 
         // Earlier requests for the same id come first.
-        if (transaction.Waiting.Count > 0) _table.Wait(transaction, call);
+        if (transaction.Waiting.Count > 0) _table.DeferCall(transaction, call);
         else Serve(transaction, call);
         _table.UpdateTimer(transaction);
     }
@@ -150,7 +150,7 @@ public sealed class TransactionCoordinator : Coordinator
 
         if (transaction.IsWriting)
         {
-            _table.Wait(transaction, call); // Before checking id and epoch, which this write may change.
+            _table.DeferCall(transaction, call); // Before checking id and epoch, which this write may change.
             return;
         }
 

@@ -64,14 +64,14 @@ internal sealed record TransactionImage
     /// <summary>The producer that owns the transactional id, or will own it after this transaction.</summary>
     public (long ProducerId, short Epoch) Current => NextProducerId == NoProducer ? (ProducerId, Epoch) : (NextProducerId, (short)0);
 
-    public static KafkaError Check(TransactionImage? image, long producerId, short epoch)
+    public static KafkaError ValidateProducer(TransactionImage? image, long producerId, short epoch)
     {
         if (image is null || producerId != image.Current.ProducerId) return KafkaError.InvalidProducerIdMapping;
         return epoch == image.Current.Epoch ? KafkaError.None : KafkaError.ProducerFenced;
     }
 
     /// <summary>Adds partitions to the ongoing transaction, or begins a transaction with them.</summary>
-    public TransactionImage With(IEnumerable<TopicPartition> partitions, short clientVersion, long nowMs) => this with
+    public TransactionImage WithPartitions(IEnumerable<TopicPartition> partitions, short clientVersion, long nowMs) => this with
     {
         Status = TransactionStatus.Ongoing,
         Partitions = (Status == TransactionStatus.Ongoing ? Partitions : None).Union(partitions),
@@ -84,7 +84,7 @@ internal sealed record TransactionImage
     /// <summary>
     /// Decides the transaction. With <paramref name="bumpsEpoch"/> the markers have the next epoch, which fences late batches.
     /// </summary>
-    public TransactionImage Ended(bool isCommit, bool bumpsEpoch, long nextProducerId, long nowMs) => this with
+    public TransactionImage WithDecision(bool isCommit, bool bumpsEpoch, long nextProducerId, long nowMs) => this with
     {
         Status = isCommit ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort,
         Epoch = bumpsEpoch ? (short)(Epoch + 1) : Epoch,

@@ -46,7 +46,7 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
         }
 
         transaction.Image = TransactionRecords.ReadValue(bytes);
-        transaction.Decision = offset.Value;
+        transaction.DecisionOffset = offset.Value;
     }
 
     public void FinishLoading()
@@ -57,7 +57,7 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
             // hold up read_committed consumers. So its timeout counts from now.
             if (transaction.Image is { Status: TransactionStatus.Ongoing } open && open.StartedAtMs > table.Now)
                 transaction.Image = open with { StartedAtMs = table.Now };
-            if (transaction.Image!.IsEnding) ends.BeginEnding(transaction, new KafkaOffset(transaction.Decision));
+            if (transaction.Image!.IsEnding) ends.BeginEnding(transaction, new KafkaOffset(transaction.DecisionOffset));
             table.UpdateTimer(transaction);
         }
     }

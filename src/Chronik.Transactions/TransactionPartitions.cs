@@ -12,7 +12,7 @@ internal sealed class TransactionPartitions(TransactionTable table)
     {
         AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction wanted = request.Transactions[0];
         TransactionImage? image = transaction.Image;
-        KafkaError error = TransactionImage.Check(image, wanted.ProducerId, wanted.ProducerEpoch);
+        KafkaError error = TransactionImage.ValidateProducer(image, wanted.ProducerId, wanted.ProducerEpoch);
         if (error != KafkaError.None)
         {
             table.Refuse(call, error);
@@ -22,24 +22,24 @@ internal sealed class TransactionPartitions(TransactionTable table)
         if (wanted.VerifyOnly)
         {
             bool isOpen = image!.Status == TransactionStatus.Ongoing;
-            table.Reply(call, TransactionResponses.Added(
+            table.Reply(call, TransactionResponses.ForAddPartitions(
                 request, partition => isOpen && image.Partitions.Contains(partition) ? KafkaError.None : KafkaError.InvalidTxnState));
             return;
         }
 
         if (image!.IsEnding)
         {
-            table.Wait(transaction, call);
+            table.DeferCall(transaction, call);
             return;
         }
 
         short clientVersion = call.Version >= TransactionCoordinator.RaisesSince ? TransactionImage.RaisingVersion : (short)0;
         List<TopicPartition> partitions =
             [.. wanted.Topics.SelectMany(topic => topic.Partitions.Select(id => new TopicPartition(topic.Name, id)))];
-        TransactionImage next = image.With(partitions, clientVersion, table.Now);
+        TransactionImage next = image.WithPartitions(partitions, clientVersion, table.Now);
         bool addsNothing = image.Status == TransactionStatus.Ongoing && next.Partitions.Count == image.Partitions.Count;
         if (next.Partitions.Count > table.Limits.PartitionsMax) table.Refuse(call, KafkaError.InvalidRequest);
-        else if (addsNothing) table.Reply(call, TransactionResponses.Added(request, _ => KafkaError.None));
-        else table.Write(transaction, next, (result, _) => table.Reply(call, TransactionResponses.Added(request, _ => result)));
+        else if (addsNothing) table.Reply(call, TransactionResponses.ForAddPartitions(request, _ => KafkaError.None));
+        else table.Write(transaction, next, (result, _) => table.Reply(call, TransactionResponses.ForAddPartitions(request, _ => result)));
     }
 }

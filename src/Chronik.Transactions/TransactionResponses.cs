@@ -15,7 +15,7 @@ public static class TransactionResponses
     public static IResponseMessage Error(IRequestMessage request, KafkaError error) => request switch
     {
         InitProducerIdRequest => new InitProducerIdResponse { ErrorCode = (short)error, ProducerEpoch = -1 },
-        AddPartitionsToTxnRequest add => Added(add, _ => error),
+        AddPartitionsToTxnRequest add => ForAddPartitions(add, _ => error),
         EndTxnRequest => new EndTxnResponse { ErrorCode = (short)error },
         DescribeTransactionsRequest describe => new DescribeTransactionsResponse
         {
@@ -38,7 +38,7 @@ public static class TransactionResponses
         error == KafkaError.ProducerFenced && version < fencedSince ? KafkaError.InvalidProducerEpoch : error;
 
     /// <summary>The response for version 4 and later, with an error per partition.</summary>
-    internal static AddPartitionsToTxnResponse Added(AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) => new()
+    internal static AddPartitionsToTxnResponse ForAddPartitions(AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) => new()
     {
         ResultsByTransaction =
         [

@@ -20,7 +20,7 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
 
     public override long? NextDueMs => _timers.NextDueMs;
 
-    public void Wait(Transaction transaction, TransactionCall call)
+    public void DeferCall(Transaction transaction, TransactionCall call)
     {
         if (transaction.Waiting.Count < limits.WaitingMax) transaction.Waiting.Enqueue(call);
         else Refuse(call, KafkaError.ConcurrentTransactions);

@@ -21,12 +21,12 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     public async Task<JsonElement> AnswerAsync(JsonElement json)
     {
         NodeRequest request = json.Deserialize(StatusJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
-        if (request.About == UnreadRecords.About) return await UnreadRecords.AnswerAsync(_node, json).ConfigureAwait(false);
+        if (request.About == UnreadRecords.RequestSubject) return await UnreadRecords.AnswerAsync(_node, json).ConfigureAwait(false);
         int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = request.About switch
         {
             NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
-            NodeRequest.Heard => new NodeAnswer { Heard = clusterSamples.Tell() },
+            NodeRequest.Heard => new NodeAnswer { Heard = clusterSamples.ExportSamples() },
             NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
             NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
             NodeRequest.Logs => new NodeAnswer

@@ -11,14 +11,14 @@ public sealed class ClockJumpDetectorTests
         WallTime time = new();
         ClockJumpDetector watch = new(time);
         time.Pass(TimeSpan.FromHours(1));
-        Assert.Null(watch.Check());
+        Assert.Null(watch.DetectJump());
         time.Wall += TimeSpan.FromMinutes(5);
-        Assert.Equal(TimeSpan.FromMinutes(5), watch.Check());
-        Assert.Null(watch.Check());
+        Assert.Equal(TimeSpan.FromMinutes(5), watch.DetectJump());
+        Assert.Null(watch.DetectJump());
         time.Wall -= TimeSpan.FromSeconds(2);
-        Assert.Equal(TimeSpan.FromSeconds(-2), watch.Check());
+        Assert.Equal(TimeSpan.FromSeconds(-2), watch.DetectJump());
         time.Wall += TimeSpan.FromMilliseconds(900);
-        Assert.Null(watch.Check());
+        Assert.Null(watch.DetectJump());
     }
 
     /// <summary>A clock that runs, and a wall clock that can be set.</summary>

@@ -39,5 +39,5 @@ public sealed class ControllerMonitorTests
         Assert.Null(_watch.Problem);
     }
 
-    private bool Check(bool hasController) => _watch.Check(hasController, Voters, node => node.Value == 1);
+    private bool Check(bool hasController) => _watch.UpdateProblem(hasController, Voters, node => node.Value == 1);
 }

@@ -42,12 +42,12 @@ public sealed class FirstRegistrationTests : IBootstrapEffects
             {
                 while (!greeted.IsCancellationRequested)
                 {
-                    context.Metadata.Read = (before, new KafkaOffset(1));
-                    context.Metadata.Read = (after, new KafkaOffset(2));
+                    context.Metadata.LastRead = (before, new KafkaOffset(1));
+                    context.Metadata.LastRead = (after, new KafkaOffset(2));
                 }
             },
             TaskCreationOptions.LongRunning);
-        await Eventually.TrueAsync(() => context.Metadata.Read.End > KafkaOffset.Zero);
+        await Eventually.TrueAsync(() => context.Metadata.LastRead.End > KafkaOffset.Zero);
         int welcomes = Enumerable.Range(0, Greetings).Count(_ => bootstrap.Receive(hello) is Welcome);
         await greeted.CancelAsync();
         await registering;

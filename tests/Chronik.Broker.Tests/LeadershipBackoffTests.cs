@@ -18,32 +18,32 @@ public sealed class LeadershipBackoffTests
     public void A_node_is_steady_after_running_for_a_while()
     {
         Assert.False(_steadiness.IsSteady(Node));
-        _steadiness.Seen(Node, isAlive: true);
+        _steadiness.OnLivenessChanged(Node, isAlive: true);
         Assert.Equal(10, SecondsUntilSteady());
-        _steadiness.Seen(Node, isAlive: false);
+        _steadiness.OnLivenessChanged(Node, isAlive: false);
         Assert.False(_steadiness.IsSteady(Node));
         _clock.Advance(TimeSpan.FromSeconds(1_000));
         Assert.False(_steadiness.IsSteady(Node));
-        _steadiness.Seen(Node, isAlive: true);
+        _steadiness.OnLivenessChanged(Node, isAlive: true);
         Assert.Equal(10, SecondsUntilSteady());
     }
 
     [Fact]
     public void A_node_that_fails_repeatedly_must_run_longer_each_time()
     {
-        _steadiness.Seen(Node, isAlive: true);
+        _steadiness.OnLivenessChanged(Node, isAlive: true);
         int[] waits = [10, 20, 40, 80, 160, 320, 600, 600, 600];
         foreach (int wait in waits)
         {
-            _steadiness.Seen(Node, isAlive: false);
-            _steadiness.Seen(Node, isAlive: true);
+            _steadiness.OnLivenessChanged(Node, isAlive: false);
+            _steadiness.OnLivenessChanged(Node, isAlive: true);
             Assert.Equal(wait, SecondsUntilSteady());
         }
 
         // Ten minutes as a leader without a loss clear the record.
         _clock.Advance(TimeSpan.FromMinutes(10));
-        _steadiness.Seen(Node, isAlive: false);
-        _steadiness.Seen(Node, isAlive: true);
+        _steadiness.OnLivenessChanged(Node, isAlive: false);
+        _steadiness.OnLivenessChanged(Node, isAlive: true);
         Assert.Equal(10, SecondsUntilSteady());
     }
 

@@ -36,5 +36,5 @@ public class RepairScheduleTests
     }
 
     private static long Wait(long now, NodeId voter) =>
-        (long)RepairSchedule.Wait(now, Voters, voter, TimeSpan.FromMilliseconds(Lag)).TotalMilliseconds;
+        (long)RepairSchedule.TimeUntilTurn(now, Voters, voter, TimeSpan.FromMilliseconds(Lag)).TotalMilliseconds;
 }

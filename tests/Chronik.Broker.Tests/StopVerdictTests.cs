@@ -46,6 +46,6 @@ public sealed class StopVerdictTests
     {
         Dictionary<NodeId, SyncDescribed> answers = new() { [new(2)] = Well, [new(3)] = ofThird };
         StopVerdict verdict = new(new NodeId(1), answers, new TopicRisks(Image, new BrokerSettings()));
-        return verdict.OfTopics(asked ?? Image, now ?? Image).SingleOrDefault()?.Reason;
+        return verdict.FindTopicObstacles(asked ?? Image, now ?? Image).SingleOrDefault()?.Reason;
     }
 }

@@ -62,13 +62,13 @@ public sealed class AnswerMemoryTests
         Assert.NotNull(Try(2, 20, waitsForClient: false));
         Take(3, 30);
         _clock.Advance(TimeLimit);
-        _memory.Sweep();
+        _memory.CloseOverdueHolders();
         Assert.Empty(_closed);
         _clock.Advance(TimeSpan.FromTicks(1));
-        _memory.Sweep();
+        _memory.CloseOverdueHolders();
         Assert.Equal([1], _closed);
         Take(4, 10);
-        _memory.Sweep();
+        _memory.CloseOverdueHolders();
         Assert.Equal([1, 2], _closed);
     }
 

@@ -13,7 +13,7 @@ public sealed class MemoryBudgetTests
         Assert.Equal(new MemoryLease(50, IsReserve: true), await reserve);
         Task<MemoryLease> first = budget.TakeAsync(60, 60, default).AsTask();
         Task<MemoryLease> second = budget.TakeAsync(30, 30, default).AsTask();
-        Assert.True(budget.IsShort);
+        Assert.True(budget.HasWaiters);
         Assert.False(budget.TryTake(1));
         budget.Return(new MemoryLease(30, IsReserve: false));
         Assert.False(first.IsCompleted || second.IsCompleted);
@@ -22,7 +22,7 @@ public sealed class MemoryBudgetTests
         budget.Return(await reserve);
         Assert.Equal(new MemoryLease(30, IsReserve: true), await second);
         Assert.Equal(120, budget.InUse);
-        Assert.False(budget.IsShort);
+        Assert.False(budget.HasWaiters);
     }
 
     [Fact]

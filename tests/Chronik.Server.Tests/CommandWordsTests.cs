@@ -14,7 +14,7 @@ public sealed class CommandWordsTests
     [InlineData("--profile prod topic list", "topic --profile prod list")]
     [InlineData("--data help", "--data help")]
     public void Usual_words_are_understood(string typed, string plain) =>
-        Assert.Equal(plain, string.Join(' ', CommandWords.Plain(typed.Split(' '))));
+        Assert.Equal(plain, string.Join(' ', CommandWords.Normalize(typed.Split(' '))));
 
     [Fact]
     public void The_help_lists_every_command_before_the_options()

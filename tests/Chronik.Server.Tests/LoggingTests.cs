@@ -36,7 +36,7 @@ public sealed class LoggingTests
     public void A_name_in_the_log_stays_text()
     {
         using LineLoggerProvider logs = new(_written, ChronikOptions.Load());
-        logs.CreateLogger("chronik").Say(LogLevel.Warning, "group a\e[2J\nb");
+        logs.CreateLogger("chronik").LogLine(LogLevel.Warning, "group a\e[2J\nb");
         Assert.Contains(@"group a\x1b[2J b", Assert.Single(Lines));
     }
 
@@ -53,7 +53,7 @@ public sealed class LoggingTests
     public void The_log_is_JSON_on_request()
     {
         using LineLoggerProvider logs = new(_written, ChronikOptions.Load(("chronik.log.format", "json")));
-        logs.CreateLogger("chronik").Say(LogLevel.Warning, "first\nsecond");
+        logs.CreateLogger("chronik").LogLine(LogLevel.Warning, "first\nsecond");
         JsonElement said = JsonDocument.Parse(Assert.Single(Lines)).RootElement;
         Assert.Equal(
             ("Warning", "chronik", "first\nsecond"),

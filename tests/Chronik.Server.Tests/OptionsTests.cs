@@ -258,9 +258,9 @@ public sealed class OptionsTests : IDisposable
         Assert.All(
             ["127.0.0.1", "[::1]", "10.1.2.3", "localhost", "LOCALHOST", "Kafka1.example", "kafka1.example.", "broker.example",
                 Environment.MachineName],
-            name => Assert.True(names.Has(name), name));
+            name => Assert.True(names.IsKnownHost(name), name));
         Assert.All(
-            ["", "evil.example", "kafka1.example.evil.example", "localhost.evil.example"], name => Assert.False(names.Has(name), name));
+            ["", "evil.example", "kafka1.example.evil.example", "localhost.evil.example"], name => Assert.False(names.IsKnownHost(name), name));
         Assert.Contains("without port", Refused("--set", "chronik.http-hosts=[\"a.example:9644\"]"), StringComparison.Ordinal);
         Assert.Contains("must be a list of names", Refused("--set", "chronik.http-hosts=a.example"), StringComparison.Ordinal);
     }

@@ -9,8 +9,8 @@ public sealed class StartAdviceTests
     public void A_denied_file_gets_its_cure_however_deep_the_cause_is()
     {
         ChronikStartException failure = new("chronik.data", new IOException("wal", new UnauthorizedAccessException()));
-        Assert.Contains("as the owner of the files", CommandLine.CureOf(failure), StringComparison.Ordinal);
-        Assert.Empty(CommandLine.CureOf(new("chronik.data", new IOException("wal"))));
+        Assert.Contains("as the owner of the files", CommandLine.AdviceFor(failure), StringComparison.Ordinal);
+        Assert.Empty(CommandLine.AdviceFor(new("chronik.data", new IOException("wal"))));
     }
 
     [Fact]

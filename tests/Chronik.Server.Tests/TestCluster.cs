@@ -66,7 +66,7 @@ internal sealed class TestCluster : IAsyncDisposable
         if (NamesSeeds && _hosts is [var seed, ..] && !more.Any(one => one.Key == Seeds))
             values.Add(SeedAt(seed.Host.AkkaPort));
         HostParts parts = Disks is null ? new() : new() { Disk = Disks(id) };
-        if (Clocks is not null) parts = parts with { Time = HostParts.Compared(Clocks(id)) };
+        if (Clocks is not null) parts = parts with { Time = HostParts.CreateClusterClock(Clocks(id)) };
         return await LaunchAsync(id, folder ?? $"{id}", values, progress, parts);
     }
 

@@ -26,7 +26,7 @@ internal static class LogMaintenance
     /// <summary>Does the next step towards key.erase.ms, as a node's compactor does.</summary>
     public static void Erase(this ReplicaHost host)
     {
-        ErasureStep step = host.Partition.Erasure.Next(host.Node.Services!.Context, host.View);
+        ErasureStep step = host.Partition.Erasure.AdvanceRounds(host.Node.Services!.Context, host.View);
         if (host.Sim.Trace.IsOn && step != ErasureStep.Wait) host.Line($"erases: {step}");
         if (step == ErasureStep.CloseSegment) host.Input(host.Replica.CloseSegment);
         if (step == ErasureStep.Checkpoint) host.StartCheckpoint();
@@ -36,7 +36,7 @@ internal static class LogMaintenance
     /// <summary>Compacts a small part of the log.</summary>
     public static void Compact(this ReplicaHost host)
     {
-        if (host.HasEnded || host.Replica.MayCompact() is not { } terms) return;
+        if (host.HasEnded || host.Replica.FindCleaningTerms() is not { } terms) return;
         if (host.Sim.Trace.IsOn) host.Line($"compacts; {host.Log.Cleaning}, tombstones may go to {terms.TombstonesTo}");
         if (!host.View.Config.IsCopied) host.Sim.Store?.Check.Of(host.Group).History.CompactedWithoutCopy(terms.Limit.Value);
         using CleaningPass pass = host.Log.Clean(terms with { MemoryBytes = host.Sim.Random.Between(100, 10_000) });

@@ -125,7 +125,7 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
         _isRegistered |= image.Brokers.GetValueOrDefault(node.Self)?.Incarnation == Process;
         _isLoaded |= isLeading || _isRegistered;
         if (!_isLoaded) return;
-        Published.Read = (image, next);
+        Published.LastRead = (image, next);
         Published.Set(image, next);
         if (!sim.Parameters.IsPlaced && !sim.Parameters.FollowsSettings) return;
         for (int group = 1; group < sim.Groups.Count; group++) Follow(image, sim.Groups[group]);

@@ -225,7 +225,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public void Suspect(string reason) => Input(() => _replica.ReportDamage(reason));
 
     /// <summary>Sets the target members; the leader changes the group.</summary>
-    public void Want(PartitionImage partition) => Input(() => _replica.TargetMembers(partition.ToWanted()));
+    public void Want(PartitionImage partition) => Input(() => _replica.SetTargetMembers(partition.ToWanted()));
 
     /// <summary>Reports changes to the checks, before any other node can see them.</summary>
     public void Observe() => _observer.Look();

@@ -186,7 +186,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
         private void Send(ShareInput input) => host.Input(() =>
         {
-            host.Replica.Share(input);
+            host.Replica.HandleShareInput(input);
             _checker.Verify(host);
         });
 

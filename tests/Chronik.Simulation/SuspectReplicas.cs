@@ -11,7 +11,7 @@ internal static class SuspectReplicas
     {
         if (!host.Node.Disk.IsSuspect) throw new SimulationFailure($"node {host.Node.Id} finds damage that there is not: {suspect.Reason}");
         TimeSpan lagMax = TimeSpan.FromMicroseconds(host.Sim.Parameters.InSyncMicros);
-        TimeSpan wait = RepairSchedule.Wait(host.Node.Now / 1_000, suspect.Voters, host.Node.Self, lagMax);
+        TimeSpan wait = RepairSchedule.TimeUntilTurn(host.Node.Now / 1_000, suspect.Voters, host.Node.Self, lagMax);
         bool canGo = !suspect.MustStay && wait == TimeSpan.Zero && host.AreOthersInSync(suspect);
         if (canGo)
         {

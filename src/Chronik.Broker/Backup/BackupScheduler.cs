@@ -54,7 +54,7 @@ internal sealed class BackupScheduler
         _controller = new ControllerBackup(context, heartbeat, deletions, delay);
         _positions = new PositionUpload(context, deletions);
         _steps = new PartitionSteps(context, _described, _positions, new RangeCleaner(context, deletions, delay));
-        _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger) { Own = context };
+        _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger) { OwnBackup = context };
         _storeLanes =
         [
             new(_controller.NextWrite), new(_described.NextRead), new(_positions.NextListing), new(_controller.NextCleaning),
@@ -65,7 +65,7 @@ internal sealed class BackupScheduler
             new(_gate.NextPoll), new(_positions.NextPoll), new(() => _controller.Points?.NextPoll()),
             new(() => _controller.Points?.NextPoint()),
         ];
-        context.Backups.Hurried += () =>
+        context.Backups.WorkBecameDue += () =>
         {
             _isScanWanted = true;
             threads.Wake();
@@ -77,7 +77,7 @@ internal sealed class BackupScheduler
     {
         TimeSpan interval = _context.Options.CheckInterval;
         if (_node.Level < FeatureLevel.RemoteStorage || !_node.Storage.Identity.IsFormed) return interval;
-        bool hasNodeJobAdvanced = _jobs.Collect();
+        bool hasNodeJobAdvanced = _jobs.CollectResults();
         bool isScanDue = _scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= interval;
         if (hasNodeJobAdvanced || isScanDue || _isScanWanted) Scan();
         if (_ownership.IsConfirmed) _jobs.Dispatch();
@@ -104,8 +104,8 @@ internal sealed class BackupScheduler
             PartitionView view = partition.View;
             if (view.IsRestoring && !RestoreJobs.IsTrial(_node, partition)) restoring.Add(partition);
             if (!PartitionBackups.IsLed(view) || partition.Id == PartitionId.Metadata) continue;
-            PartitionBackup backup = _context.Backups.Of(partition, view);
-            backup.Lane ??= new JobLane(() => _steps.Next(backup)) { Partition = partition };
+            PartitionBackup backup = _context.Backups.GetOrCreate(partition, view);
+            backup.Lane ??= new JobLane(() => _steps.NextJob(backup)) { Partition = partition };
             _steps.Observe(backup, view);
             _gate.Observe(backup, view);
             led.Add(backup);
@@ -113,7 +113,7 @@ internal sealed class BackupScheduler
 
         _controller.Observe(_gate);
         _gate.EndScan();
-        point.Observe(led.Select(backup => backup.Partition), _gate, _context.Options);
+        point.MarkOutdatedIfDue(led.Select(backup => backup.Partition), _gate, _context.Options);
         _warnings.Observe();
 
         // A restore point fails if its records are deleted before their upload, so the partitions at risk go first.
@@ -128,7 +128,7 @@ internal sealed class BackupScheduler
     {
         // A reported problem counts as a need: without other work, only the ownership's request shows that the store is back.
         bool isStoreNeeded = _jobs.HasTransfers || _context.Status.Problem is not null
-            || Array.Exists(_storeLanes, lane => lane.State == LaneState.Running || lane.Next() is not null);
+            || Array.Exists(_storeLanes, lane => lane.State == LaneState.Running || lane.NextJob() is not null);
         _ownership.Observe(isStoreNeeded, isRestoring);
         _jobs.StartAtOnce(_ownership.Lane);
         JobLane[] lanes = _ownership.IsConfirmed ? [.. _storeLanes, .. _barrierLanes] : _barrierLanes;

@@ -114,7 +114,7 @@ internal sealed class BackupVerification(
     /// <summary>Adds a fault if the next restore point is far too late, and reports the time of the store's newest point.</summary>
     private void CheckRestorePoint(int owner, bool isNew)
     {
-        PointReport news = backups.Points.News;
+        PointReport news = backups.Points.ControllerReport;
         string? obstacle = isNew ? null : news.Obstacle?.ToString();
         if (!isNew && news.Overdue > ToleratedLag)
             _faults.Add($"the next restore point is {news.Overdue.TotalSeconds:0} s late, far more than chronik.remote.upload-interval");

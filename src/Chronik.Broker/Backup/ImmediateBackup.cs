@@ -49,8 +49,8 @@ internal sealed class ImmediateBackup(
 
     private BackupAnswer Describe() => new()
     {
-        Partitions = _barrier.Count,
-        PartitionsDone = _barrier.Count - _barrier.Pending.Count,
+        Partitions = _barrier.PartitionCount,
+        PartitionsDone = _barrier.PartitionCount - _barrier.Pending.Count,
         // The remainder leaves out the jumps of earlier restores, whose offsets have no records.
         RecordsLeft = _barrier.Pending.Sum(mark => mark.OffsetsLeft % RecoveryGaps.Offsets),
         Waiting = _node.ObjectStore?.Status.Problem ?? FindObstacle(),

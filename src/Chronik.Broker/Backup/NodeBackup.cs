@@ -22,8 +22,8 @@ internal sealed class NodeBackup
         Backups = new PartitionBackups(node, partitions);
         Replicas = new ReplicaCalls(node, Backups, peers);
         // The store's status gets its values from these functions: the backup's lag, and the controller's report on restore points.
-        node.ObjectStore?.Status.Measure = Backups.Measure;
-        node.ObjectStore?.Status.Points = () => Backups.Points.News;
+        node.ObjectStore?.Status.MeasureLag = Backups.MeasureLag;
+        node.ObjectStore?.Status.Points = () => Backups.Points.ControllerReport;
         // A topic that sets remote.storage.enable=false itself is uncopied on purpose, so it is not counted.
         node.ObjectStore?.Status.CountUncopied = () => UncopiedTopics.Count(
             topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
@@ -65,7 +65,7 @@ internal sealed class NodeBackup
     }
 
     /// <summary>The status of the cluster, from those of its nodes.</summary>
-    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, _node.Metadata.Image, UncopiedTopics);
+    public BackupStatus? CombineStatuses(IEnumerable<BackupStatus?> nodes) => BackupStatus.Aggregate(nodes, _node.Metadata.Image, UncopiedTopics);
 
     /// <summary>Starts to verify the backup. Returns the result, and a function for the progress until then.</summary>
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
@@ -165,7 +165,7 @@ internal sealed class NodeBackup
         }
     }
 
-    private bool HasBacklog(BarrierMark mark) => Backups.Partitions.Find(mark.Id)?.Published is { Config.IsCopied: true } view
+    private bool HasBacklog(BarrierMark mark) => Backups.Partitions.Find(mark.Id)?.PublishedView is { Config.IsCopied: true } view
         && PartitionBackup.UncopiedFrom(view) < view.HighWatermark;
 
     private TopicRestore CreateTopicRestore(CancellationToken cancellation)

@@ -74,7 +74,7 @@ internal sealed class OwnershipWatch
     private bool Confirm(bool isCheck, CancellationToken cancellation)
     {
         StoreOwnership ownership = _context.Ownership;
-        if (isCheck) ownership.Check(cancellation);
+        if (isCheck) ownership.RepairOwnerObject(cancellation);
         if (!ownership.Confirm(cancellation) && _succession.TryTake(cancellation)) ownership.Confirm(cancellation);
         return true;
     }
@@ -83,7 +83,7 @@ internal sealed class OwnershipWatch
     {
         _answeredAt = _time.GetTimestamp();
         _isOwner = _context.Ownership.IsOwner;
-        _context.Status.Owned(_isOwner);
+        _context.Status.SetIsOwner(_isOwner);
         string watching = $"watching whether the old cluster still uses {_context.Store.Name}";
         if (_isOwner) Problem = null;
         else Problem = _succession.IsPossible ? watching : _context.Ownership.Refusal;

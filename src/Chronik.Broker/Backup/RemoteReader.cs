@@ -74,7 +74,7 @@ public sealed class RemoteReader : IDisposable
     /// <param name="reached">The offset after the batches that the client got from this range.</param>
     public void ReadAhead(Partition partition, RemoteRange range, KafkaOffset reached)
     {
-        PartitionView view = partition.Published;
+        PartitionView view = partition.PublishedView;
         KafkaOffset localLogStart = view.Log.LogStartOffset;
         lock (_lock)
         {
@@ -130,7 +130,7 @@ public sealed class RemoteReader : IDisposable
 
     private static KafkaOffset AtLeastFirstOf(RemoteRange range, KafkaOffset offset) => offset > range.First ? offset : range.First;
 
-    private static bool IsDeleted(Partition partition, RemoteRange range) => partition.Published.LogStartOffset >= range.Next;
+    private static bool IsDeleted(Partition partition, RemoteRange range) => partition.PublishedView.LogStartOffset >= range.Next;
 
     /// <summary>
     /// Finds the cached part that holds the offset, and marks it as used; null if it must be downloaded. A part whose download has failed
@@ -157,7 +157,7 @@ public sealed class RemoteReader : IDisposable
         CachedPart part = new(partition.Id, range, from, bytes);
         if (!_threads.TryRun(() => Load(partition, part))) return Task.FromResult(NodeStopping);
         _cache.Add(part); // Load cannot finish before this line: it needs the lock, which the caller holds.
-        _status.Cached(_cache.Bytes);
+        _status.SetCachedBytes(_cache.Bytes);
         return part.Result.Task;
     }
 
@@ -166,7 +166,7 @@ public sealed class RemoteReader : IDisposable
         RemoteRange range = part.Key.Range;
         RangeIndex knownIndex;
         lock (_lock) knownIndex = _indexes.Of(partition.Id, range);
-        RangePartReader reader = new(_store, partition.Id, range, knownIndex, partition.Published.Epochs.EpochAt, Reserve);
+        RangePartReader reader = new(_store, partition.Id, range, knownIndex, partition.PublishedView.Epochs.EpochAt, Reserve);
         RangePart? found = null;
         RangeRead read = _rangeReader.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range), cancellation =>
         {
@@ -178,7 +178,7 @@ public sealed class RemoteReader : IDisposable
         {
             _indexes.Keep(partition.Id, range, knownIndex, reader.Index);
             _cache.Finish(part, found);
-            _status.Cached(_cache.Bytes);
+            _status.SetCachedBytes(_cache.Bytes);
             part.Result.SetResult(read with { Next = part.Next });
         }
 

@@ -48,7 +48,7 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, N
     public bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
         long began = node.Time.GetTimestamp();
-        for (int pollMs = 1; !condition(partition.Published); pollMs = Math.Min(LongestPollMs, pollMs + 1))
+        for (int pollMs = 1; !condition(partition.PublishedView); pollMs = Math.Min(LongestPollMs, pollMs + 1))
         {
             if (partition.HasStopped || node.Time.GetElapsedTime(began) >= timeout) return false;
             Pause(TimeSpan.FromMilliseconds(pollMs), cancellation);

@@ -47,7 +47,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     }
 
     /// <summary>Writes this cluster's object again if it is gone, unless another cluster has found the store empty meanwhile.</summary>
-    public void Check(CancellationToken cancellation)
+    public void RepairOwnerObject(CancellationToken cancellation)
     {
         if (_latest is not (int number, StoredOwner owner)) return;
         // Object 1 is read, because another cluster that found the store empty may have written it. For a later object it is enough that it
@@ -69,7 +69,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     /// Writes a next owner without a cluster id, so that all nodes of this cluster stop writing and deleting. A restore or a take-over can
     /// still take the store.
     /// </summary>
-    public void Close(string cause, CancellationToken cancellation)
+    public void CloseStore(string cause, CancellationToken cancellation)
     {
         new StoredOwner { Format = StoredJson.FormatAt(level()), ClusterId = "", Closed = cause }
             .TryWrite(store, Number + 1, cancellation);

@@ -19,7 +19,7 @@ internal sealed class StoreWarnings(BackupContext context)
     /// began. Null unless this node is the controller.
     /// </summary>
     private (LeaderEpoch Epoch, long CheckedSince)? WantedProbe =>
-        context.Partitions.Find(PartitionId.Metadata)?.Published is { IsLeader: true } view ? (view.Epoch, context.CheckedSince) : null;
+        context.Partitions.Find(PartitionId.Metadata)?.PublishedView is { IsLeader: true } view ? (view.Epoch, context.CheckedSince) : null;
 
     /// <summary>Updates the warnings. Call it in each scan of the scheduler, because a topic may get key.erase.ms at any time.</summary>
     public void Observe()

@@ -46,12 +46,12 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         _setup = setup;
         _partitions = partitions;
         _bootstrap = new NodeBootstrap(setup, this);
-        _progress = new BootstrapProgress(setup, _bootstrap.Met, _bootstrap.Founding);
+        _progress = new BootstrapProgress(setup, _bootstrap.KnownNodes, _bootstrap.Founding);
         Receive<GreetAgain>(_ => GreetAll());
-        Receive<SeedResolved>(_progress.Take);
+        Receive<SeedResolved>(_progress.OnSeedResolved);
         Receive<NodeEnded>(ended =>
         {
-            if (_bootstrap.Met.Find(ended.Node)?.Facts is { } facts) _setup.Node.Peers.End(facts.Id);
+            if (_bootstrap.KnownNodes.Find(ended.Node)?.Introduction is { } facts) _setup.Node.Peers.OnProcessEnded(facts.Id);
         });
         ReceiveAny(message =>
         {
@@ -70,7 +70,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     void IBootstrapEffects.Begin()
     {
         NodeIdentity identity = Identity;
-        _setup.Node.Peers.Form(identity.ClusterId);
+        _setup.Node.Peers.SetClusterId(identity.ClusterId);
         TopicPartition name = new(TopicNames.ClusterMetadata, 0);
 
         // A founder learns the members from its identity. All others learn them from the leader, also a founder that has lost its data
@@ -94,7 +94,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
             facts.Id, facts.Directory,
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.ControlName}"),
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.BulkName}"),
-            facts.Protocol.Max, _bareFrames.To(address));
+            facts.Protocol.Max, _bareFrames.SenderTo(address));
     }
 
     void IBootstrapEffects.Disconnect(Address address, NodeId node)

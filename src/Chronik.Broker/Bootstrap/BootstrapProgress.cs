@@ -18,7 +18,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
     {
         if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
         _reportedAt = setup.Node.Time.GetTimestamp();
-        List<NodeInfo> others = [.. knownNodes.Facts.OrderBy(facts => facts.Id.Value)];
+        List<NodeInfo> others = [.. knownNodes.Introductions.OrderBy(facts => facts.Id.Value)];
         string seen = others.Count == 0
             ? "no other node found yet"
             : $"met {string.Join(", ", others.Select(facts => $"{facts.Id} at {facts.HostPort()}"))}";
@@ -32,7 +32,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
     private IEnumerable<Address> SilentAddresses()
     {
         foreach ((Address address, KnownNode node) in knownNodes.All)
-            if (node is { Facts: null, OtherCluster: null }) yield return address;
+            if (node is { Introduction: null, OtherCluster: null }) yield return address;
         foreach (Address contact in knownNodes.Contacts)
             if (!contact.Equals(setup.Self) && knownNodes.Find(contact) is null) yield return contact;
     }
@@ -51,7 +51,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         int missing = setup.Expect - others.Count - 1;
         if (missing > 0) return $"waiting for {missing} of {setup.Expect} nodes";
         if (!knowsEarlierMembers) return "waiting for a seed node to answer";
-        return founding.WaitReason([self, .. knownNodes.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
+        return founding.WaitReason([self, .. knownNodes.Introductions]) ?? $"forming a cluster of {setup.Expect} nodes";
     }
 
     /// <summary>Resolves the names of silent seed nodes, only to report errors: each connection resolves the name again.</summary>
@@ -66,7 +66,7 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         }
     }
 
-    public void Take(SeedResolved resolved)
+    public void OnSeedResolved(SeedResolved resolved)
     {
         _resolving.Remove(resolved.Seed);
         if (resolved.Problem is { } problem) _unresolved[resolved.Seed] = problem;

@@ -51,7 +51,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes know
         if (facts.Id == Identity.NodeId)
             return ($"node id {facts.Id} is taken by the node at {setup.Self.Host}:{setup.Self.Port}", IsOtherCluster: false);
         ClusterMembers members = knownNodes.Members;
-        foreach (NodeInfo other in knownNodes.Facts)
+        foreach (NodeInfo other in knownNodes.Introductions)
         {
             if (other.Id != facts.Id || other.Address == facts.Address) continue;
             // Of the two nodes with this id, the arriving node is the registered one. The other will soon learn that it was replaced.
@@ -95,7 +95,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes know
             knownNodes.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null)
                 .Select(node => node.Value);
         if (foreignSeeds.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
-        int ownClusterSize = 1 + knownNodes.Facts.Count(facts => facts.IsFormed);
+        int ownClusterSize = 1 + knownNodes.Introductions.Count(facts => facts.IsFormed);
         bool isUninvited = largest.Any(node => !node.HasThisAsSeed);
         bool isOutnumbered = largest.Count() > ownClusterSize;
         // Of two nodes that are each alone, the one with the lower cluster id stays.

@@ -58,7 +58,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     /// Runs with each greeting. Repeats this node's promises, because the proposer may not have heard them, or may have withdrawn a
     /// proposal that this node still waits for.
     /// </summary>
-    public void GreetAgain()
+    public void ResendPromises()
     {
         _wasRejected = false;
         foreach (FoundingPromise promise in Promises)
@@ -67,7 +67,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     }
 
     /// <summary>Proposes a cluster when all nodes are present and this node has the lowest id. Resends a pending proposal.</summary>
-    public void Begin()
+    public void ProposeIfReady()
     {
         if (_proposed is not null)
         {
@@ -77,7 +77,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
 
         if (Identity.IsFormed || !effects.KnowsEarlierMembers || _wasRejected) return;
         NodeInfo proposer = effects.Facts();
-        List<NodeInfo> present = [proposer, .. knownNodes.Facts];
+        List<NodeInfo> present = [proposer, .. knownNodes.Introductions];
         if (present.Count < setup.Expect || present.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
         if (present.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(present) is not null) return;
         // This node has accepted a proposal whose proposer is still present. That proposer will complete or withdraw it.
@@ -91,7 +91,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     }
 
     private IEnumerable<Address> IntroducedAddresses =>
-        knownNodes.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
+        knownNodes.All.Where(node => node.Value.Introduction is not null).Select(node => node.Key);
 
     private List<MetadataVoter> Founders(List<NodeInfo> present) =>
         VotersOf(present.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
@@ -111,7 +111,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
         if (present.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
             return "waiting for the first seed node, which may belong to a cluster already";
         if (TooFewReason(present.Select(facts => facts.Id)) is { } tooFew) return tooFew;
-        if (knownNodes.All.Values.Any(node => node.Facts is null && !knownNodes.HasTimedOut(node)))
+        if (knownNodes.All.Values.Any(node => node.Introduction is null && !knownNodes.HasTimedOut(node)))
             return "waiting for a node that was seen earlier";
         List<MetadataVoter> participants = VotersOf(present);
         return Promises.FirstOrDefault(promise => knownNodes.Find(promise.Proposer) is null && !promise.EndsWith(participants))
@@ -132,7 +132,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     public static string WaitingFor(FoundingPromise blocking) =>
         $"waiting for more of {string.Join(", ", blocking.Voters.Select(voter => voter.Id))}, which may have formed a cluster";
 
-    public IRpcMessage Consider(Propose proposal)
+    public IRpcMessage AnswerProposal(Propose proposal)
     {
         _round = Math.Max(_round, proposal.Round);
         return TryAccept(proposal) ? new Accepted($"{setup.Self}", proposal.ClusterId) : Withdrawal(proposal.ClusterId);
@@ -184,7 +184,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     {
         if (_proposed is not { Unanswered.Count: 0 } complete) return;
         // The highest level that all present nodes support.
-        int? others = knownNodes.All.Values.Min(node => node.Facts?.Protocol.Max);
+        int? others = knownNodes.All.Values.Min(node => node.Introduction?.Protocol.Max);
         int level = Math.Min(setup.Protocol.Max, others ?? int.MaxValue);
         if (!effects.TryJoin(complete.Message.ClusterId, complete.Message.MetadataVoters, level)) return;
         Formed formed = new(complete.Message.ClusterId, complete.Message.MetadataVoters) { Level = level };
@@ -194,7 +194,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     /// <summary>
     /// Withdraws this node's own proposal, if any. Returns true when it may join a cluster that another node has created.
     /// </summary>
-    public bool MayJoin(string clusterId, IReadOnlyList<MetadataVoter> voters)
+    public bool TryPrepareToJoin(string clusterId, IReadOnlyList<MetadataVoter> voters)
     {
         if (_proposed is not null) WithdrawOwnProposal();
         return FindBlockingPromise(clusterId, voters) is null;
@@ -213,15 +213,15 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
         IEnumerable<FoundingPromise> later =
             Promises.Where(promise => promise.ClusterId != clusterId && (agreed is null || agreed.IsBefore(promise)));
         if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsPresentWithoutCluster(promise.Proposer));
-        List<MetadataVoter> members = [voter, .. VotersOf(knownNodes.Facts.Where(facts => facts.ClusterId == clusterId))];
+        List<MetadataVoter> members = [voter, .. VotersOf(knownNodes.Introductions.Where(facts => facts.ClusterId == clusterId))];
         return later.FirstOrDefault(promise => !promise.EndsWith(members));
     }
 
     private bool IsPresentWithoutCluster(Guid proposer) =>
-        knownNodes.Facts.Any(facts => !facts.IsFormed && facts.Directory == proposer);
+        knownNodes.Introductions.Any(facts => !facts.IsFormed && facts.Directory == proposer);
 
     /// <summary>Handles a rejection of this node's proposal, or the withdrawal of another node's.</summary>
-    public void Withdraw(Withdrawn withdrawn)
+    public void OnWithdrawn(Withdrawn withdrawn)
     {
         _round = Math.Max(_round, withdrawn.Round);
         if (_proposed?.Message.ClusterId == withdrawn.ClusterId)
@@ -233,7 +233,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
 
         Guid proposer = withdrawn.Directory;
         if (proposer == Guid.Empty && Address.TryParse(withdrawn.Address, out Address address)
-            && knownNodes.Find(address) is { } node) proposer = node.Facts?.Directory ?? Guid.Empty;
+            && knownNodes.Find(address) is { } node) proposer = node.Introduction?.Directory ?? Guid.Empty;
         List<FoundingPromise> remaining =
             [.. Promises.Where(promise => promise.ClusterId != withdrawn.ClusterId || promise.Proposer != proposer)];
         if (remaining.Count < Promises.Count) TrySavePromises(remaining);
@@ -272,20 +272,20 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
         new($"{setup.Self}", clusterId) { Directory = Identity.DirectoryId, Round = _round };
 
     /// <summary>Handles a lost or silent node. A proposal that waits for its answer is withdrawn.</summary>
-    public void Miss(Address address)
+    public void OnNodeLost(Address address)
     {
         if (_proposed is not null && _proposed.Unanswered.Contains(address)) WithdrawOwnProposal();
     }
 
     /// <summary>Withdraws the proposal if a participant has returned with another data directory.</summary>
-    public void Meet(NodeInfo facts)
+    public void OnNodeIntroduced(NodeInfo facts)
     {
         if (_proposed is null) return;
         bool hasNewDirectory = _proposed.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory);
         if (hasNewDirectory) WithdrawOwnProposal();
     }
 
-    public void End() => _proposed = null;
+    public void ForgetOwnProposal() => _proposed = null;
 
     private sealed record Proposal(Propose Message, HashSet<Address> Unanswered);
 }

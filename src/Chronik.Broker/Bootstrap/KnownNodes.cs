@@ -18,17 +18,17 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
     public IReadOnlyList<Address> Contacts { get; private set; } = setup.Seeds;
 
     /// <summary>Replaces the addresses from discovery. Nodes that were met stay.</summary>
-    public void Take(ContactPoints found) => Contacts = [.. setup.Seeds.Union(found.Nodes)];
+    public void Update(ContactPoints found) => Contacts = [.. setup.Seeds.Union(found.Nodes)];
 
     /// <summary>The introductions of the nodes that can share a cluster with this one.</summary>
-    public IEnumerable<NodeInfo> Facts => _nodes.Values.Select(node => node.Facts).OfType<NodeInfo>();
+    public IEnumerable<NodeInfo> Introductions => _nodes.Values.Select(node => node.Introduction).OfType<NodeInfo>();
 
     /// <summary>The brokers in this node's own metadata. The list is kept, because an idle node looks at it every second.</summary>
     public ClusterMembers OwnMembers
     {
         get
         {
-            (MetadataImage Image, KafkaOffset End) read = setup.Node.Metadata.Read;
+            (MetadataImage Image, KafkaOffset End) read = setup.Node.Metadata.LastRead;
             if (ReferenceEquals(read.Image, _ownImage) && read.End == _own.End) return _own;
             _own = ClusterMembers.Of(read, setup.Self);
             _ownImage = read.Image;
@@ -42,7 +42,7 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
     /// <summary>The newer one of this list and the latest list from another node.</summary>
     public ClusterMembers NewerOf(ClusterMembers own) => _received is { } received && received.End > own.End ? received : own;
 
-    public void Take(ClusterMembers received)
+    public void Update(ClusterMembers received)
     {
         if (_received is null || received.End > _received.End) _received = received;
     }
@@ -54,7 +54,7 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
     {
         if (directory == setup.Node.Storage.Identity.DirectoryId) return setup.Self;
         foreach ((Address address, KnownNode node) in _nodes)
-            if (node.Facts?.Directory == directory) return address;
+            if (node.Introduction?.Directory == directory) return address;
         return null;
     }
 
@@ -75,7 +75,7 @@ internal sealed class KnownNodes(ClusterBootstrapSetup setup)
 internal sealed class KnownNode
 {
     /// <summary>The node's introduction. Null before it arrives, and when the node cannot be in this cluster.</summary>
-    public NodeInfo? Facts { get; set; }
+    public NodeInfo? Introduction { get; set; }
 
     /// <summary>When the node introduced itself last, or when this node first heard of it.</summary>
     public long HeardAt { get; set; }
@@ -87,7 +87,7 @@ internal sealed class KnownNode
     public bool HasThisAsSeed { get; set; }
 
     /// <summary>The process that was last told why it cannot be in this cluster.</summary>
-    public Guid Refused { get; set; }
+    public Guid RefusedIncarnation { get; set; }
 
     public bool IsConnected { get; set; }
 

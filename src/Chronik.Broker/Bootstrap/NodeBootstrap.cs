@@ -47,12 +47,12 @@ internal sealed class NodeBootstrap : IFoundingEffects
         _setup = setup;
         _effects = effects;
         _began = setup.Node.Time.GetTimestamp();
-        Met = new KnownNodes(setup);
-        _compatibility = new Compatibility(setup, Met);
-        Founding = new Founding(setup, Met, this);
+        KnownNodes = new KnownNodes(setup);
+        _compatibility = new Compatibility(setup, KnownNodes);
+        Founding = new Founding(setup, KnownNodes, this);
     }
 
-    public KnownNodes Met { get; }
+    public KnownNodes KnownNodes { get; }
 
     public Founding Founding { get; }
 
@@ -78,7 +78,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
     {
         Seeds = [.. _setup.Seeds.Select(seed => $"{seed}")],
         Predecessor = Identity.Predecessor,
-        Members = Identity.IsFormed ? Met.Members : null,
+        Members = Identity.IsFormed ? KnownNodes.Members : null,
     };
 
     public void Tell(Address address, object message) => _effects.Tell(address, message);
@@ -104,14 +104,14 @@ internal sealed class NodeBootstrap : IFoundingEffects
                 return null;
             case MemberGone gone:
                 Disconnect(gone.Address);
-                Met.Remove(gone.Address); // It is not waited for.
-                Founding.Miss(gone.Address);
+                KnownNodes.Remove(gone.Address); // It is not waited for.
+                Founding.OnNodeLost(gone.Address);
                 return null;
             case AssociationLost lost:
                 Disconnect(lost.Address);
                 return null;
             case ContactPoints found:
-                Met.Take(found);
+                KnownNodes.Update(found);
                 return null;
             case Hello hello:
                 return Meet(hello.From) ? new Welcome(Facts()) : null;
@@ -123,14 +123,14 @@ internal sealed class NodeBootstrap : IFoundingEffects
                 return null;
             case Propose proposal:
                 // A node with a cluster has just told the proposer so, in its introduction.
-                return Meet(proposal.From) && !Identity.IsFormed ? Founding.Consider(proposal) : null;
+                return Meet(proposal.From) && !Identity.IsFormed ? Founding.AnswerProposal(proposal) : null;
             case Accepted accepted:
                 return Founding.Count(accepted);
             case Withdrawn withdrawn:
-                Founding.Withdraw(withdrawn);
+                Founding.OnWithdrawn(withdrawn);
                 return null;
             case Formed formed:
-                if (!Identity.IsFormed && Founding.MayJoin(formed.ClusterId, formed.MetadataVoters))
+                if (!Identity.IsFormed && Founding.TryPrepareToJoin(formed.ClusterId, formed.MetadataVoters))
                     TryJoin(formed.ClusterId, formed.MetadataVoters, formed.Level);
                 return null;
             default:
@@ -153,9 +153,9 @@ internal sealed class NodeBootstrap : IFoundingEffects
 
         string founders = string.Join(", ", metadataVoters.Select(voter => voter.Id));
         _effects.Info($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
-        Founding.End();
+        Founding.ForgetOwnProposal();
         StartAsMember();
-        foreach (Address address in Met.All.Keys) Tell(address, new Hello(Facts()));
+        foreach (Address address in KnownNodes.All.Keys) Tell(address, new Hello(Facts()));
         return true;
     }
 
@@ -168,7 +168,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private void StopTakingPart()
     {
         IsRefused = true;
-        foreach (Address address in Met.All.Keys) Disconnect(address);
+        foreach (Address address in KnownNodes.All.Keys) Disconnect(address);
     }
 
     /// <summary>
@@ -179,13 +179,13 @@ internal sealed class NodeBootstrap : IFoundingEffects
     public void GreetAll()
     {
         Hello hello = new(Facts());
-        ClusterMembers members = Met.Members;
-        foreach ((Address address, KnownNode node) in Met.All)
-            if (!node.IsConnected || !IsAlive(node) || !members.Has(node.Facts)) Tell(address, hello);
+        ClusterMembers members = KnownNodes.Members;
+        foreach ((Address address, KnownNode node) in KnownNodes.All)
+            if (!node.IsConnected || !IsAlive(node) || !members.Has(node.Introduction)) Tell(address, hello);
         IEnumerable<Address> others = members.AddressesBeside(Identity.NodeId);
         if (!_setup.IsLed()) others = others.Concat(_setup.Stored.AddressesBeside(Identity.NodeId));
-        foreach (Address address in Met.Contacts.Union(others))
-            if (!address.Equals(_setup.Self) && Met.Find(address) is null) Tell(address, hello);
+        foreach (Address address in KnownNodes.Contacts.Union(others))
+            if (!address.Equals(_setup.Self) && KnownNodes.Find(address) is null) Tell(address, hello);
         if (Identity.IsFormed)
         {
             ExitIfWrongCluster();
@@ -193,10 +193,10 @@ internal sealed class NodeBootstrap : IFoundingEffects
         }
 
         // A node counts as silent even if Akka.Cluster does not report it: one of the two may not be a member yet.
-        foreach ((Address address, KnownNode node) in Met.All)
-            if (node.Facts is not null && Met.HasTimedOut(node)) OnSilentNode(address);
-        Founding.GreetAgain();
-        Founding.Begin();
+        foreach ((Address address, KnownNode node) in KnownNodes.All)
+            if (node.Introduction is not null && KnownNodes.HasTimedOut(node)) OnSilentNode(address);
+        Founding.ResendPromises();
+        Founding.ProposeIfReady();
     }
 
     /// <summary>True when another node's message lacks a required field.</summary>
@@ -217,15 +217,15 @@ internal sealed class NodeBootstrap : IFoundingEffects
         if (address.Equals(_setup.Self))
         {
             _isAkkaMember = true;
-            Founding.Begin();
+            Founding.ProposeIfReady();
             return;
         }
 
-        Met.FindOrAdd(address);
+        KnownNodes.FindOrAdd(address);
         Tell(address, new Hello(Facts()));
     }
 
-    private bool IsAlive(KnownNode node) => node.Facts is { } facts && _setup.Node.Peers.IsAlive(facts.Id);
+    private bool IsAlive(KnownNode node) => node.Introduction is { } facts && _setup.Node.Peers.IsAlive(facts.Id);
 
     /// <summary>
     /// Records a node's introduction and acts on it: this node may join that node's cluster, connect to it, or propose a cluster. Returns
@@ -241,27 +241,27 @@ internal sealed class NodeBootstrap : IFoundingEffects
         }
 
         if (StopIfRemoved(facts)) return false;
-        KnownNode node = Met.FindOrAdd(address);
+        KnownNode node = KnownNodes.FindOrAdd(address);
         if (_compatibility.RejectionReason(facts) is { } reason)
         {
-            node.Facts = null;
+            node.Introduction = null;
             node.OtherCluster = reason.IsOtherCluster ? facts.ClusterId : null;
             node.HasThisAsSeed = HasThisAsSeed(facts);
-            if (node.Refused != facts.Incarnation) _effects.Warn($"the node at {facts.HostPort()} is refused: {reason.Text}");
-            node.Refused = facts.Incarnation;
+            if (node.RefusedIncarnation != facts.Incarnation) _effects.Warn($"the node at {facts.HostPort()} is refused: {reason.Text}");
+            node.RefusedIncarnation = facts.Incarnation;
             Tell(address, new JoinRejected(Facts(), reason.Text, reason.IsOtherCluster));
             return false;
         }
 
-        node.Facts = facts;
+        node.Introduction = facts;
         node.HeardAt = _setup.Node.Time.GetTimestamp();
         node.OtherCluster = null;
-        Founding.Meet(facts);
-        if (facts.IsFormed && !Identity.IsFormed && Founding.MayJoin(facts.ClusterId, facts.MetadataVoters))
+        Founding.OnNodeIntroduced(facts);
+        if (facts.IsFormed && !Identity.IsFormed && Founding.TryPrepareToJoin(facts.ClusterId, facts.MetadataVoters))
             TryJoin(facts.ClusterId, facts.MetadataVoters, facts.Protocol.Min);
         if (IsRefused) return false;
         if (facts.IsFormed && Identity.IsFormed) Connect(address, node);
-        else Founding.Begin();
+        else Founding.ProposeIfReady();
         return true;
     }
 
@@ -273,11 +273,11 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private bool StopIfRemoved(NodeInfo facts)
     {
         if (!Identity.IsFormed || facts.ClusterId != Identity.ClusterId || facts.Members is not { IsWhole: true } members) return false;
-        Met.Take(members);
+        KnownNodes.Update(members);
         NodeInfo self = Facts();
         // Read once: if the node's first registration were applied between two readings, it would look like a removal.
-        ClusterMembers own = Met.OwnMembers;
-        ClusterMembers newest = Met.NewerOf(own);
+        ClusterMembers own = KnownNodes.OwnMembers;
+        ClusterMembers newest = KnownNodes.NewerOf(own);
         if (newest.Has(self)) return false;
         bool hasSuccessor = newest.Find(self.Id) is not null;
         bool hasJustStarted = _setup.Node.Metadata.Image.ClusterId.Length == 0;
@@ -313,7 +313,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
             return;
         }
 
-        if (Address.TryParse(rejected.From.Address, out Address address) && Met.Find(address) is { } node)
+        if (Address.TryParse(rejected.From.Address, out Address address) && KnownNodes.Find(address) is { } node)
         {
             node.OtherCluster = rejected.From.ClusterId;
             node.HasThisAsSeed = HasThisAsSeed(rejected.From);
@@ -337,16 +337,16 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private void StartAsMember()
     {
         _effects.Begin();
-        foreach ((Address address, KnownNode node) in Met.All.ToList())
-            if (node.Facts is { IsFormed: true }) Connect(address, node);
+        foreach ((Address address, KnownNode node) in KnownNodes.All.ToList())
+            if (node.Introduction is { IsFormed: true }) Connect(address, node);
     }
 
     private void Connect(Address address, KnownNode node)
     {
-        NodeInfo facts = node.Facts!;
+        NodeInfo facts = node.Introduction!;
         if (node.IsConnected && node.ConnectedTo == facts.Incarnation) return;
-        foreach ((Address former, KnownNode other) in Met.All.ToList())
-            if (other != node && other.Facts?.Id == facts.Id) Met.Remove(former);
+        foreach ((Address former, KnownNode other) in KnownNodes.All.ToList())
+            if (other != node && other.Introduction?.Id == facts.Id) KnownNodes.Remove(former);
         node.IsConnected = true;
         node.ConnectedTo = facts.Incarnation;
         _effects.Connect(address, facts);
@@ -354,16 +354,16 @@ internal sealed class NodeBootstrap : IFoundingEffects
 
     private void Disconnect(Address address)
     {
-        if (Met.Find(address) is not { IsConnected: true } node) return;
+        if (KnownNodes.Find(address) is not { IsConnected: true } node) return;
         node.IsConnected = false;
-        if (node.Facts is { } facts) _effects.Disconnect(address, facts.Id);
+        if (node.Introduction is { } facts) _effects.Disconnect(address, facts.Id);
     }
 
     /// <summary>Forgets the introduction of a silent node, and withdraws a proposal that waits for its answer.</summary>
     private void OnSilentNode(Address address)
     {
-        if (Met.Find(address) is not { IsConnected: false } node) return; // The hub watches connected nodes.
-        node.Facts = null;
-        Founding.Miss(address);
+        if (KnownNodes.Find(address) is not { IsConnected: false } node) return; // The hub watches connected nodes.
+        node.Introduction = null;
+        Founding.OnNodeLost(address);
     }
 }

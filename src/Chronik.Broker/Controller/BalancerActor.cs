@@ -75,7 +75,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Receive<ProgressReceived>(received =>
         {
             _isAsking = false;
-            foreach (MoveProgress move in received.Moves) _tracker.Note(move);
+            foreach (MoveProgress move in received.Moves) _tracker.RecordProgress(move);
         });
     }
 
@@ -97,7 +97,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
 
         TrackBrokers();
-        _tracker.Follow(Image);
+        _tracker.UpdateFrom(Image);
         switch (request.Order)
         {
             case BalancerCommand.Start:
@@ -163,7 +163,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
 
         TrackBrokers();
-        _tracker.Follow(Image);
+        _tracker.UpdateFrom(Image);
         AskLeaders();
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
         if (RemoveLeavingBrokers()) return;

@@ -13,7 +13,7 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
     private readonly Dictionary<NodeId, long> _unreachableSince = [];
 
     /// <summary>Starts over, because this node has become the controller.</summary>
-    public void Begin() => _unreachableSince.Clear();
+    public void OnBecameController() => _unreachableSince.Clear();
 
     /// <summary>Live brokers that have been unreachable for too long.</summary>
     public List<NodeId> FindLost(MetadataImage image)

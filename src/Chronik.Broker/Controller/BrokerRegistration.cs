@@ -40,7 +40,7 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
             ended => answer.Tell(new RegistrationEnded(Refusal(ended)), ActorRefs.NoSender), TaskScheduler.Default);
     }
 
-    public void End(RegistrationEnded ended)
+    public void OnRegistrationEnded(RegistrationEnded ended)
     {
         _isInProgress = false;
         ItemResult? refused = ended.Refusal;

@@ -12,7 +12,7 @@ internal sealed class ClockJumpDetector(TimeProvider time)
     private DateTimeOffset _startedAt = time.GetUtcNow(); // The start time according to the current wall clock.
 
     /// <summary>The jump since the last call, or null when there was none.</summary>
-    public TimeSpan? Check()
+    public TimeSpan? DetectJump()
     {
         DateTimeOffset startedAt = time.GetUtcNow() - time.GetElapsedTime(_start);
         TimeSpan jump = startedAt - _startedAt;

@@ -14,7 +14,7 @@ internal sealed class ClockLog(TimeProvider time, ILoggingAdapter logger)
 
     public void Check()
     {
-        if (_jumps.Check() is { } jump) logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
+        if (_jumps.DetectJump() is { } jump) logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
         if (time is not ClusterClock clock) return;
         TimeSpan offset = clock.Offset;
         string? effect = null;

@@ -43,7 +43,7 @@ internal sealed class CommandQueue(
     }
 
     /// <summary>Runs <see cref="TryWriteFirstRecords"/> again, in case the log has refused those records.</summary>
-    public void BeginAgain()
+    public void RetryFirstRecords()
     {
         _needsFirstRecords = true;
         Decide();
@@ -83,11 +83,11 @@ internal sealed class CommandQueue(
 
         if (decision.Records.Count == 0)
         {
-            submitter.Tell(new CommandDone(metadata.Next, decision.Results));
+            submitter.Tell(new CommandDone(metadata.NextOffset, decision.Results));
             return;
         }
 
-        setup.OperatorMoves.Note(submit.Command, metadata.Image);
+        setup.OperatorMoves.RecordIfPlacement(submit.Command, metadata.Image);
         Append(decision, new CommandSender(submitter, submit.Timeout));
     }
 
@@ -97,7 +97,7 @@ internal sealed class CommandQueue(
     private void BeginToLead()
     {
         _lastLedEpoch = metadata.Epoch;
-        brokers.Begin();
+        brokers.OnBecameController();
         actor.Logger.Info("this broker is the controller now, in epoch {0}", _lastLedEpoch);
         _needsFirstRecords = true;
     }
@@ -154,7 +154,7 @@ internal sealed class CommandQueue(
     public bool IsExpected(MetadataAppended appended) => ReferenceEquals(appended.PendingDecision, _appending);
 
     /// <summary>Takes the result of an append. The image already contains the committed records.</summary>
-    public void Settle(MetadataAppended appended)
+    public void OnAppended(MetadataAppended appended)
     {
         PendingDecision appending = appended.PendingDecision;
         _appending = null;
@@ -172,7 +172,7 @@ internal sealed class CommandQueue(
     private void Answer(PendingDecision appending)
     {
         if (appending.CommandSender is not { } sender) return;
-        CommandDone done = new(metadata.Next, appending.Decision.Results);
+        CommandDone done = new(metadata.NextOffset, appending.Decision.Results);
         if (answers.Add(sender.Submitter, done, appending.Decision.Records) is not { } waiting) return;
         TimeSpan wait = PendingAnswers.LongestWait(appending.Decision.Records, sender.Timeout);
         actor.Scheduler.ScheduleTellOnce(wait, actor.Self, new AnswerTimeout(waiting), actor.Self);

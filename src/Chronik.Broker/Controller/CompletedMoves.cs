@@ -30,7 +30,7 @@ internal sealed class CompletedMoves(CommandRouter router, ILoggingAdapter logge
             TaskScheduler.Default);
     }
 
-    public void End(MoveRecorded recorded)
+    public void OnMoveRecorded(MoveRecorded recorded)
     {
         _inFlight.Remove(recorded.Group);
         if (recorded.Failure is { } failure) logger.Info("the move of {0} could not be completed, retrying: {1}", recorded.Group, failure);

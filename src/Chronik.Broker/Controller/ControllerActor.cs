@@ -64,17 +64,17 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         {
             if (!_commands.IsExpected(appended)) return;
             Advance();
-            _commands.Settle(appended);
+            _commands.OnAppended(appended);
         });
-        Receive<LeaderElected>(led => _answers.LeaderElected(led.Group));
-        Receive<LeadershipChanged>(changed => _answers.LeaderElected(changed.Partition.Id));
+        Receive<LeaderElected>(led => _answers.OnLeaderElected(led.Group));
+        Receive<LeadershipChanged>(changed => _answers.OnLeaderElected(changed.Partition.Id));
         Receive<AnswerTimeout>(timeout => _answers.Expire(timeout.Answer));
         Receive<Check>(_ => RunChecks());
         Receive<MembersReached>(reached => moves.Submit(reached, _self));
-        Receive<MoveRecorded>(moves.End);
+        Receive<MoveRecorded>(moves.OnMoveRecorded);
         IActorRef balancer = Context.ActorOf(Props.Create(() => new BalancerActor(setup, router)), "balancer");
         Receive<IAdminMessage>(balancer.Forward);
-        Receive<RegistrationEnded>(_registration.End);
+        Receive<RegistrationEnded>(_registration.OnRegistrationEnded);
         Context.System.EventStream.Subscribe(_self, typeof(LeadershipChanged));
         Context.System.EventStream.Subscribe(_self, typeof(MembersReached));
     }
@@ -146,7 +146,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             foreach (NodeId lost in _brokers.FindLost(_metadata.Image))
                 _self.Tell(new Submit(new ChangeLiveness(lost, IsLive: false), TimeSpan.Zero), ActorRefs.Nobody);
             log.Replica.Tell(_brokers.ChooseMembers(_metadata.Image, log), ActorRefs.NoSender);
-            _commands.BeginAgain();
+            _commands.RetryFirstRecords();
         }
 
         _metadata.PublishWithoutLeader();
@@ -154,7 +154,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void LogControllerLossOrReturn(Partition log)
     {
-        if (!_setup.Watch.Check(_router.Controller.IsSome, log.View.Replicas, _setup.Node.Peers.IsAlive)) return;
+        if (!_setup.Watch.UpdateProblem(_router.Controller.IsSome, log.View.Replicas, _setup.Node.Peers.IsAlive)) return;
         if (_setup.Watch.Problem is { } problem) _logger.Warning("{0}", problem);
         else _logger.Warning("There is a controller again, node {0}.", _router.Controller);
     }

@@ -4,7 +4,7 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>
 /// Detects that the cluster has had no controller for longer than an election takes, and that it has one again. One thread calls
-/// <see cref="Check"/>; any thread may read <see cref="Problem"/>.
+/// <see cref="UpdateProblem"/>; any thread may read <see cref="Problem"/>.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="timeout">How long an election may take.</param>
@@ -20,7 +20,7 @@ internal sealed class ControllerMonitor(TimeProvider time, TimeSpan timeout)
     /// <param name="hasController">True when this node knows a controller.</param>
     /// <param name="voters">The nodes that elect the controller.</param>
     /// <param name="isReachable">True for nodes that this one is in contact with.</param>
-    public bool Check(bool hasController, IReadOnlyList<NodeId> voters, Func<NodeId, bool> isReachable)
+    public bool UpdateProblem(bool hasController, IReadOnlyList<NodeId> voters, Func<NodeId, bool> isReachable)
     {
         bool hadProblem = _problem is not null;
         if (hasController)

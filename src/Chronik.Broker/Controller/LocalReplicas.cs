@@ -16,7 +16,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     /// <param name="image">The metadata with the records.</param>
     /// <param name="records">The records.</param>
     /// <param name="leads">True on the controller, which logs new and deleted topics.</param>
-    public void Follow(MetadataImage before, MetadataImage image, List<(KafkaOffset Offset, MetadataRecord Record)> records, bool leads)
+    public void ApplyChanges(MetadataImage before, MetadataImage image, List<(KafkaOffset Offset, MetadataRecord Record)> records, bool leads)
     {
         List<ReplicaAssigned> assign = [];
         Dictionary<PartitionId, PartitionImage> moved = [];
@@ -82,7 +82,7 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     /// Sends the whole state to /partitions. That is needed at the start, and after the metadata log was replaced by a copy of the current
     /// state, because this node may then have missed single changes.
     /// </summary>
-    public void FollowAll(MetadataImage before, MetadataImage image)
+    public void ApplyImage(MetadataImage before, MetadataImage image)
     {
         List<TopicImage> deletedTopics = [.. before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id))];
         groups.Tell(new TopicsChanged(image, deletedTopics));

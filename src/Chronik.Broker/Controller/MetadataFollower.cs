@@ -19,7 +19,7 @@ internal sealed class MetadataFollower(
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
     /// <summary>The first record that is not in the image.</summary>
-    public KafkaOffset Next { get; private set; }
+    public KafkaOffset NextOffset { get; private set; }
 
     /// <summary>This node's replica of the log, if it has one.</summary>
     public Partition? Log { get; private set; }
@@ -52,7 +52,7 @@ internal sealed class MetadataFollower(
         if (!IsLoaded)
         {
             Image = MetadataImage.Empty;
-            Next = KafkaOffset.Zero;
+            NextOffset = KafkaOffset.Zero;
         }
 
         Log = log;
@@ -71,8 +71,8 @@ internal sealed class MetadataFollower(
     {
         if (Refusal is not null) return false;
         Stop();
-        PartitionView published = Log!.Published;
-        PartitionView view = Log.Shown(published);
+        PartitionView published = Log!.PublishedView;
+        PartitionView view = Log.WithLeaseChecked(published);
         try
         {
             Apply(view);
@@ -100,7 +100,7 @@ internal sealed class MetadataFollower(
         Epoch = view.Epoch;
         Log.Waiters.Add(_waiter, view.HighWatermark);
         // A view that the replica has published meanwhile may have missed the waiter. In that case, wake the actor here.
-        if (ReferenceEquals(Log.Published, published)) return true;
+        if (ReferenceEquals(Log.PublishedView, published)) return true;
         Stop();
         _waiter.Wake();
         return true;
@@ -115,7 +115,7 @@ internal sealed class MetadataFollower(
         long now = setup.Node.Time.GetTimestamp();
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
-        setup.Published.Set(Image, Next, isLoaded: false);
+        setup.Published.Set(Image, NextOffset, isLoaded: false);
         localReplicas.ConfigureAll(Image);
     }
 
@@ -135,7 +135,7 @@ internal sealed class MetadataFollower(
     private string HandleReadFailure(Exception failure, PartitionView view)
     {
         // The replica has stopped, and a new one will be made.
-        if (Log!.Published.Failure is { } stopped) return stopped;
+        if (Log!.PublishedView.Failure is { } stopped) return stopped;
         string reason = $"the metadata cannot be read: {failure.Message}";
         // Damaged bytes stay damaged, so retrying cannot help.
         if (failure is StorageException { IsDamage: true } && view.Replicas.Any(node => node != setup.Node.Self))
@@ -154,7 +154,7 @@ internal sealed class MetadataFollower(
     private void Apply(PartitionView view)
     {
         MetadataImage before = Image;
-        List<(KafkaOffset Offset, MetadataRecord Record)> records = Next < view.HighWatermark ? MetadataLog.Read(view, Next) : [];
+        List<(KafkaOffset Offset, MetadataRecord Record)> records = NextOffset < view.HighWatermark ? MetadataLog.Read(view, NextOffset) : [];
         KafkaOffset? restatedAt = null; // Where a copy of the whole state begins, which replaces all earlier records.
         MetadataIsrChanged? isrChanged;
         foreach ((KafkaOffset offset, MetadataRecord record) in records)
@@ -163,8 +163,8 @@ internal sealed class MetadataFollower(
             if (record is MetadataRestated) restatedAt = offset;
         }
 
-        if (view.HighWatermark > Next) Next = view.HighWatermark;
-        setup.Published.Read = (Image, Next);
+        if (view.HighWatermark > NextOffset) NextOffset = view.HighWatermark;
+        setup.Published.LastRead = (Image, NextOffset);
         RaiseLevel();
         if (!IsLoaded)
         {
@@ -173,7 +173,7 @@ internal sealed class MetadataFollower(
             IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.IsOwnIn(Image));
             if (!IsLoaded) return;
             actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
-            localReplicas.FollowAll(before, Image);
+            localReplicas.ApplyImage(before, Image);
             isrChanged = MetadataIsrChanged.Anything;
         }
         else if (records.Count == 0)
@@ -182,17 +182,17 @@ internal sealed class MetadataFollower(
         }
         else if (restatedAt is not null)
         {
-            localReplicas.FollowAll(before, Image);
+            localReplicas.ApplyImage(before, Image);
             isrChanged = MetadataIsrChanged.Anything;
         }
         else
         {
-            localReplicas.Follow(before, Image, records, Leads);
+            localReplicas.ApplyChanges(before, Image, records, Leads);
             isrChanged = before.Level < Image.Level ? MetadataIsrChanged.Anything : new MetadataIsrChanged([.. records.SelectMany(IsrOf)]);
         }
 
-        partitions.Tell(new MetadataFollowed(Next));
-        setup.Published.Set(Image, Next);
+        partitions.Tell(new MetadataFollowed(NextOffset));
+        setup.Published.Set(Image, NextOffset);
         // A default array is MetadataIsrChanged.Anything: any partition may have changed.
         if (isrChanged.Groups.IsDefault || isrChanged.Groups.Length > 0) actor.Events.Publish(isrChanged);
         if (restatedAt is { } start) Log!.Replica.Tell(new DeleteRecords(start), ActorRefs.Nobody);

@@ -27,7 +27,7 @@ internal sealed class MoveTracker(TimeProvider time)
         _completed = 0;
     }
 
-    public void Follow(MetadataImage image)
+    public void UpdateFrom(MetadataImage image)
     {
         if (_version == image.Version) return;
         _version = image.Version;
@@ -55,7 +55,7 @@ internal sealed class MoveTracker(TimeProvider time)
         if (moving.Count > 0) _movedAt = time.GetTimestamp();
     }
 
-    public void Note(MoveProgress progress)
+    public void RecordProgress(MoveProgress progress)
     {
         if (!_moves.TryGetValue(new PartitionId(progress.Topic, progress.Partition), out Move? move)) return;
         if (move.Last is null)

@@ -38,7 +38,7 @@ internal sealed class NodeDescriber(ControllerSetup setup)
 
     private List<RestoreStatus> DescribeRestores()
     {
-        IEnumerable<Partition> restoring = setup.Partitions.All.Where(partition => partition.Published.IsRestoring);
+        IEnumerable<Partition> restoring = setup.Partitions.All.Where(partition => partition.PublishedView.IsRestoring);
         return RestoreStatus.ByTopic(
             restoring.Select(partition => partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null)));
     }

@@ -15,7 +15,7 @@ internal sealed class OperatorMoves(TimeProvider time)
     private volatile Placement? _last;
 
     /// <summary>Records a command that was carried out. Cancelling a move does not count.</summary>
-    public void Note(MetadataCommand command, MetadataImage image)
+    public void RecordIfPlacement(MetadataCommand command, MetadataImage image)
     {
         if (command is AlterReassignments { IsFromBalancer: false } moves && moves.Items.Any(item => item.Target is not null))
             _last = new Placement(time.GetTimestamp(), [.. image.Brokers.Keys]);

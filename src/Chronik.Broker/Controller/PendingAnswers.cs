@@ -38,12 +38,12 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         _waiting.Add(answer);
         Interlocked.Increment(ref _count);
         // Check again: while Any was false, other threads did not report new leaders.
-        foreach (PartitionId partitionId in leaderless.Where(IsLed).ToList()) LeaderElected(partitionId);
+        foreach (PartitionId partitionId in leaderless.Where(IsLed).ToList()) OnLeaderElected(partitionId);
         return answer;
     }
 
     /// <summary>Call when a partition may have a leader.</summary>
-    public void LeaderElected(PartitionId partitionId)
+    public void OnLeaderElected(PartitionId partitionId)
     {
         if (_waiting.Count == 0 || !IsLed(partitionId)) return;
         for (int i = _waiting.Count - 1; i >= 0; i--)

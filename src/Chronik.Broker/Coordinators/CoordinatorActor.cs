@@ -67,9 +67,9 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
         {
             PendingRequest pending = new(Sender, request);
             _waiting.Add(pending);
-            Log.WhenFree(() => Serve(pending)); // The request waits if the log is about to be shortened.
+            Log.RunOrDefer(() => Serve(pending)); // The request waits if the log is about to be shortened.
         }
-        else if (!Log.TryTake(message)) Unhandled(message);
+        else if (!Log.TryHandle(message)) Unhandled(message);
     }
 
     protected abstract void Serve(PendingRequest pending);

@@ -15,7 +15,7 @@ internal sealed class CoordinatorClock
     public CoordinatorClock(TimeProvider time)
     {
         _time = time;
-        Read();
+        SyncWithWallClock();
     }
 
     public long NowMs => _readMs + (long)_time.GetElapsedTime(_readAt).TotalMilliseconds;
@@ -27,7 +27,7 @@ internal sealed class CoordinatorClock
     public bool IsWrong => _time is ClusterClock { IsAgreed: true } && !ClusterClock.AreClose(NowMs, ExpiryMs);
 
     /// <summary>Takes the time from the wall clock again.</summary>
-    public void Read()
+    public void SyncWithWallClock()
     {
         _readMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         _readAt = _time.GetTimestamp();

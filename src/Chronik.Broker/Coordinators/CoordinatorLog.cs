@@ -75,7 +75,7 @@ internal sealed class CoordinatorLog(
     }
 
     /// <summary>Runs an action that may write. While a cut waits for earlier writes to end, the action is deferred.</summary>
-    public void WhenFree(Action action)
+    public void RunOrDefer(Action action)
     {
         if (_cutWanted) _deferred.Enqueue(action);
         else action();
@@ -106,24 +106,24 @@ internal sealed class CoordinatorLog(
     public void Write(MarkerRequest marker, Action<KafkaError, KafkaOffset> settled)
     {
         SendWrites(ignoresLimit: true);
-        byte[] bytes = marker.Build(Clock.NowMs);
+        byte[] bytes = marker.BuildBatch(Clock.NowMs);
         Append(
             bytes, new Batch(MarkerWriteId, bytes.Length) { Settled = settled },
             (buffer, sink) => marker.ToAppend(buffer, sink, slot: 0));
     }
 
     /// <summary>Processes a message to the coordinator's actor; false when it is not for the log.</summary>
-    public bool TryTake(object message)
+    public bool TryHandle(object message)
     {
         switch (message)
         {
             case BatchAppended appended: Settle(appended); return true;
             case Flush: SendWrites(); return true;
             case ClockAdvanced:
-                Clock.Read();
-                WhenFree(Tick);
+                Clock.SyncWithWallClock();
+                RunOrDefer(Tick);
                 return true;
-            case Wake: WhenFree(Tick); return true;
+            case Wake: RunOrDefer(Tick); return true;
             case DeleteRecordsResult deleted: FinishCut(deleted.Error.ToString(), deleted.Error == KafkaError.None); return true;
             case Status.Failure failure: FinishCut(failure.Cause.Message, isDone: false); return true;
             default: return false;

@@ -52,7 +52,7 @@ internal sealed class CoordinatorRouter(
 
     public async Task<IResponseMessage?> AskTransactionCoordinatorAsync(
         string transactionalId, IRequestMessage request, short version, CancellationToken withdrawn) =>
-        transactions.FindHere(transactionalId) is { } coordinator
+        transactions.FindLocalCoordinator(transactionalId) is { } coordinator
             ? await AskCoordinatorAsync(coordinator, new TransactionRequest(request, version, withdrawn)).ConfigureAwait(false)
             : null;
 
@@ -112,7 +112,7 @@ internal sealed class CoordinatorRouter(
             {
                 TopicNames.ConsumerOffsets => InternalTopics.ConsumerOffsets(node.Metadata.Image, node.Self, settings, expectedNodes),
                 TopicNames.TransactionState => InternalTopics.TransactionState(node.Metadata.Image, node.Self, settings, expectedNodes),
-                _ => SchemasTopic.Describe(node.Metadata.Image, node.Self, settings, expectedNodes),
+                _ => SchemasTopic.BuildNewTopic(node.Metadata.Image, node.Self, settings, expectedNodes),
             };
             await commands.SubmitAsync(new CreateTopics([topic]), InternalTopicTimeout).ConfigureAwait(false);
         }

@@ -54,7 +54,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         Receive<RestartCoordinator>(again => StartAgain(again.RunningCoordinator));
         foreach (Partition partition in partitions.All)
             if (Leads(partition))
-                Self.Tell(new LeadershipChanged(partition, true, partition.Published.Epoch));
+                Self.Tell(new LeadershipChanged(partition, true, partition.PublishedView.Epoch));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -63,7 +63,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
     /// <summary>The lease does not count here: no message tells of its renewal. The router checks it for each request.</summary>
-    private static bool Leads(Partition partition) => partition.Published.IsLeader;
+    private static bool Leads(Partition partition) => partition.PublishedView.IsLeader;
 
     private void Start(Partition partition)
     {

@@ -74,13 +74,13 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         switch (message)
         {
-            case TopicsChanged changed: Log.WhenFree(() => OnTopicsChanged(changed)); break;
-            case TopicsRead read: Log.WhenFree(() => OnTopicsRead(read)); break;
-            case TopicsPropagated propagated: Log.WhenFree(() => OnTopicsPropagated(propagated)); break;
-            case TopicSearch search: Log.WhenFree(() => Step(() => _core.Found(search))); break;
-            case ExpressionCheck check: Log.WhenFree(() => Step(() => _core.Checked(check))); break;
+            case TopicsChanged changed: Log.RunOrDefer(() => OnTopicsChanged(changed)); break;
+            case TopicsRead read: Log.RunOrDefer(() => OnTopicsRead(read)); break;
+            case TopicsPropagated propagated: Log.RunOrDefer(() => OnTopicsPropagated(propagated)); break;
+            case TopicSearch search: Log.RunOrDefer(() => Step(() => _core.Found(search))); break;
+            case ExpressionCheck check: Log.RunOrDefer(() => Step(() => _core.Checked(check))); break;
             case ReadTopics: ReadMetadata(); break;
-            case SharesAnswered answered: Log.WhenFree(() => Step(() => _core.SharesOrdered(answered.Id, answered.Answers))); break;
+            case SharesAnswered answered: Log.RunOrDefer(() => Step(() => _core.SharesOrdered(answered.Id, answered.Answers))); break;
             default: base.OnReceive(message); break;
         }
     }

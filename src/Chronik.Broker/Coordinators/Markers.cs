@@ -32,7 +32,7 @@ internal sealed record MarkerRequest(
     /// </summary>
     public int LeaderEpoch { get; init; } = -1;
 
-    public byte[] Build(long nowMs) =>
+    public byte[] BuildBatch(long nowMs) =>
         TransactionMarkers.Build(ProducerId, ProducerEpoch, IsCommit, CoordinatorEpoch, DecidedAtMs >= 0 ? DecidedAtMs : nowMs);
 
     public AppendRequest ToAppend(BufferSlice batch, IAppendSink sink, int slot) => new(batch, RequiredAcks.All, sink, slot)
@@ -69,7 +69,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     private async Task<KafkaError> AppendAsync(MarkerRequest marker, Partition partition)
     {
         AwaitedAppend sink = new();
-        BufferSlice batch = node.Buffers.Copy(marker.Build(node.NowMs));
+        BufferSlice batch = node.Buffers.Copy(marker.BuildBatch(node.NowMs));
         partition.Append(marker.ToAppend(batch, sink, slot: 0));
         batch.Release();
         return (await sink.Result.ConfigureAwait(false)).Error;

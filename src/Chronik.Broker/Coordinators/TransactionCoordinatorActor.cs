@@ -59,14 +59,14 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         switch (message)
         {
             case MarkersAnswered answered:
-                Log.WhenFree(() => OnMarkersAnswered(answered));
+                Log.RunOrDefer(() => OnMarkersAnswered(answered));
                 break;
             case HoldRequest hold:
-                Log.WhenFree(() => Step(() => hold.ApplyTo(_core, Log.Epoch)));
+                Log.RunOrDefer(() => Step(() => hold.ApplyTo(_core, Log.Epoch)));
                 break;
             case ProducerIdsGiven given:
                 _isAllocating = false;
-                Log.WhenFree(() => Step(() => _core.AddProducerIds(given.First, given.Count)));
+                Log.RunOrDefer(() => Step(() => _core.AddProducerIds(given.First, given.Count)));
                 break;
             case Allocate:
                 _calls.AllocateProducerIds().PipeTo(

@@ -42,7 +42,7 @@ internal sealed class TransactionRouter(
             : null;
 
     /// <summary>The coordinator on this node; null when another node coordinates the id.</summary>
-    public IActorRef? FindHere(string transactionalId) =>
+    public IActorRef? FindLocalCoordinator(string transactionalId) =>
         PartitionOf(transactionalId) is var (topic, partition) && locator.LeaderOf(new PartitionId(topic.Id, partition)) == node.Self
             ? coordinators.Find(partition)
             : null;
@@ -62,7 +62,7 @@ internal sealed class TransactionRouter(
     /// <summary>As <see cref="JoinAsync"/>, for a transaction that this node coordinates.</summary>
     public async Task<TransactionJoined> JoinHereAsync(JoinTransaction join)
     {
-        if (FindHere(join.TransactionalId) is not { } coordinator) return new([.. join.Partitions.Select(_ => KafkaError.NotCoordinator)]);
+        if (FindLocalCoordinator(join.TransactionalId) is not { } coordinator) return new([.. join.Partitions.Select(_ => KafkaError.NotCoordinator)]);
         // Each partition gets a topic entry of its own, so each topic in the answer has exactly one result.
         AddPartitionsToTxnRequest request = new()
         {

@@ -23,7 +23,7 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
     /// <summary>Starts a transfer, or ends it at once with the reason why it cannot start.</summary>
     public void Begin(PendingTransfer transfer)
     {
-        if (setup.Partitions.Find(transfer.Group) is not { Published: { IsLeader: true, Failure: null } view } partition)
+        if (setup.Partitions.Find(transfer.Group) is not { PublishedView: { IsLeader: true, Failure: null } view } partition)
         {
             transfer.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} does not lead it");
             return;
@@ -43,7 +43,7 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
     }
 
     /// <summary>Ends a transfer that the replica has refused. An answer without an error only says that the transfer has started.</summary>
-    public void Answered(TransferAnswer answer)
+    public void OnTransferAnswer(TransferAnswer answer)
     {
         if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingTransfer? transfer)) return;
         string reason = answer.Error switch
@@ -56,9 +56,9 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
     }
 
     /// <summary>Ends the transfers that have succeeded or timed out.</summary>
-    public void Examine()
+    public void EndFinishedTransfers()
     {
-        foreach (PendingTransfer transfer in _inFlight.Values.ToArray()) Examine(transfer);
+        foreach (PendingTransfer transfer in _inFlight.Values.ToArray()) EndFinishedTransfers(transfer);
     }
 
     /// <summary>The nodes that would soon pass a leadership on.</summary>
@@ -69,9 +69,9 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
            select broker.Id,
     ];
 
-    private void Examine(PendingTransfer transfer)
+    private void EndFinishedTransfers(PendingTransfer transfer)
     {
-        PartitionView view = transfer.Partition!.Published;
+        PartitionView view = transfer.Partition!.PublishedView;
         if (!view.IsLeader || view.Epoch != transfer.Epoch)
         {
             NodeId leader = setup.Locator.LeaderOf(transfer.Group);

@@ -17,7 +17,7 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
     private readonly Dictionary<NodeId, NodeHistory> _nodes = [];
 
     /// <summary>Records that a node was found or lost.</summary>
-    public void Seen(NodeId node, bool isAlive)
+    public void OnLivenessChanged(NodeId node, bool isAlive)
     {
         NodeHistory before = _nodes.GetValueOrDefault(node);
         bool forgetsLosses = HasRunFor(before, WaitAfter(before.Losses) + longest);
@@ -26,9 +26,9 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
     }
 
     /// <summary>Records a node that is present, unless it is already known.</summary>
-    public void Meet(NodeId node)
+    public void AddIfUnknown(NodeId node)
     {
-        if (!_nodes.ContainsKey(node)) Seen(node, isAlive: true);
+        if (!_nodes.ContainsKey(node)) OnLivenessChanged(node, isAlive: true);
     }
 
     public bool IsSteady(NodeId node) =>

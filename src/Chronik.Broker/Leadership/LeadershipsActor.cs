@@ -47,8 +47,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         _slowDisk = new SlowDiskTransfer(setup, _transfers, Context.GetLogger());
         Receive<TransferAll>(Begin);
         Receive<TransferLeaders>(Begin);
-        Receive<TransferAnswer>(_transfers.Answered);
-        Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
+        Receive<TransferAnswer>(_transfers.OnTransferAnswer);
+        Receive<PeerSeen>(seen => _preferred.OnLivenessChanged(seen.Node, seen.IsAlive));
         Receive<Check>(_ => RunChecks());
         Receive<Poll>(_ => Continue());
     }
@@ -72,8 +72,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private void RunChecks()
     {
         if (_shutdown.HasBegun) return;
-        bool leavesSlowDisk = _slowDisk.Check();
-        bool returnsToPreferred = _preferred.Check();
+        bool leavesSlowDisk = _slowDisk.TryQueueTransfers();
+        bool returnsToPreferred = _preferred.TryQueueTransfers();
         if (!leavesSlowDisk && !returnsToPreferred) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         Continue();
@@ -111,7 +111,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     /// <summary>Ends finished transfers, and starts waiting ones.</summary>
     private void Continue()
     {
-        _transfers.Examine();
+        _transfers.EndFinishedTransfers();
         for (int i = _pendingRequests.Count - 1; i >= 0; i--)
         {
             PendingRequest pending = _pendingRequests[i];
@@ -130,8 +130,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         }
 
         _shutdown.Continue();
-        _preferred.Continue();
-        _slowDisk.Continue();
+        _preferred.StartNextTransfers();
+        _slowDisk.StartNextTransfers();
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 

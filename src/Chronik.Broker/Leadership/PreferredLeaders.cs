@@ -25,9 +25,9 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     // leader. The search is skipped while both versions stay the same. Null forces the next search.
     private (long Metadata, long Announcements)? _balancedVersions;
 
-    public void Seen(NodeId node, bool isAlive)
+    public void OnLivenessChanged(NodeId node, bool isAlive)
     {
-        _backoff.Seen(node, isAlive);
+        _backoff.OnLivenessChanged(node, isAlive);
         _balancedVersions = null;
     }
 
@@ -35,7 +35,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     public void Stop() => _toReturn.Clear();
 
     /// <summary>Finds partitions that should return to their preferred leader; true if there are any.</summary>
-    public bool Check()
+    public bool TryQueueTransfers()
     {
         _toReturn.Clear();
         NoteSlowDisks();
@@ -45,7 +45,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
             if (!wanted.TryGetValue(partitionId, out NodeId to) || to != _readySince[partitionId].To) _readySince.Remove(partitionId);
         foreach ((PartitionId partitionId, NodeId to) in wanted)
         {
-            _backoff.Meet(to);
+            _backoff.AddIfUnknown(to);
             _readySince.TryAdd(partitionId, (to, now));
             if (setup.Node.Time.GetElapsedTime(_readySince[partitionId].At, now) < setup.InSyncTime || !_backoff.IsSteady(to)) continue;
             _toReturn.Enqueue((partitionId, to));
@@ -55,7 +55,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     }
 
     /// <summary>Starts the next transfers.</summary>
-    public void Continue()
+    public void StartNextTransfers()
     {
         while (_runningTransfers < setup.ReturningAtOnce && _toReturn.TryDequeue(out (PartitionId Group, NodeId To) next))
         {
@@ -79,7 +79,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
         {
             bool isSlow = setup.Node.Disks.IsSlow(peer.Id);
             bool hasChanged = isSlow ? _slowNodes.Add(peer.Id) : _slowNodes.Remove(peer.Id);
-            if (hasChanged) _backoff.Seen(peer.Id, isAlive: !isSlow);
+            if (hasChanged) _backoff.OnLivenessChanged(peer.Id, isAlive: !isSlow);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
             if (image.Find(partition.Id)?.Replicas[0] is not { } preferred || preferred == setup.Node.Self) continue;
             if (!setup.Node.Peers.IsAlive(preferred)) continue;
             _balancedVersions = null;
-            PartitionView view = partition.Published;
+            PartitionView view = partition.PublishedView;
             if (!view.IsLeader || !view.Replicas.Contains(preferred) || !view.Isr.Contains(preferred)) continue;
             // The replica is damaged, has no disk space, or has not reported yet.
             if (partition.EndOf(preferred) == KafkaOffset.Unknown) continue;

@@ -103,7 +103,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
     /// <summary>True when this node leads the partition and a running node has another replica, which may still have to catch up.</summary>
     private bool CanBeLedElsewhere(Partition partition)
     {
-        PartitionView view = partition.Published;
+        PartitionView view = partition.PublishedView;
         if (!view.IsLeader || view.Failure is not null) return false;
         foreach (NodeId replica in view.Replicas)
             if (replica != setup.Node.Self && setup.Node.Peers.IsAlive(replica) && !setup.Node.Peers.IsStopping(replica)) return true;
@@ -115,7 +115,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
         List<string> kept = [];
         foreach (Partition partition in setup.Partitions.All)
         {
-            PartitionView view = partition.Published;
+            PartitionView view = partition.PublishedView;
             if (!view.IsLeader || view.Replicas.Count < 2) continue;
             string why = CanBeLedElsewhere(partition)
                 ? shutdown.Failures.GetValueOrDefault(partition.Id, "there was no time left")

@@ -24,7 +24,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
     public void Stop() => _toTransfer.Clear();
 
     /// <summary>Judges the disk, and finds the partitions that another node should lead; true if there are any.</summary>
-    public bool Check()
+    public bool TryQueueTransfers()
     {
         if (setup.Node.StandsAlone) return false;
         MeasureDisk();
@@ -34,8 +34,8 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
         return !_toTransfer.IsEmpty;
     }
 
-    /// <summary>Starts the next transfers. A later <see cref="Check"/> repeats those that fail.</summary>
-    public void Continue()
+    /// <summary>Starts the next transfers. A later <see cref="TryQueueTransfers"/> repeats those that fail.</summary>
+    public void StartNextTransfers()
     {
         while (transfers.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {
@@ -79,7 +79,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
     public static bool WorksWithoutThisDisk(PartitionView view, Func<NodeId, bool> isHealthy) =>
         view is { IsLeader: true, Failure: null } && view.Isr.Count(isHealthy) > view.Replicas.Count / 2;
 
-    private bool WorksWithoutThisDisk(Partition partition) => WorksWithoutThisDisk(partition.Published, IsHealthy);
+    private bool WorksWithoutThisDisk(Partition partition) => WorksWithoutThisDisk(partition.PublishedView, IsHealthy);
 
     private bool IsHealthy(NodeId node) => _peers.IsAlive(node) && !_peers.IsStopping(node) && !setup.Node.Disks.IsSlow(node);
 }

@@ -93,7 +93,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
     }
 
     /// <summary>Takes the time from a peer's ping; null if its version does not tell it.</summary>
-    public void Pinged(PeerContact contact, PingTimes ping, long? clockMs)
+    public void OnPing(PeerContact contact, PingTimes ping, long? clockMs)
     {
         // Ignore a ping that may be old, as after a pause of this process: the peer's clock would seem to be behind.
         // Echo is when this node sent the last ping that the peer had received (0: none), so the peer's ping is no older than that.
@@ -107,7 +107,7 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
         }
     }
 
-    public void Lost(NodeId peer)
+    public void OnPeerLost(NodeId peer)
     {
         lock (_lock) _peerOrigins.Remove(peer);
     }

@@ -53,7 +53,7 @@ internal sealed class ElectionTimeouts
     /// is shorter, so this node's own pings are too rare to renew the peer's leases.
     /// </summary>
     /// <param name="named">Null from an older release, which is taken to have this node's timeout.</param>
-    public bool Pinged(NodeId peer, long? named)
+    public bool OnPing(NodeId peer, long? named)
     {
         long ms = named ?? OwnMs;
         if (_peerTimeoutsMs.GetValueOrDefault(peer) != ms) SetPeerTimeout(peer, ms);

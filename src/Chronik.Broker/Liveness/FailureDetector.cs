@@ -59,29 +59,29 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
     public void Close(PeerContact contact, long now) => Report(contact, contact.End(), now);
 
     /// <summary>Gives up the peers that have been silent for too long, and pings all.</summary>
-    public void Round(long now)
+    public void RunPingRound(long now)
     {
         // After a pause of this process, the peers' messages may still wait to be read.
         bool hasPaused = now - Interlocked.Exchange(ref _lastRoundAt, now) > Timestamps(options.OwnPause);
         foreach (PeerContact contact in _contacts)
         {
-            if (hasPaused) contact.Excuse(now);
+            if (hasPaused) contact.ExcuseSilence(now);
             else Report(contact, contact.EndIfSilent(now), now);
             effects.Ping(contact.Peer);
         }
     }
 
-    /// <summary>Anything has arrived from a peer. Comes before <see cref="Pinged"/> and <see cref="Used"/>.</summary>
-    public void Heard(PeerContact contact, long now)
+    /// <summary>Anything has arrived from a peer. Comes before <see cref="OnPing"/> and <see cref="OnRaftMessage"/>.</summary>
+    public void OnHeard(PeerContact contact, long now)
     {
-        bool wasSilent = contact.Hear(now);
+        bool wasSilent = contact.OnHeard(now);
         if (wasSilent) effects.Ping(contact.Peer); // The peer waits to learn that this node hears it.
     }
 
-    public void Pinged(PeerContact contact, PingTimes ping, long now) => Report(contact, contact.Take(ping, now), now);
+    public void OnPing(PeerContact contact, PingTimes ping, long now) => Report(contact, contact.OnPing(ping, now), now);
 
     /// <summary>A Raft message has arrived. A peer sends those only to nodes that it hears.</summary>
-    public void Used(PeerContact contact, long now) => Report(contact, contact.Use(), now);
+    public void OnRaftMessage(PeerContact contact, long now) => Report(contact, contact.OnRaftMessage(), now);
 
     /// <summary>Ends the peer's leases as far as they rest on this node's pings, although the nodes still hear each other.</summary>
     public void BreakContact(NodeId peer) => Find(peer)?.Break();
@@ -90,7 +90,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
     public bool IsAlive(NodeId peer) => Find(peer) is { IsAlive: true };
 
     /// <summary>True if the peer is alive, and has not been silent for longer than in its recent pauses.</summary>
-    public bool Answers(NodeId peer, long now) => Find(peer)?.Answers(now) ?? false;
+    public bool IsResponsive(NodeId peer, long now) => Find(peer)?.IsResponsive(now) ?? false;
 
     /// <summary>When the peer was lost; <paramref name="now"/> if it was never alive, and null while it is.</summary>
     public long? LostSince(NodeId peer, long now)

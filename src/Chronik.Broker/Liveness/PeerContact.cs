@@ -60,7 +60,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     }
 
     /// <summary>Records that something has arrived from the peer. Returns true if that ends a silence.</summary>
-    public bool Hear(long now)
+    public bool OnHeard(long now)
     {
         NoteSignOfLife(now);
         if (Volatile.Read(ref _hearsPeer)) return false;
@@ -73,7 +73,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     }
 
     /// <summary>Records a Raft message of the peer, which proves that the peer hears this node.</summary>
-    public ContactChange Use()
+    public ContactChange OnRaftMessage()
     {
         if (IsAlive) return ContactChange.None;
         lock (_lock)
@@ -83,7 +83,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         }
     }
 
-    public ContactChange Take(PingTimes ping, long now)
+    public ContactChange OnPing(PingTimes ping, long now)
     {
         (long sentAt, long echo, long number) = ping;
         lock (_lock)
@@ -103,9 +103,9 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         }
     }
 
-    /// <inheritdoc cref="FailureDetector.Answers"/>
+    /// <inheritdoc cref="FailureDetector.IsResponsive"/>
     /// <remarks>The limit is PauseFactor times the peer's recent pause, so the division gives the length of that pause.</remarks>
-    public bool Answers(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
+    public bool IsResponsive(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
 
     /// <summary>Ends the contact if the peer has been silent for too long.</summary>
     public ContactChange EndIfSilent(long now)
@@ -129,7 +129,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     }
 
     /// <summary>Call after this process stood still: the silence may have been its own.</summary>
-    public void Excuse(long now) => NoteSignOfLife(now);
+    public void ExcuseSilence(long now) => NoteSignOfLife(now);
 
     /// <summary>Starts a new contact number, so that earlier pings no longer support the peer's lease.</summary>
     public void Break()

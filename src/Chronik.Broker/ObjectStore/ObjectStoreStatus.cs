@@ -37,19 +37,19 @@ internal sealed class ObjectStoreStatus : IDisposable
             "chronik.remote.cached.bytes", () => Volatile.Read(ref _cachedBytes), "By",
             "Memory that holds what was read last from the object store for clients.");
         _meter.CreateObservableGauge(
-            "chronik.remote.pending.bytes", () => Measure().Bytes, "By",
+            "chronik.remote.pending.bytes", () => MeasureLag().Bytes, "By",
             "Bytes that partitions led by this node have, and the object store should have and has not: lost if all disks are.");
         _meter.CreateObservableGauge(
-            "chronik.remote.pending.age", () => Measure().Age.TotalSeconds, "s",
+            "chronik.remote.pending.age", () => MeasureLag().Age.TotalSeconds, "s",
             "For how long the oldest of these bytes has waited. For records that a leader has inherited, it counts from then.");
         _meter.CreateObservableGauge(
-            "chronik.remote.unknown.partitions", () => Measure().UnknownPartitions, "{partition}",
+            "chronik.remote.unknown.partitions", () => MeasureLag().UnknownPartitions, "{partition}",
             "Partitions led by this node that it has not compared with the object store yet. Each counts as at least 1 pending byte.");
         _meter.CreateObservableGauge(
             "chronik.remote.owned", () => Volatile.Read(ref _isOwner), "{node}",
             "Whether the object store belongs to this cluster; 0: another one has it, and nothing is copied.");
         _meter.CreateObservableGauge(
-            "chronik.remote.lost.objects", () => Measure().LostObjects, "{object}",
+            "chronik.remote.lost.objects", () => MeasureLag().LostObjects, "{object}",
             "Objects of partitions led by this node that are known to be damaged, or are missing and cannot be copied again.");
         _meter.CreateObservableGauge(
             "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
@@ -65,7 +65,7 @@ internal sealed class ObjectStoreStatus : IDisposable
     public Func<int> CountUncopied { get; set; } = () => 0;
 
     /// <summary>Compares the logs with what the store has confirmed, at each call.</summary>
-    public Func<BackupLag> Measure { get; set; } = () => default;
+    public Func<BackupLag> MeasureLag { get; set; } = () => default;
 
     public Func<PointReport> Points { get; set; } = () => PointReport.None;
 
@@ -80,7 +80,7 @@ internal sealed class ObjectStoreStatus : IDisposable
 
     public BackupStatus Describe(string store)
     {
-        BackupLag lag = Measure();
+        BackupLag lag = MeasureLag();
         PointReport points = Points();
         return new BackupStatus(store, lag.Age.TotalSeconds, lag.Bytes, lag.LostObjects, Problem)
         {
@@ -106,9 +106,9 @@ internal sealed class ObjectStoreStatus : IDisposable
 
     public void ReadForClients(long bytes) => _read.Add(bytes);
 
-    public void Cached(long bytes) => Volatile.Write(ref _cachedBytes, bytes);
+    public void SetCachedBytes(long bytes) => Volatile.Write(ref _cachedBytes, bytes);
 
-    public void Owned(bool isOwner) => Volatile.Write(ref _isOwner, isOwner ? 1 : 0);
+    public void SetIsOwner(bool isOwner) => Volatile.Write(ref _isOwner, isOwner ? 1 : 0);
 
     private Measurement<double> MeasurePointAge()
     {

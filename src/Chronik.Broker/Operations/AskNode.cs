@@ -28,7 +28,7 @@ internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMeta
     private const int AnswerBytesMax = 1 << 20;
 
     /// <summary>Answers requests about this node; null until the server has set it.</summary>
-    public Func<JsonElement, Task<JsonElement>>? Answers { get; set; }
+    public Func<JsonElement, Task<JsonElement>>? RequestHandler { get; set; }
 
     /// <summary>Asks a node, also this one. Returns the answer, or the reason why there is none.</summary>
     public async Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement request, TimeSpan timeout)
@@ -55,7 +55,7 @@ internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMeta
     public async Task<NodeAnswered> AnswerAsync(AskNode ask)
     {
         if (ask.Version != AskNode.CurrentVersion) return new NodeAnswered(null, $"it does not know version {ask.Version} of the request");
-        if (Answers is not { } answers) return new NodeAnswered(null, "it is starting");
+        if (RequestHandler is not { } answers) return new NodeAnswered(null, "it is starting");
         try
         {
             JsonElement answer = await answers(ask.Question).ConfigureAwait(false);

@@ -83,7 +83,7 @@ public sealed class ClusterOperator
             Moves = balance?.Moves ?? census.Moves,
             Balancer = balance?.Status,
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
-            Backup = BackupStatus.Of(
+            Backup = BackupStatus.Aggregate(
                 facts.Values.Select(known => known?.Backup), image, RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
             Restores = restores,
             AtRisk = new TopicRisks(image, _setup.Settings).All().FindAll(risk => topic is null || risk.Topic == topic),

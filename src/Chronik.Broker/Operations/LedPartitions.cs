@@ -29,7 +29,7 @@ internal sealed class LedPartitions(LocalPartitions partitions)
 
     private static RankedPartition Ranked(Partition partition, PartitionOrder order)
     {
-        PartitionView view = partition.Published;
+        PartitionView view = partition.PublishedView;
         long size = order == PartitionOrder.Size ? view.Log.SizeBytes : 0;
         return new RankedPartition(
             partition.Id, partition.Name, Math.Max(0, view.Replicas.Count - view.Isr.Count), partition.Statistics.LagMax, size);

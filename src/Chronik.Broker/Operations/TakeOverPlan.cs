@@ -48,13 +48,13 @@ internal sealed class TakeOverPlan
     /// The number of recoveries (restores and take-overs), including this one. Each recovery skips a fixed number of producer ids, so the
     /// next producer id tells how many there were.
     /// </summary>
-    private int Recoveries => RecoveryGaps.CountBefore(Image.NextProducerId) + 1;
+    private int Recoveries => RecoveryGaps.CountRecoveries(Image.NextProducerId) + 1;
 
     /// <summary>Changes nothing in the directory.</summary>
     /// <exception cref="StorageException">The directory is damaged, or has no metadata.</exception>
     public static TakeOverPlan Of(StandbyDirectory directory)
     {
-        using NodeStorage storage = directory.Look();
+        using NodeStorage storage = directory.OpenReadOnly();
         RequireMetadata(storage);
         return new TakeOverPlan(storage);
     }

@@ -25,7 +25,7 @@ internal static class BlockedSenders
     }
 
     private static bool DeliversRecords(PartitionView view) =>
-        view.IsLeader && (view.Config.Schedule is not null || !view.Shares.WithDead.IsEmpty || !view.Deliveries.Open.IsEmpty);
+        view.IsLeader && (view.Config.Schedule is not null || !view.Shares.GroupsWithDeadRecords.IsEmpty || !view.Deliveries.Open.IsEmpty);
 
     private static async Task<IEnumerable<BlockedSender>> FindInAsync(Partition partition)
     {

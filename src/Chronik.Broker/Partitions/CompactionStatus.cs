@@ -48,7 +48,7 @@ internal sealed class CompactionStatus : IDisposable
 
     /// <summary>Counted at each call, because a long pass may keep the compactor's thread busy.</summary>
     public int OverdueErasures => Erasing
-        .Where(partition => partition.Erasure.IsOverdue(_time, partition.Published))
+        .Where(partition => partition.Erasure.IsOverdue(_time, partition.PublishedView))
         .Select(partition => partition.Id)
         .Union(OverdueAside)
         .Count();
@@ -57,13 +57,13 @@ internal sealed class CompactionStatus : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    public void Found(long dirtyBytes, int logs) => _report = _report with { DirtyBytes = dirtyBytes, DirtyLogs = logs };
+    public void SetDirtyLogs(long dirtyBytes, int logs) => _report = _report with { DirtyBytes = dirtyBytes, DirtyLogs = logs };
 
-    public void Began(TopicPartition partition) => _report = _report with { Running = partition };
+    public void OnPassStarted(TopicPartition partition) => _report = _report with { Running = partition };
 
-    public void Ended() => _report = _report with { Running = null };
+    public void OnPassEnded() => _report = _report with { Running = null };
 
-    public void Ended(CleaningPass pass, TopicPartition partition, TimeSpan time)
+    public void OnPassEnded(CleaningPass pass, TopicPartition partition, TimeSpan time)
     {
         _bytesRead.Add(pass.BytesRead);
         _bytesRemoved.Add(Math.Max(0, pass.BytesBefore - pass.BytesAfter));

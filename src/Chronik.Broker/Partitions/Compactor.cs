@@ -111,11 +111,11 @@ internal sealed class Compactor : IDisposable
     private void Erase()
     {
         bool hasErasingTopics = Volatile.Read(ref _shortestEraseMs) != long.MaxValue;
-        Partition[] erasing = hasErasingTopics ? [.. _partitions.All.Where(replica => replica.Published.Config.EraseMs is not null)] : [];
+        Partition[] erasing = hasErasingTopics ? [.. _partitions.All.Where(replica => replica.PublishedView.Config.EraseMs is not null)] : [];
         _node.Compaction.Erasing = erasing;
         foreach (Partition partition in erasing.Where(replica => !HasJustFailed(replica))) Try(partition, () => Erase(partition));
         _purges.Step(Volatile.Read(ref _shortestEraseMs));
-        HashSet<Partition> overdue = [.. erasing.Where(replica => replica.Erasure.IsOverdue(_node.Time, replica.Published))];
+        HashSet<Partition> overdue = [.. erasing.Where(replica => replica.Erasure.IsOverdue(_node.Time, replica.PublishedView))];
         foreach (Partition partition in overdue.Except(_overdue)) LogOverdue(partition);
         _overdue = overdue;
         _node.Compaction.OverdueAside = _setAside.FindOverdue();
@@ -123,14 +123,14 @@ internal sealed class Compactor : IDisposable
 
     private void LogOverdue(Partition partition)
     {
-        string leftovers = string.Join(", ", partition.Erasure.LeftoversWithErased(partition.Published));
+        string leftovers = string.Join(", ", partition.Erasure.LeftoversWithErased(partition.PublishedView));
         if (leftovers.Length == 0) _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);
         else _logger.Warning("{0} may have erased records in objects left by a recovery. Delete: {1}", partition.Name, leftovers);
     }
 
     private void Erase(Partition partition)
     {
-        switch (partition.Erasure.Next(_node, partition.Published))
+        switch (partition.Erasure.AdvanceRounds(_node, partition.PublishedView))
         {
             case ErasureStep.CloseSegment:
                 partition.Replica.Tell(CloseSegment.Instance, ActorRefs.NoSender);
@@ -153,7 +153,7 @@ internal sealed class Compactor : IDisposable
         int logs = 0;
         foreach (Partition partition in _partitions.All)
         {
-            if (partition.Published is not { Failure: null, IsRecovering: false, Config: { IsCompacted: true } config } view) continue;
+            if (partition.PublishedView is not { Failure: null, IsRecovering: false, Config: { IsCompacted: true } config } view) continue;
             if (TopicNames.IsInternal(partition.Name.Topic) || _node.Level < FeatureLevel.Compacting) continue;
             long nowMs = _node.NowMs;
             CleaningNeed need = view.Log.NeedForCleaning(new CleaningTerms
@@ -172,7 +172,7 @@ internal sealed class Compactor : IDisposable
             found = partition;
         }
 
-        _node.Compaction.Found(bytes, logs);
+        _node.Compaction.SetDirtyLogs(bytes, logs);
         return found;
     }
 
@@ -180,7 +180,7 @@ internal sealed class Compactor : IDisposable
     {
         if (!_failedAt.TryGetValue(partition.Id, out long failedAt)) return false;
         TimeSpan age = _node.Time.GetElapsedTime(failedAt);
-        return age < PauseAfterFailure && age < PartitionErasure.QuarterOf(partition.Published.Config);
+        return age < PauseAfterFailure && age < PartitionErasure.QuarterOf(partition.PublishedView.Config);
     }
 
     private void Try(Partition partition, Action work)
@@ -199,25 +199,25 @@ internal sealed class Compactor : IDisposable
         }
         finally
         {
-            _node.Compaction.Ended();
+            _node.Compaction.OnPassEnded();
         }
     }
 
     private void Compact(Partition partition, bool isErasure)
     {
-        _node.Compaction.Began(partition.Name);
+        _node.Compaction.OnPassStarted(partition.Name);
         AwaitCheckpoint(partition);
         long began = Stopwatch.GetTimestamp();
         if (Ask<CompactionAllowed>(partition, MayCompact.Instance).Terms is not { } terms) return; // The replica does not allow it now.
         terms = terms with { MemoryBytes = _node.Limits.CompactionMemory, Pace = Pace, MinLagMs = isErasure ? 0 : terms.MinLagMs };
-        using CleaningPass pass = partition.Published.Log.Clean(terms);
+        using CleaningPass pass = partition.PublishedView.Log.Clean(terms);
         // From here on, the answer CompactionAllowed only says that the replica has handled the message.
         foreach (RewrittenSegments rewritten in pass.Run())
             using (rewritten) Ask<CompactionAllowed>(partition, new ReplaceSegments(rewritten));
         if (pass.Result is not { } result) return;
         Ask<CompactionAllowed>(partition, new CompactionEnded(result));
         TimeSpan time = Stopwatch.GetElapsedTime(began);
-        _node.Compaction.Ended(pass, partition.Name, time);
+        _node.Compaction.OnPassEnded(pass, partition.Name, time);
         _logger.Info(
             "{0} was compacted in {4:0.0} s: {1} records removed, {2:0.0} MB before, {3:0.0} MB now",
             partition.Name, pass.RecordsRemoved, pass.BytesBefore / 1e6, pass.BytesAfter / 1e6, time.TotalSeconds);
@@ -228,7 +228,7 @@ internal sealed class Compactor : IDisposable
     /// </summary>
     private void AwaitCheckpoint(Partition partition)
     {
-        PartitionLog log = partition.Published.Log;
+        PartitionLog log = partition.PublishedView.Log;
         long began = Stopwatch.GetTimestamp();
         if (log.Compaction.AwaitsCheckpoint) partition.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
         while (log.Compaction.AwaitsCheckpoint && !partition.HasStopped && Stopwatch.GetElapsedTime(began) < LocalAsk.Timeout)
@@ -243,7 +243,7 @@ internal sealed class Compactor : IDisposable
     {
         _rate.Charge(bytes);
         // Taking 0 bytes only asks how long to wait until the rate limit allows more.
-        for (TimeSpan wait = _rate.Take(0); wait > TimeSpan.Zero; wait = _rate.Take(0)) Pause(wait);
+        for (TimeSpan wait = _rate.TakeOrGetDelay(0); wait > TimeSpan.Zero; wait = _rate.TakeOrGetDelay(0)) Pause(wait);
         _stop.Token.ThrowIfCancellationRequested();
     }
 

@@ -80,7 +80,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         bool mayBeDropped =
             !suspect.MustStay && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
         // The voters take turns by the clock in which they may drop a replica, so that two of them never do it together.
-        TimeSpan untilTurn = RepairSchedule.Wait(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
+        TimeSpan untilTurn = RepairSchedule.TimeUntilTurn(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
         if (mayBeDropped && untilTurn == TimeSpan.Zero)
         {
             replica.Tell(new DiscardLog(suspect.Reason));
@@ -100,7 +100,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     }
 
     /// <summary>Notes that a replica's actor has ended. Returns true when its files must be deleted because they are damaged.</summary>
-    public bool End(PartitionId partitionId)
+    public bool OnReplicaEnded(PartitionId partitionId)
     {
         _suspected.Remove(partitionId); // The next replica of this partition may log its damage again.
         return _toDropWhenEnded.Remove(partitionId);
@@ -108,7 +108,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
 
     /// <summary>
     /// Returns whether other nodes can fill a replica that was lost with a disk. If they cannot, or if the metadata are not known yet, the
-    /// replica does not start. This method then logs the loss, or keeps the replica for <see cref="Decide"/>.
+    /// replica does not start. This method then logs the loss, or keeps the replica for <see cref="DecideWaitingReplicas"/>.
     /// </summary>
     public bool CanBeFilled(ReplicaAssigned lost)
     {
@@ -139,7 +139,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     private bool AwaitsMetadata(PartitionId partitionId) => !_isReconciled && partitionId != PartitionId.Metadata;
 
     /// <summary>Decides about the replicas that had to wait for the metadata.</summary>
-    public void Decide()
+    public void DecideWaitingReplicas()
     {
         _isReconciled = true;
         foreach ((PartitionId partitionId, ReplicaDamaged? damaged) in _undecided)

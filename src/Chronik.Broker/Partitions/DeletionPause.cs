@@ -26,10 +26,10 @@ internal sealed class DeletionPause
     /// <summary>Returns the offset to delete to. A request for all records does not include those that arrive meanwhile.</summary>
     public async ValueTask<KafkaOffset> WaitAsync(Partition partition, KafkaOffset before)
     {
-        KafkaOffset? wanted = before == KafkaOffset.Unknown ? partition.Published.FindShownEnd() : before;
-        if (wanted is not { } offset || !MustWait(offset, partition.Published)) return before;
+        KafkaOffset? wanted = before == KafkaOffset.Unknown ? partition.PublishedView.FindShownEnd() : before;
+        if (wanted is not { } offset || !MustWait(offset, partition.PublishedView)) return before;
         long waitBegan = Stopwatch.GetTimestamp();
-        while (MustWait(offset, partition.Published) && Stopwatch.GetElapsedTime(waitBegan) < MaxWaitOfRequest)
+        while (MustWait(offset, partition.PublishedView) && Stopwatch.GetElapsedTime(waitBegan) < MaxWaitOfRequest)
             await Task.Delay(PollInterval).ConfigureAwait(false);
         return offset;
     }

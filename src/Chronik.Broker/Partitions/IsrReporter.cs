@@ -93,7 +93,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         IEnumerable<Partition?> partitions = changed.Groups.IsDefault ? _partitions.All : changed.Groups.Select(_partitions.Find);
         foreach (Partition? partition in partitions)
         {
-            if (partition?.Published is not { IsLeader: true, Failure: null } view) continue;
+            if (partition?.PublishedView is not { IsLeader: true, Failure: null } view) continue;
             IsrUpdate update = new(partition.Id, view.Epoch, [.. view.Isr]);
             if (!_pending.TryGetValue(update.Group, out IsrUpdate? pending) || pending.Epoch.Value < update.Epoch.Value)
                 UpdatePending(update);

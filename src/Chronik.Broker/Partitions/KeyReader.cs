@@ -37,7 +37,7 @@ internal static class KeyReader
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return Refused(KafkaError.LeaderNotAvailable, null);
         long fromVersion = mode == KeyIndexMode.Versions ? body.FromVersion : 0;
         KeyQuery query = new(body.Key, body.FromOffset, fromVersion, Math.Clamp(body.MaxRecords, 1, RecordsMax));
-        (KeyRead? read, KafkaError error, string? message) = await RunQueryAsync(partition, partition.Published, query, time);
+        (KeyRead? read, KafkaError error, string? message) = await RunQueryAsync(partition, partition.PublishedView, query, time);
         if (read is null) return Refused(error, message);
         return new ReadKeyResponse
         {
@@ -61,7 +61,7 @@ internal static class KeyReader
         if (body.Questions.Find(question => !Enum.IsDefined((KeyQueryKind)question.Kind)) is { } unknown)
             return RefusedAll(KafkaError.InvalidRequest, $"a question has the unknown kind {unknown.Kind}");
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return RefusedAll(KafkaError.LeaderNotAvailable, null);
-        PartitionView view = partition.Published;
+        PartitionView view = partition.PublishedView;
         ReadKeysResponse response = new();
         long answerBytes = 0;
         long scannedLogBytes = 0;

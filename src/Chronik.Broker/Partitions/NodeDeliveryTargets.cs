@@ -12,17 +12,17 @@ internal sealed class NodeDeliveryTargets(NodeContext node) : IDeliveryTargets
 
     public DeliveryTarget ForSchedule(string topic) => Current.ForSchedule(topic);
 
-    public DeliveryTarget ForLetters(string topic) => Current.ForLetters(topic);
+    public DeliveryTarget ForLetters(string topic) => Current.ForDeadLetters(topic);
 
     /// <remarks>
     /// Uses the image that was read last, because a starting node publishes it only after its replicas are configured. With the empty
     /// published image, they would discard dead records.
     /// </remarks>
-    public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.Read.Image, groupId);
+    public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.LastRead.Image, groupId);
 
     public bool MayCopy(DeadLetterConfig letters, string source)
     {
         if (letters.Author is not { } author || node.Authorizer is not { } authorizer) return true;
-        return LetterAuthor.MayRead(authorizer, node.Metadata.Read.Image.Security.Acls, author, source);
+        return LetterAuthor.MayRead(authorizer, node.Metadata.LastRead.Image.Security.Acls, author, source);
     }
 }

@@ -46,12 +46,12 @@ public sealed class Partition
     /// The replica's current view. It shows the replica as leader only while the leader's lease holds: without a majority's confirmation
     /// the replica may have been replaced, and its committed offset may be stale.
     /// </summary>
-    public PartitionView View => Shown(_view);
+    public PartitionView View => WithLeaseChecked(_view);
 
     /// <summary>
     /// The view that the replica published last, without a check of the lease. The object stays the same until the replica publishes again.
     /// </summary>
-    internal PartitionView Published => _view;
+    internal PartitionView PublishedView => _view;
 
     internal PartitionErasure Erasure => LazyInitializer.EnsureInitialized(ref field, () => new PartitionErasure());
 
@@ -168,11 +168,11 @@ public sealed class Partition
     }
 
     /// <summary>The replica's actor calls this after its last answer.</summary>
-    internal void NoteStop() => _stopped.SetResult();
+    internal void OnStopped() => _stopped.SetResult();
 
     /// <summary>Returns the view as clients may see it now: without the leader's role once the lease has expired.</summary>
     /// <remarks>If the lease of a sleeping leader has ended, this also wakes the replica to renew it.</remarks>
-    internal PartitionView Shown(PartitionView view)
+    internal PartitionView WithLeaseChecked(PartitionView view)
     {
         if (!view.IsLeader || Lease is null or { IsValid: true }) return view;
         if (Lease.TakeWakeUp()) Replica.Tell(new TaskDue(ReplicaTask.RenewLease), ActorRefs.NoSender);

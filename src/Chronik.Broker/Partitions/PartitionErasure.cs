@@ -89,7 +89,7 @@ internal sealed class PartitionErasure
 
     /// <summary>The store has deleted all objects that may go. Thread-safe.</summary>
     /// <param name="wait">The time until further ones may go; null if there are none.</param>
-    public void Deleted(TimeProvider time, TimeSpan? wait) => Volatile.Write(
+    public void OnObjectsDeleted(TimeProvider time, TimeSpan? wait) => Volatile.Write(
         ref _deletionDueAt, wait is { } left ? time.GetTimestamp() + (long)(left.TotalSeconds * time.TimestampFrequency) : Never);
 
     /// <summary>
@@ -97,12 +97,12 @@ internal sealed class PartitionErasure
     /// <see cref="WalPurges.Step"/> afterwards.
     /// </summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
-    public ErasureStep Next(NodeContext node, PartitionView view)
+    public ErasureStep AdvanceRounds(NodeContext node, PartitionView view)
     {
         if (!view.IsLeader)
         {
             // Only the leader looks after the object store.
-            Deleted(node.Time, wait: null);
+            OnObjectsDeleted(node.Time, wait: null);
             Leftovers = [];
         }
 
@@ -176,7 +176,7 @@ internal sealed class PartitionErasure
     private KafkaOffset SearchMarks(PartitionLog log)
     {
         _search ??= new MarkSearch(log);
-        return _search.Continue();
+        return _search.FindEndOfMarks();
     }
 
     /// <param name="To">The offset after its last mark.</param>

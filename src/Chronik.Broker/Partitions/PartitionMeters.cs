@@ -188,7 +188,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     }
 
     private static IEnumerable<PartitionView> Led(LocalPartitions partitions) =>
-        partitions.All.Select(partition => partition.Published).Where(view => view is { IsLeader: true, Failure: null });
+        partitions.All.Select(partition => partition.PublishedView).Where(view => view is { IsLeader: true, Failure: null });
 
     private static bool IsUnderMin(PartitionView view) => view.Isr.Count < Math.Min(view.Config.MinInsyncReplicas, view.Replicas.Count);
 
@@ -205,7 +205,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
             totals.Term = Math.Max(totals.Term, replica.Term.Value);
             totals.Commit += replica.Commit.Value;
             totals.Applied += replica.Applied.Value;
-            totals.LogEnd += partition.Published.LogEndOffset.Value;
+            totals.LogEnd += partition.PublishedView.LogEndOffset.Value;
             totals.LagMax = Math.Max(totals.LagMax, replica.LagMax);
         }
 

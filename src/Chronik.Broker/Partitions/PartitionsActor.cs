@@ -130,7 +130,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             unsaved--;
             if (unsaved > 0) return;
             // This node may lack the last metadata. So replicas that the metadata do not list must be set aside, not deleted.
-            _node.Storage.SetAside.DemandReview();
+            _node.Storage.SetAside.MarkForReview();
             _node.Storage.Owner.EndTakeOver();
             StartAll();
         });
@@ -216,7 +216,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
         // If the cluster may have lost metadata, the files of unlisted replicas go to the folder set-aside instead of being deleted.
-        _removal.Review([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(SetAsideOnRemoval);
+        _removal.FindReplicasToSetAside([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(SetAsideOnRemoval);
         HashSet<TopicId> topics = [.. loaded.Configs.Select(config => config.Key)];
         // First the replicas of deleted topics. The unwanted replicas that remain after that have moved to other nodes.
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
@@ -224,7 +224,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         _replicas.Standbys = loaded.Standbys;
         Assign(loaded.Replicas);
         foreach ((PartitionId partitionId, PartitionImage image) in loaded.Partitions) ApplyPartitionImage(partitionId, image);
-        _damage.Decide();
+        _damage.DecideWaitingReplicas();
         foreach (PartitionId orphan in orphans)
         {
             _logger.Info("{0} belongs to no topic: its files are deleted", orphan);
@@ -232,7 +232,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         }
     }
 
-    private void SetAsideOnRemoval(PartitionId id) => _removal.Keep(id, _replicas.Assigned.GetValueOrDefault(id)?.Name);
+    private void SetAsideOnRemoval(PartitionId id) => _removal.SetAsideOnRemoval(id, _replicas.Assigned.GetValueOrDefault(id)?.Name);
 
     private void Configure(ConfigureTopic configure)
     {
@@ -298,7 +298,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     {
         if (!_replicas.Remove(terminated.ActorRef, out PartitionId partitionId)) return;
         Timers.Cancel((nameof(RetryRepair), partitionId));
-        bool isReplaced = _damage.End(partitionId) && !_leaving.Contains(partitionId);
+        bool isReplaced = _damage.OnReplicaEnded(partitionId) && !_leaving.Contains(partitionId);
         if (_leaving.Remove(partitionId) || isReplaced) Drop(partitionId);
         else _partitions.AddFailed(partitionId);
         Context.System.EventStream.Publish(new ReplicaEnded(partitionId));

@@ -36,7 +36,7 @@ internal sealed class PublishedMetadata
     /// The latest image that was read from the log, and the end of that log. During the node's start it is older than clients may see, but
     /// it names the other brokers.
     /// </summary>
-    public (MetadataImage Image, KafkaOffset End) Read
+    public (MetadataImage Image, KafkaOffset End) LastRead
     {
         get
         {

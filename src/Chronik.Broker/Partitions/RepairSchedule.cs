@@ -22,7 +22,7 @@ internal static class RepairSchedule
     /// <summary>Returns the time until a voter's next turn; zero during the turn and for nodes without a vote.</summary>
     /// <param name="nowMs">Milliseconds since 1970.</param>
     /// <param name="lagMax">A replica without the whole log for longer than this is out of sync.</param>
-    public static TimeSpan Wait(long nowMs, ImmutableArray<NodeId> voters, NodeId self, TimeSpan lagMax)
+    public static TimeSpan TimeUntilTurn(long nowMs, ImmutableArray<NodeId> voters, NodeId self, TimeSpan lagMax)
     {
         if (!voters.Contains(self)) return TimeSpan.Zero;
         long turnMs = (long)Length(lagMax).TotalMilliseconds;

@@ -95,7 +95,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _node.Ticker.Sleep(_self);
         _node.Peers.Unregister(_spec.Group);
         _replica.End(_stopError, _failure);
-        _effects.Partition!.NoteStop();
+        _effects.Partition!.OnStopped();
     }
 
     private void Handle(object message)
@@ -157,7 +157,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 Delete(delete, Sender);
                 break;
             case ShareRequest shareRequest:
-                _replica.Share(shareRequest.Input);
+                _replica.HandleShareInput(shareRequest.Input);
                 break;
             case DeliverySent sent:
                 _replica.DeliverySent(sent.Move, sent.Error, sent.Message);
@@ -175,7 +175,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 Sender.Tell(_replica.DescribeQuorum());
                 break;
             case TargetMembers wanted:
-                _replica.TargetMembers(wanted);
+                _replica.SetTargetMembers(wanted);
                 break;
             case TransferLeadership transfer:
                 KafkaError error = _replica.TransferLeadership(transfer.To, transfer.Avoid, out NodeId target);
@@ -188,7 +188,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 _replica.CloseSegment();
                 break;
             case MayCompact:
-                Sender.Tell(new CompactionAllowed(_replica.MayCompact()));
+                Sender.Tell(new CompactionAllowed(_replica.FindCleaningTerms()));
                 break;
             case ReplaceSegments rewritten:
                 _replica.ReplaceSegments(rewritten.Segments);
@@ -228,7 +228,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 _effects.EndReads(Sender);
                 break;
             case Terminated ended:
-                _effects.Ended(ended.ActorRef);
+                _effects.OnChildEnded(ended.ActorRef);
                 break;
             case ReplicaRemoved removed:
                 _stopError = removed.IsElsewhere ? KafkaError.NotLeaderOrFollower : KafkaError.UnknownTopicOrPartition;

@@ -29,7 +29,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     public Tick Tick { get; } = new();
 
     /// <summary>Handles the end of a child. The isr actor is started again with its last message.</summary>
-    public void Ended(IActorRef child)
+    public void OnChildEnded(IActorRef child)
     {
         if (child.Equals(_isrActor)) StartIsrActor();
         if (child.Equals(_readIndexActor)) ForgetReads();
@@ -119,11 +119,11 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     }
 
     ISnapshotTransfer IReplicaEffects.Send(SnapshotRequest order) =>
-        StartSnapshot(() => node.Throttle.Sending(node.Metadata.Image, node.Self, spec.Name),
+        StartSnapshot(() => node.Throttle.FindSendLimit(node.Metadata.Image, node.Self, spec.Name),
             effects => new SnapshotSender(order, node.Replicas, effects));
 
     ISnapshotTransfer IReplicaEffects.Receive(SnapshotSource source) =>
-        StartSnapshot(() => node.Throttle.Receiving(node.Metadata.Image, node.Self, spec.Name),
+        StartSnapshot(() => node.Throttle.FindReceiveLimit(node.Metadata.Image, node.Self, spec.Name),
             effects => new SnapshotReceiver(source, node.Replicas, effects));
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => node.Peers.Send(to, PeerLane.Control, new PeerSnapshot(message));

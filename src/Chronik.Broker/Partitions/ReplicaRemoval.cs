@@ -19,7 +19,7 @@ internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger
     /// The storage remembers such a possible loss as a pending review. This method ends the review if its first call after the node's start
     /// finds no unlisted replica. A later call must not end it, because a crash could still interrupt the setting aside.
     /// </remarks>
-    public List<PartitionId> Review(List<PartitionId> unlisted)
+    public List<PartitionId> FindReplicasToSetAside(List<PartitionId> unlisted)
     {
         bool isFirst = _isFirstReview;
         _isFirstReview = false;
@@ -29,7 +29,7 @@ internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger
     }
 
     /// <summary>Makes the next removal of a replica set its records aside.</summary>
-    public void Keep(PartitionId partitionId, TopicPartition? name) =>
+    public void SetAsideOnRemoval(PartitionId partitionId, TopicPartition? name) =>
         _toSetAside[partitionId] = name?.ToString() ?? partitionId.ToString();
 
     public void Remove(PartitionId partitionId, Action<Exception?>? done = null)

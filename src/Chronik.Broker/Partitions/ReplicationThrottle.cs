@@ -14,11 +14,11 @@ internal sealed class ReplicationThrottle(TimeProvider time)
     private readonly TokenBucket _received = new(0, time);
 
     /// <summary>Returns the limit for data that this broker's leader sends to replicas that catch up; null without a limit.</summary>
-    public TokenBucket? Sending(MetadataImage image, NodeId self, TopicPartition partition) =>
+    public TokenBucket? FindSendLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
         Find(image, self, partition, TopicConfigs.LeaderThrottledReplicas, BrokerConfigs.LeaderThrottledRate, _sent);
 
     /// <summary>Returns the limit for data that this broker's replica receives while it catches up; null without a limit.</summary>
-    public TokenBucket? Receiving(MetadataImage image, NodeId self, TopicPartition partition) =>
+    public TokenBucket? FindReceiveLimit(MetadataImage image, NodeId self, TopicPartition partition) =>
         Find(image, self, partition, TopicConfigs.FollowerThrottledReplicas, BrokerConfigs.FollowerThrottledRate, _received);
 
     private static TokenBucket? Find(

@@ -55,8 +55,8 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
             if (bytes > 0)
             {
                 // The chunk may overdraw the token bucket. Taking 0 bytes then tells how long the next chunk must wait.
-                _rate.Take(bytes);
-                ContinueAfter(_rate.Take(0));
+                _rate.TakeOrGetDelay(bytes);
+                ContinueAfter(_rate.TakeOrGetDelay(0));
                 return;
             }
 
@@ -88,7 +88,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     private int CheckNextChunk(Partition partition)
     {
         // A replica that is being filled checks its data as it arrives.
-        if (partition.Published is not { Failure: null, IsRecovering: false } view) return 0;
+        if (partition.PublishedView is not { Failure: null, IsRecovering: false } view) return 0;
         try
         {
             _scan ??= view.Log.Scan();

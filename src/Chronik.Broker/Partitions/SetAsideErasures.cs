@@ -34,7 +34,7 @@ internal sealed class SetAsideErasures(NodeContext node, LocalPartitions partiti
         if (!image.TopicsById.TryGetValue(id.Topic, out TopicImage? topic)) return false;
         if (KeyIndexConfigs.EraseMsOf(topic.Configs) is null) return false;
         if (partitions.Find(id) is not { } replica) return !IsAssigned(topic, id);
-        return replica.Erasure.CleanedTo > KafkaOffset.Zero || replica.Published.Log.Cleaning.CleanedTo > KafkaOffset.Zero;
+        return replica.Erasure.CleanedTo > KafkaOffset.Zero || replica.PublishedView.Log.Cleaning.CleanedTo > KafkaOffset.Zero;
     }
 
     private bool IsAssigned(TopicImage topic, PartitionId id) =>

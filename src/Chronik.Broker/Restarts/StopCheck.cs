@@ -23,12 +23,12 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
         Dictionary<NodeId, SyncDescribed> answers = [];
         foreach ((NodeId node, Task<SyncDescribed> answer) in asked) answers[node] = await answer;
         bool isMetadataBehind = (await ownAnswer).Behind.Contains(PartitionId.Metadata);
-        if (isMetadataBehind || setup.Partitions.Find(PartitionId.Metadata)?.Published is not { } metadataView)
+        if (isMetadataBehind || setup.Partitions.Find(PartitionId.Metadata)?.PublishedView is not { } metadataView)
             return Refusal($"node {setup.Node.Self} cannot tell, because it does not reach a controller");
         foreach (NodeId node in asked.Keys.Where(setup.Nodes.IsStopping)) answers[node] = Unusable("is stopping");
         StopVerdict verdict = new(stopping, answers, new TopicRisks(setup.Node.Metadata.Image, setup.Node.Settings));
         List<StopObstacle> obstacles =
-            [.. verdict.OfMetadata(metadataView), .. verdict.OfTopics(imageWhenAsked, setup.Node.Metadata.Image)];
+            [.. verdict.FindMetadataObstacles(metadataView), .. verdict.FindTopicObstacles(imageWhenAsked, setup.Node.Metadata.Image)];
         return obstacles.Count == 0
             ? new StopAnswer(true, $"node {stopping} may stop: all partitions work without it", [])
             : Refusal($"{obstacles.Sum(obstacle => obstacle.Partitions)} partition(s) need it") with { Obstacles = obstacles };
@@ -51,7 +51,7 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
         IEnumerable<PartitionId> all = setup.Node.Metadata.Image.Topics.Values
             .SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i)));
         Partition? metadata = setup.Partitions.Find(PartitionId.Metadata);
-        bool mayBeVoter = metadata is null || metadata.Published.Replicas.Contains(node);
+        bool mayBeVoter = metadata is null || metadata.PublishedView.Replicas.Contains(node);
         if (mayBeVoter) all = all.Append(PartitionId.Metadata);
         return new SyncDescribed(Behind: [.. all.Where(id => !IsInSync(id))], Leaderless: []);
 

@@ -16,7 +16,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     ];
 
     /// <param name="quorum">This node's replica of the metadata.</param>
-    public IEnumerable<StopObstacle> OfMetadata(PartitionView quorum)
+    public IEnumerable<StopObstacle> FindMetadataObstacles(PartitionView quorum)
     {
         string? reason = quorum.AreReplicasSettled
             ? WhyNeeded(PartitionId.Metadata, quorum.Replicas, minInSync: 1)
@@ -25,7 +25,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     }
 
     /// <param name="asked">The metadata when the nodes were asked. Their answers do not cover replicas that were placed later.</param>
-    public IEnumerable<StopObstacle> OfTopics(MetadataImage asked, MetadataImage now)
+    public IEnumerable<StopObstacle> FindTopicObstacles(MetadataImage asked, MetadataImage now)
     {
         foreach (TopicImage topic in now.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
@@ -38,7 +38,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
             }
 
             if (reasons.Count == 0) continue;
-            TopicRisk? risk = risks.OfNode(topic);
+            TopicRisk? risk = risks.FindNodeLossRisk(topic);
             yield return new StopObstacle(topic.Name, reasons.Count, risk?.Reason ?? reasons[0], risk?.Cure);
         }
     }
@@ -62,7 +62,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
             else usableVoters.Add(node);
         }
 
-        int needed = TopicRisks.Needed(voters.Count, minInSync);
+        int needed = TopicRisks.RequiredReplicas(voters.Count, minInSync);
         if (usableVoters.Count >= needed) return null;
         return problems.Count > 0 ? string.Join(", ", problems) : $"it has only {voters.Count} replica(s) with a vote";
     }

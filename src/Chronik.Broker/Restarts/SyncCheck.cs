@@ -123,7 +123,7 @@ internal sealed class SyncCheck(RestartSetup setup)
 
     private bool HasCaughtUp(PartitionId id, Dictionary<PartitionId, long> ends)
     {
-        if (!ends.TryGetValue(id, out long end) || setup.Partitions.Find(id)?.Published is not { Failure: null } view) return false;
+        if (!ends.TryGetValue(id, out long end) || setup.Partitions.Find(id)?.PublishedView is not { Failure: null } view) return false;
         if (id != PartitionId.Metadata)
             return !view.IsRecovering && view.HighWatermark.Value >= end && setup.InSync(id)?.Contains(Self) == true;
         bool lacksVote = view.IsRecovering && view.Replicas.Contains(Self);

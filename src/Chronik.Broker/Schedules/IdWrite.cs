@@ -47,7 +47,7 @@ internal sealed class IdWrite
     }
 
     /// <summary>Why the client must send the batch again; null if it may be appended.</summary>
-    public string? Delay { get; private set; } = "the other partitions are not searched for the batch's ids yet";
+    public string? RetryReason { get; private set; } = "the other partitions are not searched for the batch's ids yet";
 
     /// <summary>Set if the batch is transactional and one of its ids waits in another partition.</summary>
     public BatchRefusal? Refusal { get; private set; }
@@ -82,7 +82,7 @@ internal sealed class IdWrite
     public async Task PrepareAsync()
     {
         string? problem = await RetryAsync(TryPrepareAsync);
-        Delay = problem is null ? null : $"an id may wait in another partition, which cannot be searched: {problem}. {Advice}";
+        RetryReason = problem is null ? null : $"an id may wait in another partition, which cannot be searched: {problem}. {Advice}";
     }
 
     /// <summary>Returns the answer for the client.</summary>
@@ -124,7 +124,7 @@ internal sealed class IdWrite
         {
             NotBeforeMs = Math.Max(NotBeforeMs, ZeroIfFarAhead(other.Record.AppendedMs) + 1);
             if (!_isTransactional) continue;
-            Refusal ??= BatchRefusal.Of(
+            Refusal ??= BatchRefusal.ForRecord(
                 (int)own.Place.Offset,
                 $"its id waits in partition {other.Partition}. Write the record to that partition, or outside of a transaction");
         }
@@ -182,9 +182,9 @@ internal sealed class IdWrite
             RecordRewriter records = new();
             foreach (long offset in chunk)
             {
-                records.BeginEmpty();
+                records.BeginEmptyRecord();
                 records.AddHeader(ScheduleHeaders.CancelOffset, "", offset);
-                batch.AddEncoded(NowMs, records[records.End()]);
+                batch.AddEncoded(NowMs, records[records.EndRecord()]);
             }
 
             DeliveryAppended answer = await _node.Deliveries.AppendAsync(new PartitionId(_partition.Topic, offsets.Key), batch.Build());

@@ -95,7 +95,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             return false;
         }
 
-        if (SchemasTopic.Flaw(topic.Partitions.Length, topic.Configs) is { } flaw)
+        if (SchemasTopic.WhyNotSafe(topic.Partitions.Length, topic.Configs) is { } flaw)
             throw new RegistryException(RegistryErrors.StoreError, flaw);
         AppendSchemas append = new(topic.Id.Value, state.End, records);
         bool mayBeWritten = false;

@@ -81,14 +81,14 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
         {
             SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next));
             if (page.Failure is not null) return page.Failure;
-            bool hasReachedEnd = _reader.Take(page);
+            bool hasReachedEnd = _reader.ApplyPage(page);
             if (hasReachedEnd) break;
             if (node.Time.GetElapsedTime(reportedAt) < ProgressInterval) continue;
             logger.Info("reading {0}: offset {1} of {2}", topic.Name, _reader.Next, page.End);
             reportedAt = node.Time.GetTimestamp();
         }
 
-        _state = new RegistryState(_reader.Skipping(skippedIds), topic, _reader.Next);
+        _state = new RegistryState(_reader.SetSkippedIds(skippedIds), topic, _reader.Next);
         return null;
     }
 }

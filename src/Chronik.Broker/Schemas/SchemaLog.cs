@@ -25,7 +25,7 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Le
     {
         if (partitions.Find(PartitionOf(read.Topic)) is not { } partition) return SchemaPage.Failed(NoLeader);
         bool isCurrent = await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later);
-        if (!isCurrent || partition.Published is not { IsLeader: true } view) return SchemaPage.Failed(NoLeader);
+        if (!isCurrent || partition.PublishedView is not { IsLeader: true } view) return SchemaPage.Failed(NoLeader);
         try
         {
             return SchemaPage.Read(view, read.From, PageBytes);
@@ -43,7 +43,7 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Le
 
         // If the leader's broker serves no registry, the topic has that broker's default durability, which may be relaxed.
         if (partition.View.Config.Durability == Durability.Relaxed) return new(KafkaError.InvalidConfig, SchemasTopic.NeedsFsync);
-        byte[] bytes = append.Build(node.NowMs);
+        byte[] bytes = append.BuildBatch(node.NowMs);
         int limit = partition.View.Config.MaxMessageBytes;
         if (bytes.Length > limit)
             return new(KafkaError.MessageTooLarge, $"the change has {bytes.Length} bytes, and its max.message.bytes is {limit}");

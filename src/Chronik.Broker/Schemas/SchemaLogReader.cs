@@ -17,14 +17,14 @@ internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
     public long Next { get; private set; }
 
     /// <summary>Sets <see cref="RegistryImage.SkippedIds"/>. The image stays the same object while nothing changes.</summary>
-    public RegistryImage Skipping(int ids)
+    public RegistryImage SetSkippedIds(int ids)
     {
-        Image = Image.Skipping(ids);
+        Image = Image.WithSkippedIds(ids);
         return Image;
     }
 
     /// <summary>Applies the page that was read from <see cref="Next"/>. True if it reaches the end of the log.</summary>
-    public bool Take(SchemaPage page)
+    public bool ApplyPage(SchemaPage page)
     {
         // Compaction may have removed the tombstone of a record that is in the image. Only reading from the start forgets that record.
         bool mayLackTombstones = Next > 0 && Next < page.TombstonesTo && _source != (page.Epoch, page.TombstonesTo);

@@ -11,7 +11,7 @@ internal sealed record ReadSchemas(Guid Topic, long From) : IRpcMessage;
 /// <summary>To the same leader: append the records only if they get this offset. Answered with <see cref="SchemasAppended"/>.</summary>
 internal sealed record AppendSchemas(Guid Topic, long Offset, IReadOnlyList<SchemaRecord> Records) : IRpcMessage
 {
-    public byte[] Build(long nowMs)
+    public byte[] BuildBatch(long nowMs)
     {
         RecordBatchBuilder batch = new();
         foreach (SchemaRecord record in Records) batch.Add(nowMs, record.Key, record.Value);

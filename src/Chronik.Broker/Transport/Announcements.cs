@@ -64,7 +64,7 @@ internal sealed class Announcements
     }
 
     /// <summary>Forgets the groups that this node stopped leading, up to a change that every peer has heard.</summary>
-    public void Heard(long byAll)
+    public void OnHeardByAll(long byAll)
     {
         lock (_lock)
         {

@@ -19,7 +19,7 @@ internal sealed class BareFrames : IExtension
     public static BareFrames Of(ActorSystem system) => system.WithExtension<BareFrames, Provider>();
 
     /// <summary>A way to send frames to a node. It returns false while there is no such connection.</summary>
-    public Func<byte[], bool> To(Address address)
+    public Func<byte[], bool> SenderTo(Address address)
     {
         string node = $"{address.Host}:{address.Port}";
         return frame => _connections.TryGetValue(node, out Func<byte[], bool>? write) && write(frame);

@@ -31,7 +31,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
             return null;
         }
 
-        link.Heard(header, frame.Length);
+        link.OnFrameReceived(header, frame.Length);
         return link;
     }
 
@@ -50,7 +50,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
             case FrameRecord.Raft:
                 if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, recordAt, out PartitionId partitionId, out RaftMessage message))
                     return false;
-                hub.Detector.Used(link.Contact, hub.Now); // A Raft message proves that the peer hears this node.
+                hub.Detector.OnRaftMessage(link.Contact, hub.Now); // A Raft message proves that the peer hears this node.
                 PeerMessage received = new(message);
                 if (message.From == link.Node && hosted.Find(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();
@@ -63,7 +63,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
                 return true;
             case FrameRecord.Ping:
                 if (Ping.Read(ref record) is not { } ping) return false;
-                link.Pinged(ping);
+                link.OnPing(ping);
                 return true;
             case FrameRecord.Leaders:
                 if (LeaderChanges.Read(ref record, link.Node) is not { } changes) return false;
@@ -76,7 +76,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
 
     private void Apply(LeaderChanges changes, PeerLink link)
     {
-        if (!link.Follows(changes.From)) return; // Earlier changes are missing. The peer repeats them, and these too.
+        if (!link.HasHeardThrough(changes.From)) return; // Earlier changes are missing. The peer repeats them, and these too.
         foreach (Announcement change in changes.Changes)
         {
             if (change.Location is { } location)
@@ -89,6 +89,6 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
             hosted.Find(change.Group)?.Tell(new LeaderGone(link.Node), ActorRefs.NoSender);
         }
 
-        link.HeardThrough(changes.Through);
+        link.MarkHeardThrough(changes.Through);
     }
 }

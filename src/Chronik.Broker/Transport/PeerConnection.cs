@@ -92,7 +92,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     {
         try
         {
-            while (_queue.Take(_write)) await _socket.SendAsync(_write).ConfigureAwait(false);
+            while (_queue.TryTakeNextWrite(_write)) await _socket.SendAsync(_write).ConfigureAwait(false);
             if (Volatile.Read(ref _isClosing) != 0) Finish();
         }
         catch (Exception)

@@ -93,7 +93,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     public ulong Cluster => Volatile.Read(ref _cluster);
 
     /// <summary>Sets this node's cluster. Frames of other clusters are dropped.</summary>
-    public void Form(string clusterId) => Volatile.Write(ref _cluster, FrameFormat.HashOf(clusterId));
+    public void SetClusterId(string clusterId) => Volatile.Write(ref _cluster, FrameFormat.HashOf(clusterId));
 
     /// <summary>
     /// Sends frames for a node to these actors, and accepts frames from its data directory. A second call for the same directory means a
@@ -140,7 +140,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     }
 
     /// <summary>Call when the process of a lost node has certainly ended. The replicas that share groups with it are told.</summary>
-    public void End(NodeId node)
+    public void OnProcessEnded(NodeId node)
     {
         if (!IsAlive(node)) _hosted.Tell(new PeerStatus(node, IsLost: true) { HasEnded = true });
     }
@@ -160,7 +160,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     public bool IsAlive(NodeId node) => node == Self || Detector.IsAlive(node);
 
     /// <summary>True if the node is alive, and has not been silent for longer than in its recent pauses.</summary>
-    public bool Answers(NodeId node) => Detector.Answers(node, Now);
+    public bool Answers(NodeId node) => Detector.IsResponsive(node, Now);
 
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
     public long? LostSince(NodeId node) => node == Self ? null : Detector.LostSince(node, Now);
@@ -172,7 +172,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     public bool IsStopping(NodeId node) => _stopping.ContainsKey(node);
 
     /// <summary>Records that a node has announced that it stops.</summary>
-    public void Stops(NodeId node)
+    public void OnNodeStopping(NodeId node)
     {
         if (IsAlive(node)) _stopping[node] = true;
     }
@@ -233,7 +233,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     {
         Leaders.Remove(partitionId, Self);
         if (!Announcements.Set(partitionId, null)) return;
-        if (_links.IsEmpty) Announcements.Heard(byAll: long.MaxValue); // No peer is left that must hear a change.
+        if (_links.IsEmpty) Announcements.OnHeardByAll(byAll: long.MaxValue); // No peer is left that must hear a change.
         foreach (PeerLink link in _links.Values) link.Announce();
     }
 
@@ -267,7 +267,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     void IFailureDetectorEffects.PeerLost(NodeId peer)
     {
         Meters.Lost();
-        Clock?.Lost(peer);
+        Clock?.OnPeerLost(peer);
         _stopping.TryRemove(peer, out _);
         Leaders.RemoveAll(peer);
         LinkTo(peer)?.ForgetLeaders(); // Last: announcements that arrive after this are valid.
@@ -294,7 +294,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
             _timer.Change(interval, interval);
         }
 
-        if (_links.IsEmpty) Announcements.Heard(byAll: long.MaxValue); // No peer is left that must hear a change.
+        if (_links.IsEmpty) Announcements.OnHeardByAll(byAll: long.MaxValue); // No peer is left that must hear a change.
     }
 
     /// <summary>Pings all peers on one thread; otherwise each ping would wake its own thread.</summary>
@@ -302,7 +302,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     private void Round()
     {
-        Detector.Round(Now);
+        Detector.RunPingRound(Now);
         long heardByAll = long.MaxValue;
         foreach ((_, PeerLink link) in _links)
         {
@@ -310,7 +310,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
             heardByAll = Math.Min(heardByAll, link.HeardByPeer);
         }
 
-        Announcements.Heard(heardByAll);
+        Announcements.OnHeardByAll(heardByAll);
     }
 
     private void ReportLiveness(NodeId node, bool isLost)

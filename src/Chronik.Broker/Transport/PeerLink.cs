@@ -151,7 +151,7 @@ internal sealed class PeerLink
     };
 
     /// <summary>Records that a frame has arrived from the peer, and applies the acknowledgement in its header.</summary>
-    public void Heard(in FrameHeader header, int bytes)
+    public void OnFrameReceived(in FrameHeader header, int bytes)
     {
         if (header.Lane == PeerLane.Bulk) Volatile.Write(ref _bulkReceived, header.SentBefore + bytes);
         if (header.BulkReceived > Volatile.Read(ref _bulkAcknowledged) && header.BulkReceived <= _bulk.SentBytes)
@@ -160,22 +160,22 @@ internal sealed class PeerLink
             Volatile.Write(ref _acknowledgedAt, _hub.Now);
         }
 
-        _hub.Detector.Heard(Contact, _hub.Now);
+        _hub.Detector.OnHeard(Contact, _hub.Now);
     }
 
     /// <summary>Makes the peer repeat which partitions it leads.</summary>
     public void ForgetLeaders() => Volatile.Write(ref _heardFromPeer, 0);
 
     /// <summary>Applies a ping of the peer, and sends the announcements that the peer lacks.</summary>
-    public void Pinged(Ping ping)
+    public void OnPing(Ping ping)
     {
         // This records the peer's election timeout. If it is shorter than ours, our regular pings are too rare for the peer's leases.
-        bool needsAnswerNow = _hub.Options.Timeouts?.Pinged(Node, ping.ElectionTimeoutMs) == true;
-        _hub.Detector.Pinged(Contact, ping.Times, _hub.Now);
+        bool needsAnswerNow = _hub.Options.Timeouts?.OnPing(Node, ping.ElectionTimeoutMs) == true;
+        _hub.Detector.OnPing(Contact, ping.Times, _hub.Now);
         if (needsAnswerNow) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
-        _hub.Clock?.Pinged(Contact, ping.Times, ping.ClockMs);
+        _hub.Clock?.OnPing(Contact, ping.Times, ping.ClockMs);
         lock (_announcing)
         {
             bool peerHasForgotten = ping.Heard < _heardByPeer;
@@ -194,9 +194,9 @@ internal sealed class PeerLink
     }
 
     /// <summary>False when changes between the last heard one and <paramref name="from"/> are missing.</summary>
-    public bool Follows(long from) => from <= Volatile.Read(ref _heardFromPeer);
+    public bool HasHeardThrough(long from) => from <= Volatile.Read(ref _heardFromPeer);
 
-    public void HeardThrough(long change)
+    public void MarkHeardThrough(long change)
     {
         if (change > Volatile.Read(ref _heardFromPeer)) Volatile.Write(ref _heardFromPeer, change);
     }

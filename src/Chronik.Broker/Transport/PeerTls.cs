@@ -79,7 +79,7 @@ public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, Tls
     /// <param name="socket">A connection that another node has opened.</param>
     /// <param name="node">The other node's public address, as HOST:PORT.</param>
     /// <exception cref="PeerRejectedException">The certificate is for another host.</exception>
-    internal static void Identify(PeerSocket socket, string node)
+    internal static void VerifyPeerHost(PeerSocket socket, string node)
     {
         string host = node[..Math.Max(0, node.LastIndexOf(':'))].Trim('[', ']');
         if (socket.Certificate is { } certificate && !certificate.MatchesHostname(host, allowCommonName: false))

@@ -301,7 +301,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 return;
             }
 
-            PeerTls.Identify(socket, greeting.From);
+            PeerTls.VerifyPeerHost(socket, greeting.From);
             string self = HostPort(_self);
             // The text of a greeting is the address that the peer wants to reach. The text of the answer is the refusal, or empty.
             string refusal = greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
@@ -335,6 +335,6 @@ internal sealed record NodeDisconnected(Address Node);
 
 /// <summary>
 /// On the event stream, after <see cref="NodeDisconnected"/>: the node's process has ended. Takes the same way to
-/// <see cref="PeerHub.End"/>.
+/// <see cref="PeerHub.OnProcessEnded"/>.
 /// </summary>
 internal sealed record NodeEnded(Address Node);

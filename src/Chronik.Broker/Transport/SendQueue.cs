@@ -75,7 +75,7 @@ internal sealed class SendQueue(long limit)
     }
 
     /// <summary>Collects the next write; the previous one must be complete. False if the queue is empty: the caller stops.</summary>
-    public bool Take(List<ArraySegment<byte>> write)
+    public bool TryTakeNextWrite(List<ArraySegment<byte>> write)
     {
         write.Clear();
         lock (_lock)

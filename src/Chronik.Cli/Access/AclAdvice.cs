@@ -15,12 +15,12 @@ internal static class AclAdvice
         // A deny rule wins over every allow rule, so the advice first deletes each one that applies.
         while (refused.Select(repaired.Decide).FirstOrDefault(IsDenial).Rule is { } denial)
         {
-            commands.Add(ShellCommand.About(["acl", "delete"], AclSets.NameOf(denial.Principal), AclArguments.OfDeleting(denial)));
+            commands.Add(ShellCommand.LineWithName(["acl", "delete"], AclSets.NameOf(denial.Principal), AclArguments.OfDeleting(denial)));
             repaired = repaired with { Acls = repaired.Acls.Remove(denial) };
         }
 
         AclRule[] missing = [.. refused.Where(need => !repaired.Decide(need).IsAllowed).Select(RuleFor)];
-        return commands.Concat(Grants(selection, missing).Select(options => ShellCommand.About(["acl", "allow"], principal.Name, options)));
+        return commands.Concat(Grants(selection, missing).Select(options => ShellCommand.LineWithName(["acl", "allow"], principal.Name, options)));
 
         AclRule RuleFor(AclNeed need) =>
             new(need.Type, need.Name, AclPatternType.Literal, principal.Text, check.Client.Host, need.Operation, AclPermission.Allow);

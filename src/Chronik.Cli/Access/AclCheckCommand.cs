@@ -14,13 +14,13 @@ internal static class AclCheckCommand
         Argument<string> user = new("USER") { Description = "A user's name" };
         AclOptions options = new();
         Command command = new("check", "Says whether a user may do something, and why. The exit code is 1 if not.") { user };
-        run.Set(options.AddTo(command, hasPrefix: false), async session =>
+        run.SetAction(options.AddTo(command, hasPrefix: false), async session =>
         {
             AclSelection selection = options.Read(session);
             selection.RequireComplete("acl check");
             Principal principal = Principal.OfUser(UserNames.Read(session.Get(user)));
             AclVerdict verdict = await JudgeAsync(session.Cluster, principal, selection);
-            session.Show(verdict, AccessJson.Default.AclVerdict, TableOf);
+            session.PrintResult(verdict, AccessJson.Default.AclVerdict, TableOf);
             if (!session.IsJson) Explain(session, verdict);
             if (verdict.Allowed) return;
             string lines = string.Concat(verdict.Advice.Select(line => $"\n  {TerminalText.Escape(line)}"));
@@ -86,7 +86,7 @@ internal static class AclCheckCommand
 
     /// <summary>The permissions to check on a resource: those that --producer or --consumer needs, and those of --operation.</summary>
     private static IEnumerable<AclNeed> NeedsOn(AclTarget target, AclSelection selection) =>
-        selection.SetOn(target.Type).Where(AclSets.IsNeeded)
+        selection.RoleOperationsFor(target.Type).Where(AclSets.IsNeeded)
             .Union(selection.Operations.SelectMany(one => one == AclOperation.All ? AclOperations.AllOn(target.Type) : [one]))
             .Select(operation => new AclNeed(operation, target.Type, target.Name));
 
@@ -132,7 +132,7 @@ internal static class AclCheckCommand
         session.Terminal.Text.Flush();
         string[] near =
             [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {TerminalText.Escape(rule.Line)}")];
-        if (near.Length > 0) session.Note($"these ACLs come close:{string.Concat(near)}");
-        foreach (string note in verdict.Notes) session.Note($"note: {TerminalText.Escape(note)}");
+        if (near.Length > 0) session.PrintNote($"these ACLs come close:{string.Concat(near)}");
+        foreach (string note in verdict.Notes) session.PrintNote($"note: {TerminalText.Escape(note)}");
     }
 }

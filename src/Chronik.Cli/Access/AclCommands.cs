@@ -22,7 +22,7 @@ internal static class AclCommands
         Argument<string?> user = new("USER") { Description = "Only the ACLs that apply to this user", Arity = ArgumentArity.ZeroOrOne };
         AclOptions options = new();
         Command command = new("list", "Lists all ACLs, or those that apply to a user or to resources") { user };
-        run.Set(options.AddTo(command, hasOperations: false), async session =>
+        run.SetAction(options.AddTo(command, hasOperations: false), async session =>
         {
             AclSelection selection = options.Read(session);
             string? principal = session.Get(user) is { } name ? PrincipalOf(name) : null;
@@ -38,7 +38,7 @@ internal static class AclCommands
         Argument<string> user = new("USER") { Description = "A user's name, or '*' for all users" };
         AclOptions options = new();
         Command command = new(name, description) { user };
-        run.Set(options.AddTo(command), async session =>
+        run.SetAction(options.AddTo(command), async session =>
         {
             string principal = PrincipalOf(session.Get(user));
             AclSelection selection = options.Read(session);
@@ -49,7 +49,7 @@ internal static class AclCommands
             await AclChanges.CreateAsync(session.Cluster, rules);
             Show(session, rules);
             if (await UserNames.WarningAsync(session.Cluster, AclSets.NameOf(principal)) is { } warning)
-                session.Note($"warning: {warning}");
+                session.PrintNote($"warning: {warning}");
         });
         return command;
     }
@@ -61,7 +61,7 @@ internal static class AclCommands
         Option<bool> deny = new("--deny") { Description = "Only ACLs that deny" };
         AclOptions options = new();
         Command command = new("delete", "Deletes the ACLs of a user: all, or those that the options name") { user, allow, deny, run.Yes };
-        run.Set(options.AddTo(command), async session =>
+        run.SetAction(options.AddTo(command), async session =>
         {
             AclPermission permission = (session.Get(allow), session.Get(deny)) switch
             {
@@ -71,9 +71,9 @@ internal static class AclCommands
             };
             AclFilter filter = new(Principal: PrincipalOf(session.Get(user)), Permission: permission);
             AclSelection selection = options.Read(session);
-            AclRule[] rules = [.. (await AclChanges.ListAsync(session.Cluster, filter)).Where(selection.Names)];
+            AclRule[] rules = [.. (await AclChanges.ListAsync(session.Cluster, filter)).Where(selection.MatchesExactly)];
             if (rules.Length == 0)
-                throw new CommandException($"no ACL matches. `{ShellCommand.About(["acl", "list"], session.Get(user))}` shows the user's.");
+                throw new CommandException($"no ACL matches. `{ShellCommand.LineWithName(["acl", "list"], session.Get(user))}` shows the user's.");
             await DeleteAsync(session, rules);
         });
         return command;
@@ -85,12 +85,12 @@ internal static class AclCommands
         IEnumerable<string> lines = rules.Select(AclWords.Describe);
         session.Confirm($"{string.Join('\n', lines)}\nDelete {Words.Count(rules.Length, "ACL")}?");
         IReadOnlyList<AclRule> deleted = await AclChanges.DeleteAsync(session.Cluster, rules.Select(AclChanges.FilterOf));
-        if (session.Terminal.IsOutputRead) session.Say($"Deleted {Words.Count(deleted.Count, "ACL")}:");
+        if (session.Terminal.IsOutputRead) session.PrintSuccess($"Deleted {Words.Count(deleted.Count, "ACL")}:");
         Show(session, deleted);
     }
 
     private static string PrincipalOf(string user) => Principal.OfUser(UserNames.Read(user)).Text;
 
     private static void Show(Session session, IEnumerable<AclRule> rules) =>
-        session.Show<IReadOnlyList<AclRow>>([.. rules.Select(AclRows.Of)], AccessJson.Default.IReadOnlyListAclRow, AclRows.TableOf);
+        session.PrintResult<IReadOnlyList<AclRow>>([.. rules.Select(AclRows.Of)], AccessJson.Default.IReadOnlyListAclRow, AclRows.TableOf);
 }

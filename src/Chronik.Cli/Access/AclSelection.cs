@@ -18,7 +18,7 @@ internal sealed record AclSelection(
     public bool LacksGroup => IsConsumer && !Has(AclResourceType.Group);
 
     /// <summary>The operations of --producer and --consumer.</summary>
-    public IEnumerable<AclOperation> SetOn(AclResourceType type) =>
+    public IEnumerable<AclOperation> RoleOperationsFor(AclResourceType type) =>
         (IsProducer ? AclSets.OfProducer(type) : []).Union(IsConsumer ? AclSets.OfConsumer(type) : []);
 
     /// <summary>Requires operations and resources that fit each other, so that each rule can take effect.</summary>
@@ -41,15 +41,15 @@ internal sealed record AclSelection(
     /// <summary>The rules that --producer, --consumer and --operation stand for.</summary>
     public IReadOnlyList<AclRule> RulesFor(string principal, AclPermission permission) =>
     [
-        .. Targets.SelectMany(target => AclSets.For(permission, SetOn(target.Type)).Union(Operations).Select(operation =>
+        .. Targets.SelectMany(target => AclSets.OperationsFor(permission, RoleOperationsFor(target.Type)).Union(Operations).Select(operation =>
             new AclRule(target.Type, target.Name, target.Pattern, principal, Host ?? AclRule.AnyName, operation, permission))),
     ];
 
     /// <summary>Whether a rule has the selected host, operations and exact resources. An empty part matches every rule.</summary>
-    public bool Names(AclRule rule) =>
+    public bool MatchesExactly(AclRule rule) =>
         HasHostOf(rule)
         && (Targets.Count == 0 || Targets.Contains(new AclTarget(rule.ResourceType, rule.ResourceName, rule.PatternType)))
-        && (!HasOperations || SetOn(rule.ResourceType).Concat(Operations).Contains(rule.Operation));
+        && (!HasOperations || RoleOperationsFor(rule.ResourceType).Concat(Operations).Contains(rule.Operation));
 
     /// <summary>Whether a rule applies to one of these resources, also by its prefix or by *.</summary>
     public bool IsCoveredBy(AclRule rule) =>
@@ -74,7 +74,7 @@ internal sealed record AclSelection(
 
     private void RequireOperations(AclResourceType type)
     {
-        if (Operations.Count == 0 && !SetOn(type).Any())
+        if (Operations.Count == 0 && !RoleOperationsFor(type).Any())
             throw Usage($"{(IsProducer ? "a producer" : "a consumer")} needs no --{type.Word()}");
         AclOperation[] possible = AclOperations.PossibleOn(type);
         if (Operations.Except(possible).ToArray() is [AclOperation other, ..])

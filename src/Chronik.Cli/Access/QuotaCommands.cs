@@ -18,7 +18,7 @@ internal static class QuotaCommands
     private static Command List(Runner run)
     {
         Command command = new("list", "Lists all quotas");
-        run.Set(command, async session => Show(session, await QuotaChanges.ListAsync(session.Cluster)));
+        run.SetAction(command, async session => Show(session, await QuotaChanges.ListAsync(session.Cluster)));
         return command;
     }
 
@@ -31,7 +31,7 @@ internal static class QuotaCommands
         };
         QuotaOptions options = new();
         Command command = new("set", "Sets limits. Each broker counts for itself, per second.") { limits };
-        run.Set(options.AddTo(command), async session =>
+        run.SetAction(options.AddTo(command), async session =>
         {
             QuotaEntity entity = options.Read(session);
             QuotaChange[] changes =
@@ -50,7 +50,7 @@ internal static class QuotaCommands
         Argument<string[]> keys = new("KEY") { Description = "The limits to delete; without any, all", Arity = ArgumentArity.ZeroOrMore };
         QuotaOptions options = new();
         Command command = new("delete", "Deletes limits") { keys, run.Yes };
-        run.Set(options.AddTo(command), async session =>
+        run.SetAction(options.AddTo(command), async session =>
         {
             QuotaEntity entity = options.Read(session);
             string[] named = [.. session.Get(keys).Distinct().Select(key => QuotaChanges.Parse(entity, key, null).Key)];
@@ -61,7 +61,7 @@ internal static class QuotaCommands
             string[] deleted = named.Length > 0 ? named : set;
             session.Confirm($"Delete {string.Join(", ", deleted)} of {entity}?");
             await QuotaChanges.AlterAsync(session.Cluster, entity, deleted.Select(key => new QuotaChange(key, null)));
-            foreach (string key in deleted) session.Say($"{key} of {entity} is deleted");
+            foreach (string key in deleted) session.PrintSuccess($"{key} of {entity} is deleted");
         });
         return command;
     }
@@ -73,7 +73,7 @@ internal static class QuotaCommands
         Table table = new("USER", "CLIENT", "IP", "QUOTA", "VALUE");
         foreach (LimitRow row in rows)
             table.Add(Cell(row.User), Cell(row.Client), Cell(row.Ip), row.Key, row.Value.ToString(CultureInfo.InvariantCulture));
-        session.Show(rows, AccessJson.Default.IReadOnlyListLimitRow, _ => table);
+        session.PrintResult(rows, AccessJson.Default.IReadOnlyListLimitRow, _ => table);
     }
 
     private static string Cell(string? name) => name switch

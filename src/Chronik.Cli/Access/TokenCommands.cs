@@ -17,7 +17,7 @@ internal static class TokenCommands
         Option<string> owner = new("--owner") { Description = "Only the tokens of this user", HelpName = "USER" };
         Option<bool> secrets = new("--show-hmac") { Description = "Also show each token's password" };
         Command command = new("list", "Lists the tokens that you may see") { owner, secrets };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string? principal = session.Get(owner) is { } user ? AclSets.PrincipalOf(user) : null;
             IReadOnlyList<TokenInfo> tokens = await TokenChanges.ListAsync(session.Cluster);
@@ -36,7 +36,7 @@ internal static class TokenCommands
         };
         Option<string> lifetime = Duration("--lifetime", "No renewal extends the token beyond this time, such as 7d (the broker's limit)");
         Command command = new("create", "Creates a token, and shows its password, the HMAC") { owner, renewers, lifetime };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             TokenInfo token = await TokenChanges.CreateAsync(
                 session.Cluster, session.Get(owner) is { } user ? UserNames.Read(user) : null,
@@ -52,7 +52,7 @@ internal static class TokenCommands
         Option<string> file = HmacFile();
         Option<string> period = Duration("--for", "How long the token works from now on, such as 12h (the broker's limit)");
         Command command = new("renew", "Lets a token work longer") { id, file, period };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             long periodMs = MillisecondsOf(session, period);
             byte[] hmac = await HmacAsync(session, session.Get(id), session.Get(file));
@@ -67,7 +67,7 @@ internal static class TokenCommands
         Option<string> file = HmacFile();
         Option<string> period = Duration("--in", "How long the token still works, such as 10m (not at all)");
         Command command = new("expire", "Ends a token") { id, file, period, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             long periodMs = MillisecondsOf(session, period);
             byte[] hmac = await HmacAsync(session, session.Get(id), session.Get(file));
@@ -112,7 +112,7 @@ internal static class TokenCommands
         LocalTime.Format(timestamp, session.Terminal.IsOutputRead && !session.IsJson);
 
     private static void ShowExpiry(Session session, long timestamp) =>
-        session.Show(new TokenExpiry(TimeOf(session, timestamp)), AccessJson.Default.TokenExpiry, expiry =>
+        session.PrintResult(new TokenExpiry(TimeOf(session, timestamp)), AccessJson.Default.TokenExpiry, expiry =>
         {
             Table table = new("EXPIRES");
             table.Add(expiry.Expires);
@@ -136,6 +136,6 @@ internal static class TokenCommands
             table.Add(row.Hmac is null ? cells : [.. cells, row.Hmac]);
         }
 
-        session.Show(rows, AccessJson.Default.IReadOnlyListTokenRow, _ => table);
+        session.PrintResult(rows, AccessJson.Default.IReadOnlyListTokenRow, _ => table);
     }
 }

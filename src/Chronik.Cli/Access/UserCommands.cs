@@ -16,7 +16,7 @@ internal static class UserCommands
     private static Command List(Runner run)
     {
         Command command = new("list", "Lists the users that have a password");
-        run.Set(command, async session => session.Show(
+        run.SetAction(command, async session => session.PrintResult(
             await UserChanges.ListAsync(session.Cluster), AccessJson.Default.IReadOnlyListScramAccount, accounts =>
             {
                 Table table = new("USER", "MECHANISMS");
@@ -32,7 +32,7 @@ internal static class UserCommands
         Option<string> file = Passwords.NewOption();
         Option<string> mechanism = Mechanism("both");
         Command command = new("create", "Creates a user, and asks for the password") { user, file, mechanism };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             OpenSsl.Require();
             string name = UserNames.Read(session.Get(user));
@@ -42,9 +42,9 @@ internal static class UserCommands
                 throw new CommandException($"{name}: this user exists already. `chronik user password` changes a password.");
             string password = Passwords.Read(session.Terminal, name, session.Get(file), isNew: true);
             await UserChanges.SetPasswordAsync(session.Cluster, name, password, mechanisms);
-            session.Say($"{name} is created");
+            session.PrintSuccess($"{name} is created");
             if (session.Terminal.IsOutputRead)
-                session.Say($"With ACLs, give it access: {ShellCommand.About(["acl", "allow"], name, "--producer", "--topic", "TOPIC")}");
+                session.PrintSuccess($"With ACLs, give it access: {ShellCommand.LineWithName(["acl", "allow"], name, "--producer", "--topic", "TOPIC")}");
         });
         return command;
     }
@@ -55,7 +55,7 @@ internal static class UserCommands
         Option<string> file = Passwords.NewOption();
         Option<string> mechanism = Mechanism("those that the user has");
         Command command = new("password", "Changes a password. The old one stops working for new logins.") { user, file, mechanism };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             OpenSsl.Require();
             string name = UserNames.Read(session.Get(user));
@@ -64,8 +64,8 @@ internal static class UserCommands
             IReadOnlyList<string> mechanisms = chosen ?? account.Mechanisms;
             string password = Passwords.Read(session.Terminal, name, session.Get(file), isNew: true);
             await UserChanges.SetPasswordAsync(session.Cluster, name, password, mechanisms);
-            session.Say($"{name} has a new password for {string.Join(" and ", mechanisms)}");
-            foreach (string lost in account.Mechanisms.Except(mechanisms)) session.Say($"{name} can no longer log in with {lost}");
+            session.PrintSuccess($"{name} has a new password for {string.Join(" and ", mechanisms)}");
+            foreach (string lost in account.Mechanisms.Except(mechanisms)) session.PrintSuccess($"{name} can no longer log in with {lost}");
         });
         return command;
     }
@@ -74,7 +74,7 @@ internal static class UserCommands
     {
         Argument<string[]> users = new("NAME") { Description = "The names of users", Arity = ArgumentArity.OneOrMore };
         Command command = new("delete", "Deletes users. Their ACLs, tokens and open connections stay.") { users, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string[] names = [.. session.Get(users).Select(UserNames.Read).Distinct()];
             session.Confirm($"Delete the {(names.Length == 1 ? "user" : "users")} {string.Join(", ", names)}?");
@@ -100,11 +100,11 @@ internal static class UserCommands
     {
         int rules = await CountRulesAsync(session.Cluster, name);
         await UserChanges.DeleteAsync(session.Cluster, name);
-        session.Say($"{name} is deleted");
+        session.PrintSuccess($"{name} is deleted");
         if (rules == 0) return;
-        session.Note(
+        session.PrintNote(
             $"{name} still has {Words.Count(rules, "ACL")}, which a new user of this name would get. "
-            + $"To delete them: {ShellCommand.About(["acl", "delete"], name)}");
+            + $"To delete them: {ShellCommand.LineWithName(["acl", "delete"], name)}");
     }
 
     /// <summary>Returns 0 if the broker refuses, as it does when its ACLs are off.</summary>

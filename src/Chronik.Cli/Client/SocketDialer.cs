@@ -55,7 +55,7 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     {
         BrokerSocket socket = new(ClientId)
         {
-            Secure = security?.HasTls == true ? (plain, host, limit) => SecureAsync(address, plain, security.TlsFor(host), limit) : null,
+            StartTls = security?.HasTls == true ? (plain, host, limit) => SecureAsync(address, plain, security.TlsFor(host), limit) : null,
             Login = security?.Login,
             BrokenLogin = problem => new CommandException($"{problem} Check security.protocol."),
             TimeoutOption = "a third of --timeout",

@@ -13,16 +13,16 @@ internal static class ClusterProtocolCommands
         Argument<string?> wanted = new("N") { Description = "The new level", Arity = ArgumentArity.ZeroOrOne };
         Option<bool> dry = new("--dry-run") { Description = "Change nothing: only check that the level can be raised" };
         Command command = new("level", "Shows the level of the cluster's formats, or raises it after an upgrade") { wanted, dry, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             short? level = session.Get(wanted) is { } text ? (short)WholeNumbers.Read(text, "a level", short.MaxValue) : null;
             if (level is null && session.Get(dry)) throw new CommandException("--dry-run needs the new level", ExitCodes.Usage);
             ClusterLevel now = await ClusterLevel.ReadAsync(session.Cluster);
             // A dry run always comes first, so that the user is not asked to confirm an impossible level.
-            if (level is not null && await now.RaiseAsync(session.Cluster, level.Value, isDry: true) is { } note) session.Note(note);
+            if (level is not null && await now.RaiseAsync(session.Cluster, level.Value, isDry: true) is { } note) session.PrintNote(note);
             if (session.Get(dry))
             {
-                session.Say($"level {level} is possible; nothing has changed");
+                session.PrintSuccess($"level {level} is possible; nothing has changed");
                 return;
             }
 
@@ -33,7 +33,7 @@ internal static class ClusterProtocolCommands
                 now = now with { Level = level.Value };
             }
 
-            session.Show(now, OperatorJson.Default.ClusterLevel, shown =>
+            session.PrintResult(now, OperatorJson.Default.ClusterLevel, shown =>
             {
                 Table table = new("FEATURE", "LEVEL", "POSSIBLE");
                 table.Add(shown.Feature, $"{shown.Level}", $"{shown.Newest}");
@@ -46,7 +46,7 @@ internal static class ClusterProtocolCommands
     private static Command Quorum(Runner run)
     {
         Command command = new("quorum", "Shows the nodes that keep the metadata, and how much each of them lacks");
-        run.Set(command, async session => session.Show(
+        run.SetAction(command, async session => session.PrintResult(
             await ClusterMembers.QuorumAsync(session.Cluster), OperatorJson.Default.QuorumDetails, quorum =>
             {
                 Table table = new("NODE", "ROLE", "END", "LAG");
@@ -61,12 +61,12 @@ internal static class ClusterProtocolCommands
     {
         Argument<string> id = new("N") { Description = "The id of a broker" };
         Command command = new("unregister", "Removes a stopped broker that has no replicas") { id, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
-            int broker = WholeNumbers.Broker(session.Get(id));
+            int broker = WholeNumbers.ParseBrokerId(session.Get(id));
             session.Confirm($"Remove broker {broker} from the cluster?");
             await ClusterMembers.UnregisterAsync(session.Cluster, broker);
-            session.Say($"broker {broker} is removed");
+            session.PrintSuccess($"broker {broker} is removed");
         });
         return command;
     }

@@ -93,7 +93,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     }
 
     /// <summary>Drains or removes a broker, makes it a standby, or cancels that.</summary>
-    public async Task<int> EmptyAsync()
+    public async Task<int> DrainBrokerAsync()
     {
         await SendAndPrintAsync(Cancels ? HttpMethod.Delete : HttpMethod.Post, $"/cluster/nodes/{Node}/{Verb}");
         return Cancels ? ExitCodes.Done : await Follow.EmptyAsync(Node!.Value, removes: Verb == "remove");

@@ -38,7 +38,7 @@ internal static class ClusterText
         {
             string left = balancer.MovesLeft > 0 ? $", {balancer.MovesLeft} partitions left" : string.Empty;
             string why = balancer.Reason is { } reason ? $" ({reason})" : string.Empty;
-            text.AppendLine(CultureInfo.InvariantCulture, $"balancer: {balancer.State}{left}{Left(balancer.SecondsLeft)}{why}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"balancer: {balancer.State}{left}{FormatTimeLeft(balancer.SecondsLeft)}{why}");
         }
 
         foreach (string line in BackupText.LinesOf(status)) text.AppendLine(line);
@@ -58,14 +58,14 @@ internal static class ClusterText
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"moving {move.Topic}-{move.Partition}: {string.Join(',', move.From)} -> {string.Join(',', move.To)}, "
-                + $"{part}{Left(move.SecondsLeft)}");
+                + $"{part}{FormatTimeLeft(move.SecondsLeft)}");
         }
 
         foreach (TransferStatus transfer in status.Transfers)
         {
             string done = transfer.IsWaiting
                 ? "waits for its turn"
-                : $"{Size(transfer.BytesDone)} of {Size(transfer.BytesTotal)}{Left(transfer.SecondsLeft)}";
+                : $"{Size(transfer.BytesDone)} of {Size(transfer.BytesTotal)}{FormatTimeLeft(transfer.SecondsLeft)}";
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"filling {transfer.Topic}-{transfer.Partition} on {transfer.To} from {transfer.From}: {done}");
@@ -104,7 +104,7 @@ internal static class ClusterText
     }
 
     /// <summary>Formats the time that is left, rounded because it is an estimate; empty if unknown.</summary>
-    public static string Left(double? seconds) => seconds switch
+    public static string FormatTimeLeft(double? seconds) => seconds switch
     {
         null => string.Empty,
         < 1 => ", about 1 s",

@@ -26,5 +26,5 @@ internal static class FailureText
         $"{(row.Group is null ? "" : $"group {row.Group} has ")}{row.InWords()}. {See("dead-letter", "list", row.Topic)} {row.Doubt}"
             .TrimEnd();
 
-    private static string See(string noun, string verb, string name) => $"See `{ShellCommand.About([noun, verb], name, [])}`.";
+    private static string See(string noun, string verb, string name) => $"See `{ShellCommand.LineWithName([noun, verb], name, [])}`.";
 }

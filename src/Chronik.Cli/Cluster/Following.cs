@@ -166,7 +166,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         return $", {moves.Count} under way ({string.Join(", ", named)}{(moves.Count > 3 ? ", ..." : string.Empty)})";
     }
 
-    private static string Estimate(ClusterStatus status) => ClusterText.Left(status.Balancer?.SecondsLeft);
+    private static string Estimate(ClusterStatus status) => ClusterText.FormatTimeLeft(status.Balancer?.SecondsLeft);
 
     private static string Reason(ClusterStatus status) =>
         status.Balancer is { State: "paused" or "waiting" or "stopped", Reason: { } reason } ? $"; {reason}" : string.Empty;

@@ -13,7 +13,7 @@ internal static class HttpFinder
     public static async Task<ClusterClient> OpenAsync(IDialer dialer, ClientSecurity? security, CancellationToken stop)
     {
         using KafkaCluster cluster = new(dialer, Timeout, stop);
-        ClientConnection broker = await cluster.AnyAsync();
+        ClientConnection broker = await cluster.AnyBrokerAsync();
         await RequireChronikAsync(broker);
         Uri listener = await HttpPortQuestion.AskAsync(broker)
             ?? throw new CommandException($"{broker.Address} is too old to tell its HTTP port; name it with --http HOST:PORT");

@@ -16,7 +16,7 @@ internal static class CommandTree
         {
             ParseResult parsed = Create(terminal).Parse(args);
             if (AsksForHelp(parsed)) parsed = Create(terminal).Parse([.. args.Where(word => word != "help"), "--help"]);
-            if (Misuse.Of(parsed, args) is { } misuse) throw new CommandException(misuse, ExitCodes.Usage);
+            if (Misuse.FindUsageError(parsed, args) is { } misuse) throw new CommandException(misuse, ExitCodes.Usage);
             int code = await parsed.InvokeAsync(new InvocationConfiguration
             {
                 Output = terminal.Text,
@@ -90,7 +90,7 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     /// <summary>The option for a command that calls <see cref="Session.Confirm"/>.</summary>
     public Option<bool> Yes => common.Yes;
 
-    public void Set(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
+    public void SetAction(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
     {
         using Session session = new(parsed, common, terminal, stop);
         try
@@ -107,11 +107,11 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     });
 
     /// <summary>An argument for existing topics, which the shell can complete.</summary>
-    public Argument<T> Topic<T>(string name) => WithCompletion<T>(name, async cluster =>
+    public Argument<T> TopicArgument<T>(string name) => WithCompletion<T>(name, async cluster =>
         (await cluster.MetadataAsync(null)).Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name!));
 
     /// <summary>An argument for existing groups, which the shell can complete.</summary>
-    public Argument<T> Group<T>(string name) => WithCompletion<T>(name, async cluster =>
+    public Argument<T> GroupArgument<T>(string name) => WithCompletion<T>(name, async cluster =>
         (await GroupListing.ListAsync(cluster)).Select(group => group.Group));
 
     private static bool IsOneWord(string name) => name.All(one => char.IsLetterOrDigit(one) || "._-=:+/@".Contains(one));

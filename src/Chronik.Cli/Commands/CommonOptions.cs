@@ -119,7 +119,7 @@ internal sealed class CommonOptions(Terminal terminal)
         if (Profiles.Selection is not { } selection) return null;
         Profile selected = Profiles.Get(selection.Name);
         // A profile that only `chronik local up` has selected is skipped while another broker listens at the default address.
-        skipsLocalProfile = new LocalProfile(Profiles, LocalProfile.IsListening).Yields(selection, selected);
+        skipsLocalProfile = new LocalProfile(Profiles, LocalProfile.IsListening).YieldsToDefault(selection, selected);
         return skipsLocalProfile ? null : selected;
     }
 

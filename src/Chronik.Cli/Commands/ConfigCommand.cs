@@ -12,14 +12,14 @@ internal static class ConfigCommand
 
     public static Command Create(Runner run)
     {
-        Argument<string> topic = run.Topic<string>("TOPIC");
+        Argument<string> topic = run.TopicArgument<string>("TOPIC");
         Command command = new("config", "Shows the settings of a topic, or changes some") { topic };
         return WithSettings(run, command, session => TopicSettings.Of(session.Get(topic)));
     }
 
     public static Command OfGroup(Runner run)
     {
-        Argument<string> group = run.Group<string>("GROUP");
+        Argument<string> group = run.GroupArgument<string>("GROUP");
         Command command = new("config", "Shows the settings of a group, or changes some; also before the group exists") { group };
         return WithSettings(run, command, session => new SettingsOwner(ConfigResourceKind.Group, session.Get(group)));
     }
@@ -29,7 +29,7 @@ internal static class ConfigCommand
         Option<string> broker = new("--broker") { Description = "Only this broker, with its read-only settings", HelpName = "N" };
         Command command = new("config", "Shows the settings of all brokers, or changes some without a restart") { broker };
         return WithSettings(
-            run, command, session => SettingsOwner.OfBroker(session.Get(broker) is { } id ? WholeNumbers.Broker(id) : null));
+            run, command, session => SettingsOwner.OfBroker(session.Get(broker) is { } id ? WholeNumbers.ParseBrokerId(id) : null));
     }
 
     /// <exception cref="CommandException">The text is not KEY=VALUE.</exception>
@@ -61,7 +61,7 @@ internal static class ConfigCommand
         };
         command.Add(changes);
         command.Add(resets);
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             SettingsOwner owner = ownerOf(session);
             List<(string Name, string? Value)> wanted =
@@ -71,7 +71,7 @@ internal static class ConfigCommand
             ];
             IReadOnlyList<SettingRow> settings =
                 wanted.Count > 0 ? await ChangeAsync(session, owner, wanted) : await ReadAsync(session, owner);
-            session.Show(settings, Json.Default.IReadOnlyListSettingRow, rows =>
+            session.PrintResult(settings, Json.Default.IReadOnlyListSettingRow, rows =>
             {
                 Table table = new("SETTING", "VALUE", "FROM");
                 foreach (SettingRow row in rows) table.Add(row.Name, row.IsSecret ? "(secret)" : row.Value ?? "", row.Source);
@@ -89,7 +89,7 @@ internal static class ConfigCommand
         if (owner.Kind == ConfigResourceKind.Topic)
         {
             foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, owner.Name, wanted))
-                session.Note(TerminalText.Escape(warning));
+                session.PrintNote(TerminalText.Escape(warning));
         }
 
         long changedAt = Stopwatch.GetTimestamp();
@@ -102,7 +102,7 @@ internal static class ConfigCommand
 
         // A wanted value of null is a reset: the setting must then come from another source than its owner.
         bool ShowsChange(SettingRow row) => wanted.FindLast(one => one.Name == row.Name).Value is { } value
-            ? row.Source == owner.OwnSource && row.Value == Amounts.Plain(row.Name, value)
+            ? row.Source == owner.OwnSource && row.Value == Amounts.ToBrokerValue(row.Name, value)
             : row.Source != owner.OwnSource;
     }
 
@@ -112,7 +112,7 @@ internal static class ConfigCommand
     {
         IReadOnlyList<SettingRow> own = await owner.ReadAsync(session.Cluster);
         if (owner != SettingsOwner.OfBroker(null)) return own;
-        SettingsOwner first = SettingsOwner.OfBroker((await session.Cluster.BrokersAsync()).Min());
+        SettingsOwner first = SettingsOwner.OfBroker((await session.Cluster.BrokerIdsAsync()).Min());
         IEnumerable<SettingRow> others =
             (await first.ReadAsync(session.Cluster)).Where(row => !row.IsReadOnly && row.Source != first.OwnSource);
         return [.. own.UnionBy(others, row => row.Name).OrderBy(row => row.Name, StringComparer.Ordinal)];

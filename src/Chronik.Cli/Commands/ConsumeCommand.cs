@@ -7,7 +7,7 @@ namespace Chronik.Cli;
 /// <summary><c>chronik consume</c>: prints the records of topics.</summary>
 internal sealed class ConsumeCommand(Runner run)
 {
-    private readonly Argument<string[]> _topics = run.Topic<string[]>("TOPIC");
+    private readonly Argument<string[]> _topics = run.TopicArgument<string[]>("TOPIC");
     private readonly PrintOptions _print = new();
     private readonly ShareGroupOptions _share = new();
     private readonly RegistryOption _registry = new();
@@ -42,7 +42,7 @@ internal sealed class ConsumeCommand(Runner run)
             _topics, _from, _count, _follow, _group, _partitions, _registry,
         };
         foreach (Option option in _share.All.Concat(_print.All)) command.Add(option);
-        run.Set(command, RunAsync);
+        run.SetAction(command, RunAsync);
         return command;
     }
 
@@ -73,13 +73,13 @@ internal sealed class ConsumeCommand(Runner run)
         if (waits && sources.Count > 1) await ReadTogetherAsync(session, sources, reading);
         else await ReadInTurnAsync(session, sources, reading);
         bool coversWholeTopics = !waits && position is null && isOfAllPartitions;
-        output.Explain(hasReadAll: coversWholeTopics && !session.Stop.IsCancellationRequested);
+        output.ExplainNoMatch(hasReadAll: coversWholeTopics && !session.Stop.IsCancellationRequested);
     }
 
     private async Task<int[]> ChoosePartitionsAsync(Session session, string topic, ReadOptions reading)
     {
         MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(topic);
-        int[] wanted = described.Choose(session.Get(_partitions));
+        int[] wanted = described.ChoosePartitions(session.Get(_partitions));
         if (reading.Position is { } begin) await begin.RequireReachedAsync(session.Cluster, topic, wanted);
         if (reading.Group is not null && wanted.Length < described.Partitions.Count)
             throw new CommandException("--group and --partition: the group assigns the partitions", ExitCodes.Usage);

@@ -16,7 +16,7 @@ internal sealed class DeadLetterCommands(Runner run)
     private const string WhichTopic =
         "Name the group's errors.deadletterqueue.topic.name; `chronik cluster status` lists those with letters";
 
-    private readonly Argument<string> _topic = run.Topic<string>("TOPIC");
+    private readonly Argument<string> _topic = run.TopicArgument<string>("TOPIC");
     private readonly PlaceOptions _place = new();
     private readonly Option<string?> _from = new("--from") { Description = $"Only from here on: {Position.Forms}", HelpName = "POSITION" };
     private readonly Option<string?> _group = new("--group", "-g") { Description = "Only the letters of this group", HelpName = "GROUP" };
@@ -47,10 +47,10 @@ internal sealed class DeadLetterCommands(Runner run)
         {
             _topic, _place.Partition, _place.Offset, _all, _from, _group, _dry, run.Yes,
         };
-        run.Set(list, ListAsync);
-        run.Set(count, CountAsync);
-        run.Set(resend, ResendAsync);
-        run.Set(dismiss, DismissAsync);
+        run.SetAction(list, ListAsync);
+        run.SetAction(count, CountAsync);
+        run.SetAction(resend, ResendAsync);
+        run.SetAction(dismiss, DismissAsync);
         return new("dead-letter", "Lists the records that groups gave up on, and sends them back") { list, count, resend, dismiss };
     }
 
@@ -63,7 +63,7 @@ internal sealed class DeadLetterCommands(Runner run)
         OpenSsl.Require();
         LetterChoice choice = new(await RangeAsync(session), session.Get(_group), includesHandled);
         LetterMarks marks = await LetterMarks.ReadAsync(session.Cluster, choice.Topic);
-        if (marks.Warning is { } warning) session.Note(warning);
+        if (marks.Warning is { } warning) session.PrintNote(warning);
         bool hasRecords = false;
         bool hasLetters = !marks.IsEmpty;
         await foreach (DeadLetter letter in choice.ReadAsync(session.Cluster, marks))
@@ -81,7 +81,7 @@ internal sealed class DeadLetterCommands(Runner run)
     {
         bool showsState = session.Get(_handled);
         IReadOnlyList<DeadLetter> all = await ReadAsync(session, showsState).ToListAsync(session.Stop);
-        session.Show(all, Json.Default.IReadOnlyListDeadLetter, letters =>
+        session.PrintResult(all, Json.Default.IReadOnlyListDeadLetter, letters =>
         {
             Table table = new(["TIME", "PARTITION", "OFFSET", "ORIGIN", "GROUP", "DELIVERIES", .. State("STATE"), "CAUSE"]);
             foreach (DeadLetter letter in letters)
@@ -102,7 +102,7 @@ internal sealed class DeadLetterCommands(Runner run)
     {
         IReadOnlyList<LetterCount> all = await ReadAsync(session, includesHandled: false).CountBy(letter => letter.Group ?? "")
             .Select(one => new LetterCount(one.Key, one.Value)).OrderBy(one => one.Group, StringComparer.Ordinal).ToListAsync(session.Stop);
-        session.Show(all, Json.Default.IReadOnlyListLetterCount, counts =>
+        session.PrintResult(all, Json.Default.IReadOnlyListLetterCount, counts =>
         {
             Table table = new("GROUP", "OPEN");
             foreach (LetterCount one in counts) table.Add(RecordPrinter.Cell(one.Group.Length > 0 ? one.Group : null), $"{one.Open}");
@@ -141,8 +141,8 @@ internal sealed class DeadLetterCommands(Runner run)
         }
 
         string action = session.Get(_dry) ? verb.Dry : verb.Done;
-        session.Say(outcome.Summary is null ? choice.NoneOpen : $"{action} {outcome.Summary}.\n{outcome.Consequences}");
-        foreach (string warning in outcome.Warnings) session.Note(warning);
+        session.PrintSuccess(outcome.Summary is null ? choice.NoneOpen : $"{action} {outcome.Summary}.\n{outcome.Consequences}");
+        foreach (string warning in outcome.Warnings) session.PrintNote(warning);
         await session.Terminal.Text.FlushAsync(session.Stop);
         CommandException.ThrowIfAny(outcome.Refusals);
     }

@@ -25,7 +25,7 @@ internal sealed class DeliverAtOption : Option<string?>
         DateTimeOffset time = default;
         if (delay is null && !LocalTime.TryParse(text, out time)) throw CommandException.Usage($"--deliver-at {text}: use {Forms}");
         await Schedules.RequireAsync(session.Cluster, topic);
-        if (delay is null && time < DateTimeOffset.Now) session.Note($"{text} has passed, so the records are delivered at once");
+        if (delay is null && time < DateTimeOffset.Now) session.PrintNote($"{text} has passed, so the records are delivered at once");
         return record =>
         {
             DateTimeOffset dueAt = delay is null ? time : DateTimeOffset.Now + delay.Value;

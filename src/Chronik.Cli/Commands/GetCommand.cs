@@ -6,7 +6,7 @@ namespace Chronik.Cli;
 /// <summary><c>chronik get</c>: prints the last record of a key, or its history.</summary>
 internal sealed class GetCommand(Runner run)
 {
-    private readonly Argument<string> _topic = run.Topic<string>("TOPIC");
+    private readonly Argument<string> _topic = run.TopicArgument<string>("TOPIC");
     private readonly Argument<string> _key = new("KEY");
     private readonly Option<string> _type = new("--key-type") { Description = "What KEY is", DefaultValueFactory = _ => KeyBytes.Text };
     private readonly Option<bool> _history = new("--history") { Description = "All records of the key, oldest first" };
@@ -22,7 +22,7 @@ internal sealed class GetCommand(Runner run)
             _topic, _key, _type, _history, _from, _registry,
         };
         foreach (Option option in _print.All) command.Add(option);
-        run.Set(command, RunAsync);
+        run.SetAction(command, RunAsync);
         return command;
     }
 
@@ -34,7 +34,7 @@ internal sealed class GetCommand(Runner run)
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
         using SchemaLookup schemas = new(session, _registry);
         RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: false, long.MaxValue);
-        await HttpFinder.RequireChronikAsync(await session.Cluster.AnyAsync());
+        await HttpFinder.RequireChronikAsync(await session.Cluster.AnyBrokerAsync());
         KeyReader reader = new(session.Cluster, topic);
         bool isHistory = session.Get(_history) || session.Get(_from) is not null;
         IAsyncEnumerable<KeyPage> pages = isHistory
@@ -47,7 +47,7 @@ internal sealed class GetCommand(Runner run)
             page.ForEach((in record) =>
             {
                 if (record.IsValueNull && !isHistory) throw new CommandException($"{topic}: the key {session.Get(_key)} is deleted");
-                output.Take(topic, page.Partition, record);
+                output.PrintIfMatching(topic, page.Partition, record);
             });
             output.Flush();
         }

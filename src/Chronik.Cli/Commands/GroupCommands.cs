@@ -14,13 +14,13 @@ internal static class GroupCommands
     private static Command List(Runner run)
     {
         Command command = new("list", "Lists all groups; in a terminal and in JSON with their lag");
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             IReadOnlyList<GroupEntry> groups = await GroupListing.ListAsync(session.Cluster);
             bool hasLag = session.IsJson || session.Terminal.IsOutputRead; // Scripts rely on two columns.
             Dictionary<string, long> lags = hasLag ? await GroupListing.LagsAsync(session.Cluster, groups) : [];
             IReadOnlyList<GroupRow> all = [.. groups.Select(group => new GroupRow(group.Group, group.State, lags.Find(group.Group)))];
-            session.Show(all, Json.Default.IReadOnlyListGroupRow, rows =>
+            session.PrintResult(all, Json.Default.IReadOnlyListGroupRow, rows =>
             {
                 Table table = new("GROUP", "STATE", "LAG");
                 foreach (GroupRow row in rows)
@@ -33,10 +33,10 @@ internal static class GroupCommands
 
     private static Command Describe(Runner run)
     {
-        Argument<string[]> names = run.Group<string[]>("GROUP");
+        Argument<string[]> names = run.GroupArgument<string[]>("GROUP");
         names.Arity = ArgumentArity.OneOrMore;
         Command command = new("describe", "Shows a group's committed offsets and lag in each partition") { names };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             List<GroupDetails> groups = [];
             foreach (string name in session.Get(names)) groups.Add(await GroupDescription.OfAsync(session.Cluster, name));
@@ -44,12 +44,12 @@ internal static class GroupCommands
             {
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
-                foreach (string problem in problems) session.Note(TerminalText.Escape($"{group.Group}: {problem}"));
+                foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 
             if (session.IsJson)
             {
-                session.Show(groups, Json.Default.IReadOnlyListGroupDetails, _ => new Table());
+                session.PrintResult(groups, Json.Default.IReadOnlyListGroupDetails, _ => new Table());
                 return;
             }
 
@@ -58,7 +58,7 @@ internal static class GroupCommands
                 if (session.Terminal.IsOutputRead)
                 {
                     string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
-                    session.Say($"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
+                    session.PrintSuccess($"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
                 }
 
                 Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");
@@ -70,7 +70,7 @@ internal static class GroupCommands
 
                 table.Write(session.Terminal);
                 if (!session.Terminal.IsOutputRead || group.Members.Count == 0) continue;
-                session.Say(string.Empty);
+                session.PrintSuccess(string.Empty);
                 Table members = new("MEMBER", "READS");
                 foreach (MemberRow member in group.Members)
                 {
@@ -86,10 +86,10 @@ internal static class GroupCommands
 
     private static Command Delete(Runner run)
     {
-        Argument<string[]> names = run.Group<string[]>("GROUP");
+        Argument<string[]> names = run.GroupArgument<string[]>("GROUP");
         names.Arity = ArgumentArity.OneOrMore;
         Command command = new("delete", "Deletes groups without members, with their offsets") { names, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             session.ConfirmIfTyped($"Delete {string.Join(", ", session.Get(names))}, with the committed offsets?");
             List<string> refusals = [];
@@ -98,7 +98,7 @@ internal static class GroupCommands
                 try
                 {
                     await GroupDeletion.DeleteAsync(session.Cluster, name);
-                    session.Say($"{TerminalText.Escape(name)} is deleted");
+                    session.PrintSuccess($"{TerminalText.Escape(name)} is deleted");
                 }
                 catch (ClientException e)
                 {
@@ -113,16 +113,16 @@ internal static class GroupCommands
 
     private static Command DeleteOffsets(Runner run)
     {
-        Argument<string> group = run.Group<string>("GROUP");
-        Argument<string> topic = run.Topic<string>("TOPIC");
+        Argument<string> group = run.GroupArgument<string>("GROUP");
+        Argument<string> topic = run.TopicArgument<string>("TOPIC");
         Command command = new("delete-offsets", "Deletes a group's offsets of a topic that it no longer reads") { group, topic, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string name = session.Get(group);
             string read = session.Get(topic);
             session.Confirm(TerminalText.Escape($"Delete the offsets that {name} has in {read}?"));
             await OffsetDeletion.DeleteAsync(session.Cluster, name, read);
-            session.Say(TerminalText.Escape($"The offsets of {name} in {read} are deleted"));
+            session.PrintSuccess(TerminalText.Escape($"The offsets of {name} in {read} are deleted"));
         });
         return command;
     }

@@ -43,7 +43,7 @@ internal sealed class GroupReading(
         // A temporary ClientException has already been retried until --timeout, so it is not retried again.
         catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true })
         {
-            _retries.Fail(e.Message); // Throws when the time is up. Until then, retry: the group may have another coordinator now.
+            _retries.ThrowIfExpired(e.Message); // Throws when the time is up. Until then, retry: the group may have another coordinator now.
             return false;
         }
     }
@@ -90,7 +90,7 @@ internal sealed class GroupReading(
         Dictionary<int, long> start = [];
         foreach ((int partition, long committed) in _committed)
         {
-            long next = Math.Max(committed, consumer.Next.GetValueOrDefault(partition, -1));
+            long next = Math.Max(committed, consumer.NextOffsets.GetValueOrDefault(partition, -1));
             if (next >= 0) start[partition] = next;
         }
 
@@ -118,7 +118,7 @@ internal sealed class GroupReading(
     private async Task<bool> CommitAsync(GroupMember member)
     {
         KeyValuePair<int, long>[] read =
-            [.. consumer.Next.Where(next => _committed.TryGetValue(next.Key, out long committed) && committed != next.Value)];
+            [.. consumer.NextOffsets.Where(next => _committed.TryGetValue(next.Key, out long committed) && committed != next.Value)];
         if (read.Length == 0) return true;
         if (!await member.CommitAsync(read)) return false;
         foreach ((int partition, long offset) in read) _committed[partition] = offset;

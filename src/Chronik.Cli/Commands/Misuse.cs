@@ -11,7 +11,7 @@ internal static class Misuse
     private const string HelpHint = "; --help lists them";
 
     /// <summary>Returns null if the command line is understood, asks for help, or lacks a command: then the help is shown.</summary>
-    public static string? Of(ParseResult parsed, string[] args)
+    public static string? FindUsageError(ParseResult parsed, string[] args)
     {
         if (parsed.Action is HelpAction) return null;
         CommandResult current = parsed.CommandResult;
@@ -33,7 +33,7 @@ internal static class Misuse
             OptionResult { IdentifierToken: null, Option: { Required: true } option } => $"{name} needs {option.Name} {option.HelpName}",
             OptionResult { Tokens.Count: 0 } option => $"{option.Option.Name} needs a value",
             ArgumentResult { Tokens.Count: 0, Parent: CommandResult } argument => $"{name} needs {Described(argument.Argument)}",
-            _ => WrongValue.Of(error),
+            _ => WrongValue.MessageOf(error),
         };
     }
 

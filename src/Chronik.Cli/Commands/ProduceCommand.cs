@@ -16,7 +16,7 @@ internal static class ProduceCommand
 
     public static Command Create(Runner run)
     {
-        Argument<string> topic = run.Topic<string>("TOPIC");
+        Argument<string> topic = run.TopicArgument<string>("TOPIC");
         Argument<FileInfo?> file = new("FILE")
         {
             Description = "The file to read; without it, the standard input",
@@ -45,7 +45,7 @@ internal static class ProduceCommand
         EncodingOptions keyEncoding = new(isKey: true);
         EncodingOptions valueEncoding = new(isKey: false);
         foreach (Option option in valueEncoding.All.Concat(keyEncoding.All).Append(registry)) command.Add(option);
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             if (session.Get(key) is not null && session.Get(separator) is not null)
                 throw new CommandException("--key and --key-separator both set keys: leave one of them out", ExitCodes.Usage);
@@ -64,7 +64,7 @@ internal static class ProduceCommand
             SchemaEncoder? keyEncoder = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
             SchemaEncoder? valueEncoder = await valueEncoding.EncoderAsync(session, registry, session.Get(topic));
             MetadataResponse.MetadataResponseTopic target = await FindOrCreateAsync(session, session.Get(topic));
-            if (fixedPartition is { } chosen) target.Choose([chosen]); // Throws if the topic lacks this partition.
+            if (fixedPartition is { } chosen) target.ChoosePartitions([chosen]); // Throws if the topic lacks this partition.
             Producer producer = await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!));
             string howToEnd = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
             if (session.Get(file) is null && session.Terminal.IsInputTyped)
@@ -83,7 +83,7 @@ internal static class ProduceCommand
             catch (ClientException e)
             {
                 string reason = e.Message[^1] is '.' or '?' ? e.Message : $"{e.Message}.";
-                string uncertain = producer.Doubtful > 0 ? $"; the next {producer.Doubtful} may be written or not" : string.Empty;
+                string uncertain = producer.RecordsInDoubt > 0 ? $"; the next {producer.RecordsInDoubt} may be written or not" : string.Empty;
                 throw new CommandException($"{reason} Records written: {producer.Written}{uncertain}.", CommandException.ExitCodeOf(e));
             }
 

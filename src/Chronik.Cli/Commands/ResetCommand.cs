@@ -8,7 +8,7 @@ internal static class ResetCommand
 {
     public static Command Create(Runner run)
     {
-        Argument<string> group = run.Group<string>("GROUP");
+        Argument<string> group = run.GroupArgument<string>("GROUP");
         Option<string> to = new("--to")
         {
             Description = $"Where the group will continue: {Position.Forms}",
@@ -23,13 +23,13 @@ internal static class ResetCommand
         Option<bool> execute = new("--execute") { Description = "Change the offsets. Without this, changes are only shown." };
         Command command = new("reset", "Changes the offsets of a group without members") { group, to, topics, partitions, execute };
         command.Aliases.Add("seek");
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             Position position = Position.Parse(session.Get(to)!, DateTimeOffset.Now);
             GroupReset reset =
                 await GroupReset.PlanAsync(session.Cluster, session.Get(group), position, session.Get(topics), session.Get(partitions));
             if (session.Get(execute)) await reset.ApplyAsync(session.Cluster);
-            session.Show(reset.Rows, Json.Default.IReadOnlyListResetRow, all =>
+            session.PrintResult(reset.Rows, Json.Default.IReadOnlyListResetRow, all =>
             {
                 Table table = new("TOPIC", "PARTITION", "FROM", "TO");
                 foreach (ResetRow row in all) table.Add(row.Topic, $"{row.Partition}", row.From is { } from ? $"{from}" : "-", $"{row.To}");

@@ -12,17 +12,17 @@ internal static class ScheduleCommands
 
     private static Command List(Runner run)
     {
-        Argument<string> topic = run.Topic<string>("TOPIC");
+        Argument<string> topic = run.TopicArgument<string>("TOPIC");
         Option<int> count = new("--count", "-n") { Description = "How many records to list", DefaultValueFactory = _ => 100 };
         Command command = new("list", "Lists the records that are delivered next, and says why delivery has stopped") { topic, count };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             if (session.Get(count) is < 0 or > Schedules.ListedMax)
                 throw CommandException.Usage($"--count must be from 0 to {Schedules.ListedMax}");
             WaitingList<KeyedPlace> waiting = await WaitingPlaces.ListAsync(
                 session.Cluster, session.Get(topic), session.Get(count), (partition, in _, in record) =>
                     new KeyedPlace(partition, record.Offset.Value, record.IsKeyNull ? null : Encoding.UTF8.GetString(record.Key)));
-            session.Show(waiting, Json.Default.WaitingListKeyedPlace, list =>
+            session.PrintResult(waiting, Json.Default.WaitingListKeyedPlace, list =>
             {
                 Table table = new("DUE", "PARTITION", "OFFSET", "ID", "KEY");
                 foreach ((long due, string? id, KeyedPlace record) in list.Rows)
@@ -35,20 +35,20 @@ internal static class ScheduleCommands
             });
             if (session.IsJson) return;
             if (waiting.Total > waiting.Rows.Count)
-                session.Note($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
-            if (waiting.IsIncomplete) session.Note("it is not known how many records wait: some partitions are not counted at the moment");
-            foreach (string problem in waiting.Problems) session.Note(TerminalText.Escape(problem));
+                session.PrintNote($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
+            if (waiting.IsIncomplete) session.PrintNote("it is not known how many records wait: some partitions are not counted at the moment");
+            foreach (string problem in waiting.Problems) session.PrintNote(TerminalText.Escape(problem));
         });
         return command;
     }
 
     private static Command Cancel(Runner run)
     {
-        Argument<string> topic = run.Topic<string>("TOPIC");
+        Argument<string> topic = run.TopicArgument<string>("TOPIC");
         Option<string?> id = new("--id") { Description = "The one with this header chronik.schedule.id" };
         PlaceOptions place = new();
         Command command = new("cancel", "Cancels a waiting record") { topic, id, place.Partition, place.Offset };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string name = session.Get(topic);
             await ((session.Get(id), place.PlaceOf(session)) switch
@@ -57,7 +57,7 @@ internal static class ScheduleCommands
                 (null, (int partition, long offset)) => Schedules.CancelOffsetAsync(session.Cluster, name, partition, offset),
                 _ => throw CommandException.Usage("name the record either with --id, or with --partition and --offset"),
             });
-            session.Say($"The cancellation is written. If such a record still waits, {name} does not deliver it.");
+            session.PrintSuccess($"The cancellation is written. If such a record still waits, {name} does not deliver it.");
         });
         return command;
     }

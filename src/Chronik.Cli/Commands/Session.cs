@@ -28,7 +28,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
     /// <summary>Prints a result as JSON or as a table.</summary>
-    public void Show<T>(T result, JsonTypeInfo<T> type, Func<T, Table> table)
+    public void PrintResult<T>(T result, JsonTypeInfo<T> type, Func<T, Table> table)
     {
         if (IsJson) terminal.Text.WriteLine(JsonSerializer.Serialize(result, type));
         else table(result).Write(terminal);
@@ -38,7 +38,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     public Session Fork(CancellationToken end) => new(parsed, common, terminal, end);
 
     /// <summary>Tells the user something that is not a result. It appears after the results so far.</summary>
-    public void Note(string text)
+    public void PrintNote(string text)
     {
         terminal.Text.Flush();
         terminal.Errors.WriteLine($"chronik: {text}");
@@ -64,7 +64,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     }
 
     /// <summary>Reports success. With --json, prints nothing: programs use the exit code.</summary>
-    public void Say(string done)
+    public void PrintSuccess(string done)
     {
         if (!IsJson) terminal.Text.WriteLine(TerminalText.EscapeKeepingLines(done));
     }

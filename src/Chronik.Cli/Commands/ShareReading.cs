@@ -43,7 +43,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         }
 
         if (!_hasPrinted && !isEndless && !output.HasEnough)
-            session.Note($"{group} has no record at the moment. If it is new, share.auto.offset.reset has decided where it begins.");
+            session.PrintNote($"{group} has no record at the moment. If it is new, share.auto.offset.reset has decided where it begins.");
     }
 
     private async Task ReadAsync(ShareConsumer consumer, bool isEndless)
@@ -56,7 +56,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
             if (consumer.Jobs.TryTake(out Task changed) is { } job)
             {
                 Print(job.Record);
-                if (!IsPeeking) consumer.Jobs.End(job, answer);
+                if (!IsPeeking) consumer.Jobs.FinishJob(job, answer);
                 ResetRetries();
             }
             else if (isDrained && !isEndless) return;
@@ -70,7 +70,7 @@ internal sealed class ShareReading(Session session, string topic, RecordOutput o
         _batch.Clear();
         _batch.BaseOffset = new KafkaOffset(record.Offset);
         byte[] bytes = _batch.Add(record.Timestamp, record.Key, record.Value, record.Headers).Build();
-        foreach (RecordView view in new RecordBatchView(bytes).Records()) output.Take(topic, record.Partition, view);
+        foreach (RecordView view in new RecordBatchView(bytes).Records()) output.PrintIfMatching(topic, record.Partition, view);
         output.Flush();
         _hasPrinted = true;
     }

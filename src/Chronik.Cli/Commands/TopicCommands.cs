@@ -11,7 +11,7 @@ internal static class TopicCommands
     public static Command Create(Runner run, ClusterCommands cluster, BackupCommands backup) => new(
         "topic", "Lists, describes and changes topics")
     {
-        List(run), Describe(run), Add(run), TopicDeletion.Empty(run), TopicDeletion.Delete(run), ConfigCommand.Create(run), Grow(run),
+        List(run), Describe(run), Add(run), TopicDeletion.EmptyCommand(run), TopicDeletion.DeleteCommand(run), ConfigCommand.Create(run), Grow(run),
         ReplicasCommand.Create(cluster), backup.List(), backup.Restore(),
     };
 
@@ -19,7 +19,7 @@ internal static class TopicCommands
     {
         Option<bool> all = new("--internal") { Description = "Also the topics that brokers use themselves" };
         Command command = new("list", "Lists all topics") { all };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             IReadOnlyList<TopicRow> topics =
             [
@@ -28,7 +28,7 @@ internal static class TopicCommands
                     .Select(topic => new TopicRow(
                         topic.Name!, topic.Partitions.Count, topic.Partitions.Select(one => one.ReplicaNodes.Count).FirstOrDefault())),
             ];
-            session.Show(topics, Json.Default.IReadOnlyListTopicRow, rows =>
+            session.PrintResult(topics, Json.Default.IReadOnlyListTopicRow, rows =>
             {
                 Table table = new("TOPIC", "PARTITIONS", "REPLICAS");
                 foreach (TopicRow row in rows) table.Add(row.Name, $"{row.Partitions}", $"{row.Replicas}");
@@ -40,16 +40,16 @@ internal static class TopicCommands
 
     private static Command Describe(Runner run)
     {
-        Argument<string[]> names = run.Topic<string[]>("TOPIC");
+        Argument<string[]> names = run.TopicArgument<string[]>("TOPIC");
         names.Arity = ArgumentArity.OneOrMore;
         Command command = new("describe", "Shows partitions with their leaders and offsets, and the settings of the topic") { names };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             List<TopicDetails> topics = [];
             foreach (string name in session.Get(names)) topics.Add(await DescribeAsync(session.Cluster, name));
             if (session.IsJson)
             {
-                session.Show(topics, Json.Default.IReadOnlyListTopicDetails, _ => new Table());
+                session.PrintResult(topics, Json.Default.IReadOnlyListTopicDetails, _ => new Table());
                 return;
             }
 
@@ -58,7 +58,7 @@ internal static class TopicCommands
                 if (session.Terminal.IsOutputRead)
                 {
                     string settings = string.Join(' ', topic.Settings.Select(setting => $"{setting.Name}={setting.Value}"));
-                    session.Say($"{topic.Name}{(settings.Length > 0 ? $"   {settings}" : string.Empty)}\n");
+                    session.PrintSuccess($"{topic.Name}{(settings.Length > 0 ? $"   {settings}" : string.Empty)}\n");
                 }
 
                 Table table = new("PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END");
@@ -79,7 +79,7 @@ internal static class TopicCommands
     private static async Task<TopicDetails> DescribeAsync(KafkaCluster cluster, string name)
     {
         MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(name);
-        int[] withLeader = topic.Led();
+        int[] withLeader = topic.PartitionsWithLeader();
         Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, name, withLeader, PartitionOffsets.Start);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, name, withLeader, PartitionOffsets.End);
         IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(cluster, name);
@@ -113,7 +113,7 @@ internal static class TopicCommands
             HelpName = "KEY=VALUE",
         };
         Command command = new("create", "Creates topics") { names, partitions, replicas, settings, mayExist };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             List<string> refusals = [];
             (string, string)[] configs = [.. (session.Get(settings) ?? []).Select(ConfigCommand.Split)];
@@ -124,10 +124,10 @@ internal static class TopicCommands
                 session.Get(replicas) ?? TopicChanges.Default, configs))
             {
                 KafkaError error = (KafkaError)topic.ErrorCode;
-                if (error == KafkaError.TopicAlreadyExists && session.Get(mayExist)) session.Say($"{topic.Name} exists already");
+                if (error == KafkaError.TopicAlreadyExists && session.Get(mayExist)) session.PrintSuccess($"{topic.Name} exists already");
                 else if (error != KafkaError.None) refusals.Add(Refusal.Of(topic.Name, error, topic.ErrorMessage).Message);
-                else session.Say($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
-                if (error == KafkaError.None && note is not null) session.Note(note);
+                else session.PrintSuccess($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
+                if (error == KafkaError.None && note is not null) session.PrintNote(note);
             }
 
             CommandException.ThrowIfAny(refusals);
@@ -137,16 +137,16 @@ internal static class TopicCommands
 
     private static Command Grow(Runner run)
     {
-        Argument<string> name = run.Topic<string>("TOPIC");
+        Argument<string> name = run.TopicArgument<string>("TOPIC");
         Argument<int> count = new("COUNT") { Description = "The new number of partitions, which must be larger than the old one" };
         Command command = new("partitions", "Adds partitions to a topic. New records with the same key may go to another one.")
         {
             name, count,
         };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             await TopicChanges.GrowAsync(session.Cluster, session.Get(name), session.Get(count));
-            session.Say($"{session.Get(name)} has {session.Get(count)} partitions");
+            session.PrintSuccess($"{session.Get(name)} has {session.Get(count)} partitions");
         });
         return command;
     }

@@ -12,34 +12,34 @@ internal static class TopicDeletion
 {
     private const int MaxNamesInQuestion = 20;
 
-    public static Command Empty(Runner run)
+    public static Command EmptyCommand(Runner run)
     {
-        Argument<string> name = run.Topic<string>("TOPIC");
+        Argument<string> name = run.TopicArgument<string>("TOPIC");
         Command command = new("empty", "Deletes all records of a topic. The topic and its settings stay.") { name, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             await session.Cluster.TopicAsync(session.Get(name)); // A mistyped name is refused before the question.
             session.ConfirmIfTyped($"Delete all records of {session.Get(name)}?");
             await TopicChanges.EmptyAsync(session.Cluster, session.Get(name));
-            session.Say($"{session.Get(name)} is empty");
+            session.PrintSuccess($"{session.Get(name)} is empty");
         });
         return command;
     }
 
-    public static Command Delete(Runner run)
+    public static Command DeleteCommand(Runner run)
     {
-        Argument<string[]> names = run.Topic<string[]>("TOPIC");
+        Argument<string[]> names = run.TopicArgument<string[]>("TOPIC");
         names.Arity = ArgumentArity.OneOrMore;
         Option<bool> regex = new("--regex", "-r") { Description = "Each TOPIC is a regular expression for whole names, such as 'test-.*'" };
         Option<bool> dry = new("--dry-run") { Description = "Delete nothing: only list the topics that --regex matches" };
         Command command = new("delete", "Deletes topics with all their records") { names, regex, dry, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             if (!session.Get(regex) && session.Get(dry)) throw new CommandException("--dry-run needs --regex", ExitCodes.Usage);
             string[] topics = session.Get(regex) ? await MatchAsync(session.Cluster, session.Get(names)) : session.Get(names);
             foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, topics))
-                session.Note(TerminalText.Escape(warning));
-            if (session.Get(dry)) session.Show(topics, TopicNamesJson.Default.StringArray, TableOf);
+                session.PrintNote(TerminalText.Escape(warning));
+            if (session.Get(dry)) session.PrintResult(topics, TopicNamesJson.Default.StringArray, TableOf);
             else await DeleteAsync(session, topics, session.Get(regex));
         });
         return command;
@@ -53,7 +53,7 @@ internal static class TopicDeletion
         foreach (DeleteTopicsResponse.DeletableTopicResult topic in await TopicChanges.DeleteAsync(session.Cluster, topics))
         {
             if (topic.ErrorCode != 0) refusals.Add(Refusal.Of(topic.Name!, (KafkaError)topic.ErrorCode, topic.ErrorMessage));
-            else session.Say($"{topic.Name} is deleted");
+            else session.PrintSuccess($"{topic.Name} is deleted");
         }
 
         string[] messages = await TopicSuggestion.MessagesAsync(session.Cluster, refusals);
@@ -64,7 +64,7 @@ internal static class TopicDeletion
     private static string QuestionOf(string[] topics)
     {
         if (topics is [var only]) return $"Delete the topic {only} with all its records?";
-        return $"{Words.Some(topics, MaxNamesInQuestion)}\nDelete these {topics.Length} topics with all their records?";
+        return $"{Words.FirstFew(topics, MaxNamesInQuestion)}\nDelete these {topics.Length} topics with all their records?";
     }
 
     /// <summary>No pattern matches the topics that brokers use themselves.</summary>

@@ -6,7 +6,7 @@ namespace Chronik.Cli;
 internal static class WrongValue
 {
     /// <summary>The text to show. Only messages about a wrong type or an unknown choice are rewritten.</summary>
-    public static string Of(ParseError error)
+    public static string MessageOf(ParseError error)
     {
         bool isWrongType = error.Message.StartsWith("Cannot parse argument", StringComparison.Ordinal);
         bool isUnknownChoice = error.Message.Contains("Must be one of:", StringComparison.Ordinal);

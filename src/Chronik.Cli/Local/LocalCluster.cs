@@ -33,7 +33,7 @@ internal sealed class LocalCluster(string folder)
     public LocalNode Node(int id) => new(this, id, Address(_kafkaPort, id), Address(_httpPort, id));
 
     /// <summary>Stores how many nodes create the cluster, unless it exists already, and the options for the next start.</summary>
-    public void Prepare(int count, string[] options)
+    public void SaveSettings(int count, string[] options)
     {
         Directory.CreateDirectory(folder);
         if (!Exists) File.WriteAllText(InitialSizeFile, $"{count}\n");
@@ -53,7 +53,7 @@ internal sealed class LocalCluster(string folder)
     /// <summary>Lets the next start choose the number of nodes, if no node has written data.</summary>
     public void ForgetSizeIfEmpty()
     {
-        if (!Nodes.Any(node => Directory.Exists(node.Data))) File.Delete(InitialSizeFile);
+        if (!Nodes.Any(node => Directory.Exists(node.DataFolder))) File.Delete(InitialSizeFile);
     }
 
     public string[] ArgumentsOf(LocalNode node)
@@ -61,7 +61,7 @@ internal sealed class LocalCluster(string folder)
         int initialSize = int.Parse(File.ReadAllText(InitialSizeFile), CultureInfo.InvariantCulture);
         return
         [
-            "--node-id", $"{node.Id}", "--data", node.Data, "--kafka", node.Kafka, "--http", node.Http,
+            "--node-id", $"{node.Id}", "--data", node.DataFolder, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, initialSize).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
             "--bootstrap-expect", $"{initialSize}", "--set", $"chronik.broker.default.replication.factor={Math.Min(initialSize, 3)}",

@@ -45,7 +45,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
         }),
         Verb("down", "Stops every node, and selects the former profile again. The data stays.", (cluster, _) => DownAsync(cluster)),
         Verb("status", "Shows which nodes run, and their addresses", (cluster, _) => StatusAsync(cluster)),
-        NodeVerb("kill", "Kills a node, like a crash", node => node.Running.Kill()),
+        NodeVerb("kill", "Kills a node, like a crash", node => node.RunningProcess.Kill()),
         NodeVerb("pause", "Suspends a node; not on Windows", node => node.Pause()),
         NodeVerb("resume", "Lets a suspended node continue", node => node.Resume()),
         Verb("restart", "Stops a node if it runs, and starts it again", RestartAsync, _node),

@@ -26,10 +26,10 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     public string Folder { get; } = Path.Combine(cluster.Folder, id.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>The node's data folder. Absolute, because cmd.exe leaves a current folder that is a UNC path.</summary>
-    public string Data => Path.GetFullPath(Path.Combine(Folder, "data"));
+    public string DataFolder => Path.GetFullPath(Path.Combine(Folder, "data"));
 
     /// <summary>The file with the node's output.</summary>
-    public string Log => Path.GetFullPath(Path.Combine(Folder, "log"));
+    public string LogFile => Path.GetFullPath(Path.Combine(Folder, "log"));
 
     /// <summary>True if the node was ever started.</summary>
     public bool Exists => Directory.Exists(Folder);
@@ -38,7 +38,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     public LocalProcess? Process => LocalProcess.Read(PidFile);
 
     /// <exception cref="CommandException">The node is not running.</exception>
-    public LocalProcess Running => Process ?? throw new CommandException($"node {id} does not run");
+    public LocalProcess RunningProcess => Process ?? throw new CommandException($"node {id} does not run");
 
     private string PidFile => Path.Combine(Folder, "pid");
 
@@ -49,19 +49,19 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
         Directory.CreateDirectory(Folder);
         File.Delete(PausedFile);
         // On Windows, a node that was just killed holds its log until its process has ended.
-        FileRetry.Default.Run("open", Log, () => File.AppendAllText(Log, $"--- started {DateTime.Now:yyyy-MM-dd HH:mm:ss}\n"));
-        LocalProcess.Start(Log, cluster.ArgumentsOf(this)).Write(PidFile);
+        FileRetry.Default.Run("open", LogFile, () => File.AppendAllText(LogFile, $"--- started {DateTime.Now:yyyy-MM-dd HH:mm:ss}\n"));
+        LocalProcess.Start(LogFile, cluster.ArgumentsOf(this)).Write(PidFile);
     }
 
     /// <summary>Waits until the node serves clients.</summary>
     /// <exception cref="CommandException">The node has ended, or does not serve clients in time.</exception>
-    public async Task WaitAsync()
+    public async Task WaitUntilReadyAsync()
     {
         long start = Stopwatch.GetTimestamp();
         while (!await ServesAsync().ConfigureAwait(false))
         {
             if (Process is null)
-                throw new CommandException($"node {id} has ended:\n{string.Join('\n', File.ReadLines(Log).TakeLast(LastLines))}");
+                throw new CommandException($"node {id} has ended:\n{string.Join('\n', File.ReadLines(LogFile).TakeLast(LastLines))}");
             if (Stopwatch.GetElapsedTime(start) > NodeTimeout)
                 throw new CommandException($"node {id} does not serve after {NodeTimeout.TotalSeconds} s; see: chronik local logs {id}");
             await Task.Delay(Interval).ConfigureAwait(false);
@@ -89,13 +89,13 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 
     public void Pause()
     {
-        Running.Pause();
+        RunningProcess.Pause();
         File.WriteAllText(PausedFile, "");
     }
 
     public void Resume()
     {
-        Running.Resume();
+        RunningProcess.Resume();
         File.Delete(PausedFile);
     }
 
@@ -109,7 +109,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 
     public async Task CopyLogAsync(TextWriter output, bool follows)
     {
-        using FileStream log = new(Log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using FileStream log = new(LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         using StreamReader reader = new(log);
         do
         {

@@ -10,7 +10,7 @@ internal sealed class LocalStart(LocalCluster cluster, TextWriter output, TextWr
     public async Task UpAsync(LocalNode[] nodes, string[] options)
     {
         bool isNew = !cluster.Exists;
-        cluster.Prepare(nodes.Length, options);
+        cluster.SaveSettings(nodes.Length, options);
         LocalNode[] stopped = [.. nodes.Where(node => node.Process is null)];
         try
         {
@@ -34,7 +34,7 @@ internal sealed class LocalStart(LocalCluster cluster, TextWriter output, TextWr
             foreach (LocalNode node in nodes) node.Start();
             foreach (LocalNode node in nodes)
             {
-                await node.WaitAsync();
+                await node.WaitUntilReadyAsync();
                 await output.WriteLineAsync($"node {node.Id} serves: {node.Addresses}");
             }
         }

@@ -16,13 +16,13 @@ internal static class ClientMetricsCommands
     private static Command List(Runner run)
     {
         Command command = new("list", "Lists the subscriptions");
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             List<SubscriptionRow> all = [];
             foreach (string name in await MetricsSubscriptions.NamesAsync(session.Cluster))
                 all.Add(await MetricsSubscriptions.ReadAsync(session.Cluster, name));
             if (all.Count == 0 && Nothing.TrySay(session, "There is no subscription. `chronik client-metrics set` adds one.")) return;
-            session.Show(all, OperatorJson.Default.IReadOnlyListSubscriptionRow, rows =>
+            session.PrintResult(all, OperatorJson.Default.IReadOnlyListSubscriptionRow, rows =>
             {
                 Table table = new("NAME", "METRICS", "INTERVAL MS", "MATCH");
                 foreach (SubscriptionRow row in rows) table.Add(row.Name, row.Metrics, $"{row.IntervalMs}", row.Match);
@@ -47,7 +47,7 @@ internal static class ClientMetricsCommands
             HelpName = "KEY=PATTERN",
         };
         Command command = new("set", "Creates a subscription, or changes the given parts of one") { name, metrics, interval, match };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string subscription = session.Get(name);
             List<(string Name, string? Value)> changes = [];
@@ -58,7 +58,7 @@ internal static class ClientMetricsCommands
             if (session.Get(match) is { Length: > 0 } patterns) changes.Add((MetricsSubscriptions.Match, string.Join(',', patterns)));
             if (changes.Count == 0) throw new CommandException("name a change: --metrics, --interval or --match", ExitCodes.Usage);
             await MetricsSubscriptions.Of(subscription).AlterAsync(session.Cluster, changes);
-            session.Say($"{subscription} is set");
+            session.PrintSuccess($"{subscription} is set");
         });
         return command;
     }
@@ -67,14 +67,14 @@ internal static class ClientMetricsCommands
     {
         Argument<string> name = Name();
         Command command = new("delete", "Deletes a subscription") { name, run.Yes };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string subscription = session.Get(name);
             if (!await ExistsAsync(session, subscription))
                 throw new CommandException($"{subscription}: there is no such subscription. `chronik client-metrics list` shows all.");
             session.Confirm($"Delete the subscription {subscription}?");
             await MetricsSubscriptions.DeleteAsync(session.Cluster, subscription);
-            session.Say($"{subscription} is deleted");
+            session.PrintSuccess($"{subscription} is deleted");
         });
         return command;
     }

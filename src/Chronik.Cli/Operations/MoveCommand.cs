@@ -13,8 +13,8 @@ internal static class MoveCommand
 
     public static Command Create(Runner run)
     {
-        Argument<string?> topic = PartitionCommands.Topic(run, "The partition's topic");
-        Argument<string?> partition = PartitionCommands.Partition("The partition's number");
+        Argument<string?> topic = PartitionCommands.TopicArgument(run, "The partition's topic");
+        Argument<string?> partition = PartitionCommands.PartitionArgument("The partition's number");
         Argument<string?> brokers = new("BROKERS")
         {
             Description = "The ids of the brokers that get a replica, such as 1,2,3. The first is the preferred leader",
@@ -35,7 +35,7 @@ internal static class MoveCommand
         {
             topic, partition, brokers, plan, throttle, noWait,
         };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             long? rate = session.Get(throttle) is { } size ? RateOf(size) : null;
             Dictionary<TopicPartition, IReadOnlyList<int>> wanted = (session.Get(plan), session.Get(topic), session.Get(brokers)) switch
@@ -43,8 +43,8 @@ internal static class MoveCommand
                 ({ } file, null, null) => await MovePlan.ReadAsync(session, file),
                 (null, { } name, { } ids) => new()
                 {
-                    [new TopicPartition(name, WholeNumbers.Partition(session.Get(partition)!))] =
-                        [.. ids.Split(',', StringSplitOptions.TrimEntries).Select(WholeNumbers.Broker)],
+                    [new TopicPartition(name, WholeNumbers.ParsePartition(session.Get(partition)!))] =
+                        [.. ids.Split(',', StringSplitOptions.TrimEntries).Select(WholeNumbers.ParseBrokerId)],
                 },
                 _ => throw new CommandException(Forms, ExitCodes.Usage),
             };
@@ -70,7 +70,7 @@ internal static class MoveCommand
         if (rate is not null && !waits && started.Length > 0)
             await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {ThrottleAdvice}");
         CommandException.ThrowIfAny(failures);
-        if (session.Terminal.IsOutputRead) session.Say(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
+        if (session.Terminal.IsOutputRead) session.PrintSuccess(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
     }
 
     private static async Task<Dictionary<TopicPartition, string>> StartAsync(

@@ -7,7 +7,7 @@ internal static class Nothing
     public static bool TrySay(Session session, string sentence)
     {
         if (session.IsJson || !session.Terminal.IsOutputRead) return false;
-        session.Say(sentence);
+        session.PrintSuccess(sentence);
         return true;
     }
 }

@@ -12,19 +12,19 @@ internal static class PartitionCommands
         MoveCommand.Create(run), Moves(run), Cancel(run), Elect(run),
     };
 
-    public static Argument<string?> Topic(Runner run, string description)
+    public static Argument<string?> TopicArgument(Runner run, string description)
     {
-        Argument<string?> topic = run.Topic<string?>("TOPIC");
+        Argument<string?> topic = run.TopicArgument<string?>("TOPIC");
         topic.Description = description;
         topic.Arity = ArgumentArity.ZeroOrOne;
         return topic;
     }
 
-    public static Argument<string?> Partition(string description) =>
+    public static Argument<string?> PartitionArgument(string description) =>
         new("PARTITION") { Description = description, Arity = ArgumentArity.ZeroOrOne };
 
     public static void Show(Session session, IReadOnlyList<PartitionMove> moves) =>
-        session.Show(moves, OperatorJson.Default.IReadOnlyListPartitionMove, rows =>
+        session.PrintResult(moves, OperatorJson.Default.IReadOnlyListPartitionMove, rows =>
         {
             Table table = new("TOPIC", "PARTITION", "FROM", "TO");
             foreach (PartitionMove row in rows) table.Add(Cells(row));
@@ -37,12 +37,12 @@ internal static class PartitionCommands
     private static Command Moves(Runner run)
     {
         Command command = new("moves", "Lists the partitions that are moving, with their progress");
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             IReadOnlyList<PartitionMove> moves = await PartitionMoves.ListAsync(session.Cluster);
             if (moves.Count > 0) moves = await PartitionMoves.MeasureAsync(session.Cluster, moves);
             else if (Nothing.TrySay(session, "No partition is moving.")) return;
-            session.Show(moves, OperatorJson.Default.IReadOnlyListPartitionMove, rows =>
+            session.PrintResult(moves, OperatorJson.Default.IReadOnlyListPartitionMove, rows =>
             {
                 Table table = new("TOPIC", "PARTITION", "FROM", "TO", "COPIED");
                 foreach (PartitionMove row in rows) table.Add([.. Cells(row), row.Percent is { } percent ? $"{percent}%" : "-"]);
@@ -54,13 +54,13 @@ internal static class PartitionCommands
 
     private static Command Cancel(Runner run)
     {
-        Argument<string?> topic = Topic(run, "Only the moves of this topic");
-        Argument<string?> partition = Partition("Only the move of this partition");
+        Argument<string?> topic = TopicArgument(run, "Only the moves of this topic");
+        Argument<string?> partition = PartitionArgument("Only the move of this partition");
         Command command = new("cancel", "Cancels moves, and removes their throttle. The partitions stay on their old brokers")
         {
             topic, partition, run.Yes,
         };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             string? name = session.Get(topic);
             HashSet<int> chosen = [.. await ChooseAsync(session, name, session.Get(partition))];
@@ -79,19 +79,19 @@ internal static class PartitionCommands
 
     private static Command Elect(Runner run)
     {
-        Argument<string?> topic = Topic(run, "Only the partitions of this topic");
-        Argument<string?> partition = Partition("Only this partition");
+        Argument<string?> topic = TopicArgument(run, "Only the partitions of this topic");
+        Argument<string?> partition = PartitionArgument("Only this partition");
         Command command = new("elect", "Lets the first replica of each partition lead, and lists the partitions with a new leader")
         {
             topic, partition,
         };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             int[] chosen = await ChooseAsync(session, session.Get(topic), session.Get(partition));
             (IReadOnlyList<TopicPartition> elected, List<string> refusals) =
                 await LeaderElections.ElectAsync(session.Cluster, session.Get(topic), chosen);
             if (elected.Count + refusals.Count == 0 && Nothing.TrySay(session, "The first replicas lead already.")) return;
-            session.Show(elected, OperatorJson.Default.IReadOnlyListTopicPartition, rows =>
+            session.PrintResult(elected, OperatorJson.Default.IReadOnlyListTopicPartition, rows =>
             {
                 Table table = new("TOPIC", "PARTITION");
                 foreach (TopicPartition row in rows) table.Add(row.Topic, $"{row.Partition}");
@@ -105,7 +105,7 @@ internal static class PartitionCommands
     /// <summary>The named partition, or all of the topic; none without a topic.</summary>
     private static async Task<int[]> ChooseAsync(Session session, string? topic, string? partition)
     {
-        int[]? named = partition is null ? null : [WholeNumbers.Partition(partition)];
-        return topic is null ? [] : (await session.Cluster.TopicAsync(topic)).Choose(named);
+        int[]? named = partition is null ? null : [WholeNumbers.ParsePartition(partition)];
+        return topic is null ? [] : (await session.Cluster.TopicAsync(topic)).ChoosePartitions(named);
     }
 }

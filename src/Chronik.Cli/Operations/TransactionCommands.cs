@@ -19,7 +19,7 @@ internal static class TransactionCommands
         Option<bool> all = new("--all") { Description = "Also the producers whose last transaction has ended" };
         Option<bool> hanging = new("--hanging") { Description = "Search all partitions for open transactions that no coordinator knows" };
         Command command = new("list", "Lists the open transactions, the oldest first") { all, hanging };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             if (session.Get(all) && session.Get(hanging)) throw new CommandException("use --all or --hanging, not both", ExitCodes.Usage);
             if (session.Get(hanging)) Show(session, await HangingTransactions.FindAsync(session.Cluster, null));
@@ -32,10 +32,10 @@ internal static class TransactionCommands
     {
         Argument<string> id = new("ID") { Description = "The producer's transactional.id" };
         Command command = new("describe", "Shows a producer's transaction, and the partitions that it has written to") { id };
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             TransactionDetails one = await KnownTransactions.DescribeAsync(session.Cluster, session.Get(id));
-            session.Show([one], OperatorJson.Default.IReadOnlyListTransactionDetails, _ =>
+            session.PrintResult([one], OperatorJson.Default.IReadOnlyListTransactionDetails, _ =>
             {
                 Table table = new("ID", "STATE", "AGE", "TIMEOUT", "PRODUCER", "EPOCH", "PARTITIONS");
                 string timeout = Duration(session, TimeSpan.FromMilliseconds(one.TimeoutMs));
@@ -57,11 +57,11 @@ internal static class TransactionCommands
         {
             id, topic, partition, producer, run.Yes,
         };
-        run.Set(command, session => (session.Get(id), session.Get(topic), session.Get(partition), session.Get(producer)) switch
+        run.SetAction(command, session => (session.Get(id), session.Get(topic), session.Get(partition), session.Get(producer)) switch
         {
             ({ } name, null, null, null) => AbortAsync(session, name),
             (null, { } name, { } number, { } producerId) => AbortHangingAsync(
-                session, name, WholeNumbers.Partition(number), WholeNumbers.Read(producerId, "the id of a producer", long.MaxValue)),
+                session, name, WholeNumbers.ParsePartition(number), WholeNumbers.Read(producerId, "the id of a producer", long.MaxValue)),
             _ => throw new CommandException(AbortForms, ExitCodes.Usage),
         });
         return command;
@@ -71,7 +71,7 @@ internal static class TransactionCommands
     {
         session.Confirm($"Abort the transaction of {id}, and stop its producer?");
         await KnownTransactions.AbortAsync(session.Cluster, await KnownTransactions.DescribeAsync(session.Cluster, id));
-        session.Say($"the transaction of {id} is aborted");
+        session.PrintSuccess($"the transaction of {id} is aborted");
     }
 
     // Only a hanging transaction may be aborted in one partition. A coordinator could still commit any other one in its other partitions.
@@ -83,13 +83,13 @@ internal static class TransactionCommands
             .FirstOrDefault(one => one.Partition == partition && one.ProducerId == producer)
             ?? throw new CommandException($"there is no hanging {subject}. If `chronik transaction list` shows it, abort it by its ID.");
         await HangingTransactions.AbortAsync(session.Cluster, hanging);
-        session.Say($"the {subject} is aborted");
+        session.PrintSuccess($"the {subject} is aborted");
     }
 
     private static void Show(Session session, IReadOnlyList<TransactionDetails> transactions)
     {
         if (transactions.Count == 0 && Nothing.TrySay(session, "No transaction is open. --hanging searches the partitions, too.")) return;
-        session.Show(transactions, OperatorJson.Default.IReadOnlyListTransactionDetails, rows =>
+        session.PrintResult(transactions, OperatorJson.Default.IReadOnlyListTransactionDetails, rows =>
         {
             Table table = new("ID", "STATE", "AGE", "PRODUCER", "TOPICS");
             foreach (TransactionDetails row in rows)
@@ -105,7 +105,7 @@ internal static class TransactionCommands
     private static void Show(Session session, IReadOnlyList<HangingTransaction> transactions)
     {
         if (transactions.Count == 0 && Nothing.TrySay(session, "No transaction hangs.")) return;
-        session.Show(transactions, OperatorJson.Default.IReadOnlyListHangingTransaction, rows =>
+        session.PrintResult(transactions, OperatorJson.Default.IReadOnlyListHangingTransaction, rows =>
         {
             Table table = new("TOPIC", "PARTITION", "PRODUCER", "OFFSET", "IDLE");
             foreach (HangingTransaction row in rows)

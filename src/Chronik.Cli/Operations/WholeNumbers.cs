@@ -12,9 +12,9 @@ internal static class WholeNumbers
             ? number
             : throw new CommandException($"'{text}' is not {meaning}", ExitCodes.Usage);
 
-    public static int Broker(string text) => (int)Read(text, "the id of a broker", int.MaxValue);
+    public static int ParseBrokerId(string text) => (int)Read(text, "the id of a broker", int.MaxValue);
 
-    public static int Partition(string text) => (int)Read(text, "the number of a partition", int.MaxValue);
+    public static int ParsePartition(string text) => (int)Read(text, "the number of a partition", int.MaxValue);
 
     /// <summary>A number in a table; - if it is unknown.</summary>
     public static string Text(long? number) => number is { } known ? $"{known}" : "-";

@@ -39,7 +39,7 @@ internal sealed class LocalProfile(ProfileStore store, Func<int, bool> isListeni
         Selection? oldSelection = store.Selection;
         Selection selection =
             oldSelection?.Name == Name ? oldSelection : new Selection(Name, IsByLocalUp: true, Former: oldSelection?.Name);
-        if (Yields(selection, profile)) return $"Note: {HasYielded}";
+        if (YieldsToDefault(selection, profile)) return $"Note: {HasYielded}";
         store.Select(selection);
         return $"Profile {Name} is selected: `chronik topic list` and other commands go to this cluster, until `chronik local down`.";
     }
@@ -57,7 +57,7 @@ internal sealed class LocalProfile(ProfileStore store, Func<int, bool> isListeni
     }
 
     /// <summary>Whether commands go to the default address, in spite of this selection.</summary>
-    public bool Yields(Selection selection, Profile profile) =>
+    public bool YieldsToDefault(Selection selection, Profile profile) =>
         selection is { IsByLocalUp: true, Former: null }
         && !profile.Brokers.Split(',').Contains(CommonOptions.DefaultBrokers)
         && isListening(SocketDialer.DefaultPort);

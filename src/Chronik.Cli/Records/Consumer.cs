@@ -18,7 +18,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     public bool HasEnough => output.HasEnough;
 
     /// <summary>The offset after the last record that was printed or did not match, by partition.</summary>
-    public IReadOnlyDictionary<int, long> Next => _nextOffsets;
+    public IReadOnlyDictionary<int, long> NextOffsets => _nextOffsets;
 
     /// <param name="from">The first offset to read, by partition.</param>
     /// <param name="ends">The offset to stop at, by partition; null to read without end.</param>
@@ -59,7 +59,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
             // why none has matched.
             bool isCaughtUp = answers.Count > 0
                 && answers.All(one => one.RestartAt is null && _nextOffsets[one.Partition] >= one.StableEnd);
-            if (isEndless && isCaughtUp) output.Explain(hasReadAll: false);
+            if (isEndless && isCaughtUp) output.ExplainNoMatch(hasReadAll: false);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput 
     private bool Print(int partition, in RecordView record)
     {
         if (HasEnough) return false;
-        output.Take(topic, partition, record);
+        output.PrintIfMatching(topic, partition, record);
         _nextOffsets[partition] = record.Offset.Value + 1;
         return true;
     }

@@ -17,11 +17,11 @@ internal sealed class RecordOutput(
     /// <summary>True once the wanted number of records was printed.</summary>
     public bool HasEnough => progress.Records >= maxRecords;
 
-    public void Take(string topic, int partition, in RecordView record)
+    public void PrintIfMatching(string topic, int partition, in RecordView record)
     {
         schemas.Topic = topic;
         RecordView decoded = schemas.Decode(record);
-        if (schemas.Note is { } note && _notes.Add(note)) errors.WriteLine($"chronik: {note}");
+        if (schemas.AmbiguityWarning is { } note && _notes.Add(note)) errors.WriteLine($"chronik: {note}");
         if (!filter.Matches(decoded)) return;
         printer.Print(topic, partition, record, decoded);
         progress.Add(1);
@@ -31,7 +31,7 @@ internal sealed class RecordOutput(
 
     /// <summary>Says once why no record has matched, if that is known.</summary>
     /// <param name="hasReadAll">True if all records of the topics were read.</param>
-    public void Explain(bool hasReadAll)
+    public void ExplainNoMatch(bool hasReadAll)
     {
         if (_hasExplained || filter.Explain(hasReadAll) is not { } hint) return;
         _hasExplained = true;

@@ -120,7 +120,7 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         return Show(bytes, hasColours ? ValueFormats.Text : ValueFormats.Auto).Text;
     }
 
-    private ShownValue Show(ReadOnlySpan<byte> bytes, string chosen) => _formats.Show(bytes, chosen, ValueFormats.Whole, hasLines: false);
+    private ShownValue Show(ReadOnlySpan<byte> bytes, string chosen) => _formats.Show(bytes, chosen, ValueFormats.NoLimit, hasLines: false);
 
     private void Put(long number)
     {

@@ -26,7 +26,7 @@ internal sealed class RegistryOption : Option<string?>
     {
         if ((session.Get(this) ?? session.Terminal.Variables(Variable)) is { } named) return new RegistryClient(named, session);
         using KafkaCluster cluster = new(session.Dialer, session.Timeout, session.Stop); // The session's connections may be in use.
-        ClientConnection broker = await cluster.AnyAsync();
+        ClientConnection broker = await cluster.AnyBrokerAsync();
         if (!await ClusterLevel.IsChronikAsync(broker)) return null;
         if (await HttpPortQuestion.AskAsync(broker, HttpPortRequest.RegistryKey) is not { } listener) return null;
         string address = HttpFinder.AddressOf(listener, broker);

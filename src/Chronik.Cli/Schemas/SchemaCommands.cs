@@ -137,7 +137,7 @@ internal sealed class SchemaCommands(Runner run)
 
     private Command Set(Command command, Func<Session, RegistryClient, Task> action)
     {
-        run.Set(command, async session =>
+        run.SetAction(command, async session =>
         {
             using RegistryClient registry = await _registry.OpenAsync(session);
             await action(session, registry);

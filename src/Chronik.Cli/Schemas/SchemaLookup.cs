@@ -70,6 +70,6 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
     private void GiveUp(string reason)
     {
         _hasGivenUp = true;
-        session.Note($"records with further schemas are not decoded: {reason}");
+        session.PrintNote($"records with further schemas are not decoded: {reason}");
     }
 }

@@ -8,7 +8,7 @@ internal static class AccessRefusal
 {
     /// <param name="needed">The permission on the cluster that the request needs.</param>
     /// <exception cref="ClientException">There is an error.</exception>
-    public static void Require(string subject, short code, string? message, AclOperation needed)
+    public static void ThrowIfError(string subject, short code, string? message, AclOperation needed)
     {
         KafkaError error = (KafkaError)code;
         if (error == KafkaError.None) return;

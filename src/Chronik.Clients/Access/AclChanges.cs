@@ -27,7 +27,7 @@ internal static class AclChanges
             Operation = (sbyte)filter.Operation,
             PermissionType = (sbyte)filter.Permission,
         }, Version);
-        AccessRefusal.Require(Subject, answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
+        AccessRefusal.ThrowIfError(Subject, answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
         return Sorted(answer.Resources.SelectMany(resource => resource.Acls.Select(acl => new AclRule(
             (AclResourceType)resource.ResourceType, resource.ResourceName, (AclPatternType)resource.PatternType, acl.Principal, acl.Host,
             (AclOperation)acl.Operation, (AclPermission)acl.PermissionType))));
@@ -40,8 +40,8 @@ internal static class AclChanges
         foreach (AclRule[] chunk in rules.Chunk(ItemsPerRequest))
         {
             CreateAclsRequest request = new() { Creations = [.. chunk.Select(CreationOf)] };
-            foreach (CreateAclsResponse.AclCreationResult result in (await (await cluster.AnyAsync()).AskAsync(request, Version)).Results)
-                AccessRefusal.Require(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
+            foreach (CreateAclsResponse.AclCreationResult result in (await (await cluster.AnyBrokerAsync()).AskAsync(request, Version)).Results)
+                AccessRefusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
         }
     }
 
@@ -53,16 +53,16 @@ internal static class AclChanges
         foreach (AclFilter[] chunk in filters.Chunk(ItemsPerRequest))
         {
             DeleteAclsResponse answer =
-                await (await cluster.AnyAsync()).AskAsync(new DeleteAclsRequest { Filters = [.. chunk.Select(DeletionOf)] }, Version);
+                await (await cluster.AnyBrokerAsync()).AskAsync(new DeleteAclsRequest { Filters = [.. chunk.Select(DeletionOf)] }, Version);
             foreach (DeleteAclsResponse.DeleteAclsFilterResult result in answer.FilterResults)
             {
-                AccessRefusal.Require(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
+                AccessRefusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
                 deleted.AddRange(result.MatchingAcls);
             }
         }
 
         foreach (DeleteAclsResponse.DeleteAclsMatchingAcl acl in deleted)
-            AccessRefusal.Require(Subject, acl.ErrorCode, acl.ErrorMessage, AclOperation.Alter);
+            AccessRefusal.ThrowIfError(Subject, acl.ErrorCode, acl.ErrorMessage, AclOperation.Alter);
         return Sorted(deleted.Select(acl => new AclRule(
             (AclResourceType)acl.ResourceType, acl.ResourceName, (AclPatternType)acl.PatternType, acl.Principal, acl.Host,
             (AclOperation)acl.Operation, (AclPermission)acl.PermissionType)));

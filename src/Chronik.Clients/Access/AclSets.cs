@@ -34,7 +34,7 @@ internal static class AclSets
     /// The operations of a set that get a rule. A denial leaves out Describe: both sets contain it, so denying it to a producer would also
     /// stop that user from consuming.
     /// </summary>
-    public static IEnumerable<AclOperation> For(AclPermission permission, IEnumerable<AclOperation> set) =>
+    public static IEnumerable<AclOperation> OperationsFor(AclPermission permission, IEnumerable<AclOperation> set) =>
         permission == AclPermission.Deny ? set.Where(operation => operation != AclOperation.Describe) : set;
 
     /// <summary>Whether a client cannot work without this operation. A producer can write to an existing topic without Create.</summary>

@@ -24,7 +24,7 @@ internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, 
     /// <exception cref="ClientException">No broker answers.</exception>
     public static Task<AclSettings> ReadAsync(KafkaCluster cluster) => cluster.RetryAsync("settings", async () =>
     {
-        if (await cluster.BrokersAsync() is not [int broker, ..]) return (Of(null), KafkaError.None);
+        if (await cluster.BrokerIdsAsync() is not [int broker, ..]) return (Of(null), KafkaError.None);
         DescribeConfigsRequest.DescribeConfigsResource asked = new()
         {
             ResourceType = (sbyte)ConfigResourceKind.Broker,

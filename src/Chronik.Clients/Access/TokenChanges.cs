@@ -46,7 +46,7 @@ internal static class TokenChanges
 
         foreach (string user in renewers) request.Renewers.Add(new() { PrincipalType = UserType, PrincipalName = AclSets.NameOf(user) });
         CreateDelegationTokenResponse answer =
-            await (await cluster.AnyAsync()).AskAsync(request, owner is null ? Version : VersionWithOwner);
+            await (await cluster.AnyBrokerAsync()).AskAsync(request, owner is null ? Version : VersionWithOwner);
         Require(answer.ErrorCode);
         return new TokenInfo(
             answer.TokenId, $"{answer.PrincipalType}:{answer.PrincipalName}", [.. renewers.Select(AclSets.PrincipalOf)],
@@ -58,7 +58,7 @@ internal static class TokenChanges
     public static async Task<long> RenewAsync(KafkaCluster cluster, byte[] hmac, long periodMs)
     {
         RenewDelegationTokenRequest request = new() { Hmac = hmac, RenewPeriodMs = periodMs };
-        RenewDelegationTokenResponse answer = await (await cluster.AnyAsync()).AskAsync(request, Version);
+        RenewDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
         Require(answer.ErrorCode);
         return answer.ExpiryTimestampMs;
     }
@@ -68,7 +68,7 @@ internal static class TokenChanges
     public static async Task<long> ExpireAsync(KafkaCluster cluster, byte[] hmac, long periodMs)
     {
         ExpireDelegationTokenRequest request = new() { Hmac = hmac, ExpiryTimePeriodMs = periodMs };
-        ExpireDelegationTokenResponse answer = await (await cluster.AnyAsync()).AskAsync(request, Version);
+        ExpireDelegationTokenResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
         Require(answer.ErrorCode);
         return answer.ExpiryTimestampMs;
     }

@@ -68,12 +68,12 @@ internal static class UserChanges
         // An empty list means all users. So does null, but then Kafka 4.3 does not answer a client that it refuses.
         DescribeUserScramCredentialsRequest request = new() { Users = user is null ? [] : [new() { Name = user }] };
         DescribeUserScramCredentialsResponse answer = await cluster.AskAnyAsync(request, Version);
-        AccessRefusal.Require(user ?? "users", answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
+        AccessRefusal.ThrowIfError(user ?? "users", answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
         List<ScramAccount> accounts = [];
         foreach (DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult one in answer.Results)
         {
             if ((KafkaError)one.ErrorCode == KafkaError.ResourceNotFound) continue;
-            AccessRefusal.Require(one.User, one.ErrorCode, one.ErrorMessage, AclOperation.Describe);
+            AccessRefusal.ThrowIfError(one.User, one.ErrorCode, one.ErrorMessage, AclOperation.Describe);
             accounts.Add(new(one.User, [.. Mechanisms.Where(name => one.CredentialInfos.Any(info => info.Mechanism == CodeOf(name)))]));
         }
 
@@ -114,8 +114,8 @@ internal static class UserChanges
 
     private static async Task AlterAsync(KafkaCluster cluster, string user, AlterUserScramCredentialsRequest request)
     {
-        AlterUserScramCredentialsResponse answer = await (await cluster.AnyAsync()).AskAsync(request, Version);
-        AccessRefusal.Require(user, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage, AclOperation.Alter);
+        AlterUserScramCredentialsResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
+        AccessRefusal.ThrowIfError(user, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage, AclOperation.Alter);
     }
 
     private static sbyte CodeOf(string mechanism) => mechanism switch

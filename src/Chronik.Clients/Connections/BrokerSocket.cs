@@ -12,7 +12,7 @@ internal sealed class BrokerSocket(string clientId)
     public const int DefaultPort = 9092;
 
     /// <summary>Starts TLS on a socket that is connected to the named host; null for no TLS.</summary>
-    public Func<Socket, string, CancellationToken, Task<Stream>>? Secure { get; init; }
+    public Func<Socket, string, CancellationToken, Task<Stream>>? StartTls { get; init; }
 
     public SaslCredentials? Login { get; init; }
 
@@ -57,8 +57,8 @@ internal sealed class BrokerSocket(string clientId)
         try
         {
             await socket.ConnectAsync(host, port, limit.Token).ConfigureAwait(false);
-            if (Secure is null) stream = new NetworkStream(socket, ownsSocket: true);
-            else stream = await Secure(socket, host, limit.Token).ConfigureAwait(false);
+            if (StartTls is null) stream = new NetworkStream(socket, ownsSocket: true);
+            else stream = await StartTls(socket, host, limit.Token).ConfigureAwait(false);
             LoginSession? session = Login is null ? null : new(address, clientId, stream, Login);
             if (session is not null) await LogInAsync(address, session, limit.Token).ConfigureAwait(false);
             return (stream, session);

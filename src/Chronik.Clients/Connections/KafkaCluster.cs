@@ -45,7 +45,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// The connection for requests that any broker can answer. If there is none, tries the bootstrap addresses, then all known brokers.
     /// </summary>
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
-    public async Task<ClientConnection> AnyAsync()
+    public async Task<ClientConnection> AnyBrokerAsync()
     {
         if (_anyBroker is not null) return _anyBroker;
         List<string> reasons = [];
@@ -68,7 +68,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
     public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, short version)
         where TResponse : IResponseMessage =>
-        RetryAsync(subject: string.Empty, async () => (await (await AnyAsync()).AskAsync(request, version), KafkaError.None));
+        RetryAsync(subject: string.Empty, async () => (await (await AnyBrokerAsync()).AskAsync(request, version), KafkaError.None));
 
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
     public Task<ClientConnection> BrokerAsync(int id) => ConnectAsync(AddressOf(id));
@@ -77,7 +77,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     public string AddressOf(int id) =>
         _addresses.GetValueOrDefault(id) ?? throw new ConnectionLostException(null, $"broker {id} is not in the cluster at the moment");
 
-    public async Task<IReadOnlyList<int>> BrokersAsync() => [.. (await MetadataAsync([])).Brokers.Select(broker => broker.NodeId)];
+    public async Task<IReadOnlyList<int>> BrokerIdsAsync() => [.. (await MetadataAsync([])).Brokers.Select(broker => broker.NodeId)];
 
     /// <summary>Asks any broker for metadata, and stores the brokers' addresses for <see cref="AddressOf"/>.</summary>
     /// <param name="topics">The names of the topics; null for all.</param>
@@ -92,7 +92,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         };
         MetadataResponse answer = await RetryAsync(subject: string.Empty, async () =>
         {
-            ClientConnection broker = await AnyAsync();
+            ClientConnection broker = await AnyBrokerAsync();
             bool hasIds = withIds && await broker.ServesAsync(ApiKey.Metadata, MetadataVersionWithIds);
             return (await broker.AskAsync(request, hasIds ? MetadataVersionWithIds : MetadataVersion), KafkaError.None);
         });
@@ -122,7 +122,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>The address of a group's coordinator.</summary>
     public Task<string> FindCoordinatorAsync(string group) => RetryAsync(group, async () =>
     {
-        FindCoordinatorResponse found = await (await AnyAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
+        FindCoordinatorResponse found = await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
         return (found.ErrorCode == 0 ? dialer.AddressOf(found.NodeId, found.Host, found.Port) : "", (KafkaError)found.ErrorCode);
     });
 
@@ -155,13 +155,13 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 if (error == KafkaError.None) return answer;
                 ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
                 if (!error.IsRetriable()) throw refusal;
-                retries.Fail(refusal.Message); // Throws once the time for retries is over.
+                retries.ThrowIfExpired(refusal.Message); // Throws once the time for retries is over.
             }
             catch (ConnectionLostException lost)
             {
-                Forget(lost);
+                DropConnection(lost);
                 if (!_hasAnswered && !RetriesFromStart) throw;
-                retries.Fail(lost.Message);
+                retries.ThrowIfExpired(lost.Message);
             }
 
             await Task.Delay(RetryTimeout.Backoff, stop);
@@ -169,7 +169,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     }
 
     /// <summary>Drops a lost connection. The next request opens a new one.</summary>
-    public void Forget(ConnectionLostException lost)
+    public void DropConnection(ConnectionLostException lost)
     {
         if (lost.Connection is not { } connection) return;
         _connections.TryRemove(KeyValuePair.Create(connection.Address, connection));
@@ -178,7 +178,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     }
 
     /// <summary>
-    /// Closes the connection of <see cref="AnyAsync"/>, so that the next metadata comes from another broker. A broker that is cut off from
+    /// Closes the connection of <see cref="AnyBrokerAsync"/>, so that the next metadata comes from another broker. A broker that is cut off from
     /// the others would never report a new leader.
     /// </summary>
     /// <param name="suspect">If given, the connection is closed only if it goes to this address.</param>

@@ -9,7 +9,7 @@ internal static class Refusal
     /// <param name="subject">The topic, partition or group.</param>
     /// <param name="message">The broker's message, if it sent one.</param>
     /// <exception cref="ClientException">There is an error.</exception>
-    public static void Require(string subject, short error, string? message = null)
+    public static void ThrowIfError(string subject, short error, string? message = null)
     {
         if (error != 0) throw Of(subject, (KafkaError)error, message);
     }

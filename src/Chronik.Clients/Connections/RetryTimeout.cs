@@ -22,7 +22,7 @@ internal sealed class RetryTimeout(TimeSpan limit, long? since = null)
     }
 
     /// <exception cref="ClientException">The operation has failed for too long.</exception>
-    public void Fail(string problem)
+    public void ThrowIfExpired(string problem)
     {
         if (!AllowsRetry()) throw new ClientException(problem) { IsTemporary = true };
     }

@@ -67,7 +67,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         catch (ConnectionLostException lost)
         {
             if (lost.Connection is { } connection) cluster.ChangeBroker(suspect: connection.Address);
-            _leaders.Fail([.. finished.Positions.Keys.Where(positions.ContainsKey)], lost.Message);
+            _leaders.OnFailure([.. finished.Positions.Keys.Where(positions.ContainsKey)], lost.Message);
             return [];
         }
     }
@@ -84,7 +84,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     // A leader fills its answer in the order of the request, so partitions that have just got records come last (KIP-74).
     private async ValueTask AskIdleLeadersAsync(IReadOnlyDictionary<int, long> positions)
     {
-        foreach (IGrouping<int, int> led in await _leaders.GroupAsync([.. positions.Keys]))
+        foreach (IGrouping<int, int> led in await _leaders.GroupByLeaderAsync([.. positions.Keys]))
         {
             if (_pending.Exists(one => one.Leader == led.Key)) continue;
             FetchRequest request = RequestFor(led.OrderBy(partition => _lastServedAt.GetValueOrDefault(partition)), positions);
@@ -138,7 +138,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     private FetchedPartition AcceptAnswer(FetchResponse.PartitionData data, long from)
     {
         ReadOnlyMemory<byte> bytes = (data.Records as MemoryRecords)?.Memory ?? default;
-        _leaders.Succeed(data.PartitionIndex);
+        _leaders.OnSuccess(data.PartitionIndex);
         if (!bytes.IsEmpty) _lastServedAt[data.PartitionIndex] = ++_servedCount;
         return new(data.PartitionIndex, from, bytes) { Aborted = data.AbortedTransactions, StableEnd = data.LastStableOffset };
     }
@@ -152,7 +152,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     {
         ClientException refusal = Refusal.Of(subject, Refusal.OfLeader(error));
         if (!refusal.IsRetriable()) throw refusal;
-        _leaders.Fail(partitions, refusal.Message);
+        _leaders.OnFailure(partitions, refusal.Message);
     }
 
     private sealed record PendingFetch(

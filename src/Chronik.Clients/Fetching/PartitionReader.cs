@@ -15,7 +15,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     private readonly Fetcher _fetcher = new(cluster, topic);
 
     /// <summary>The records in pages, up to but without <paramref name="end"/>.</summary>
-    public async IAsyncEnumerable<List<T>> RangeAsync(long from, long end)
+    public async IAsyncEnumerable<List<T>> ReadRangeAsync(long from, long end)
     {
         while (from < end)
         {
@@ -25,7 +25,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     }
 
     /// <summary>The records at the given offsets. One fetch serves all wanted offsets in its answer, until the page is full.</summary>
-    public async Task<Dictionary<long, T>> PickAsync(IEnumerable<long> offsets)
+    public async Task<Dictionary<long, T>> ReadAtAsync(IEnumerable<long> offsets)
     {
         SortedSet<long> wanted = [.. offsets];
         Dictionary<long, T> found = [];
@@ -46,7 +46,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     private async Task<(List<(long, T)> Page, long Next)> FetchAsync(long from, int bytes, Func<long, bool> isWanted)
     {
         // Before the first fetch, Choose throws if the partition does not exist. The fetcher would wait for its leader instead.
-        if (_fetcher.PartitionCount == 0) (await cluster.TopicAsync(topic)).Choose([partition]);
+        if (_fetcher.PartitionCount == 0) (await cluster.TopicAsync(topic)).ChoosePartitions([partition]);
         _fetcher.PartitionBytes = bytes;
         List<(long, T)> page = [];
         long pageBytes = 0;

@@ -35,12 +35,12 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
 
     /// <summary>Groups partitions by their leaders, in their order. Leaves out those that cannot be asked at the moment.</summary>
     /// <exception cref="ClientException">The topic does not exist or is a new one, or partitions stay without a leader.</exception>
-    public async ValueTask<ILookup<int, int>> GroupAsync(IReadOnlyCollection<int> partitions)
+    public async ValueTask<ILookup<int, int>> GroupByLeaderAsync(IReadOnlyCollection<int> partitions)
     {
         if (NextRefresh.HasPassed || partitions.Any(IsUnknown))
         {
             await RefreshAsync();
-            Fail([.. partitions.Where(one => !_leaders.ContainsKey(one))], Refusal.Of(topic, KafkaError.LeaderNotAvailable).Message);
+            OnFailure([.. partitions.Where(one => !_leaders.ContainsKey(one))], Refusal.Of(topic, KafkaError.LeaderNotAvailable).Message);
         }
 
         return partitions.Where(_leaders.ContainsKey).ToLookup(partition => _leaders[partition]);
@@ -53,11 +53,11 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
         NextRefresh = default;
     }
 
-    public void Succeed(int partition) => _failingSince.Remove(partition);
+    public void OnSuccess(int partition) => _failingSince.Remove(partition);
 
     /// <summary>Forgets the leaders of the partitions, and brings the next refresh forward.</summary>
     /// <exception cref="PartitionsUnavailableException">Some of the partitions have failed for too long.</exception>
-    public void Fail(int[] partitions, string problem)
+    public void OnFailure(int[] partitions, string problem)
     {
         if (partitions.Length == 0) return;
         foreach (int partition in partitions)

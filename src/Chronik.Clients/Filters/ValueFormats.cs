@@ -23,7 +23,7 @@ internal sealed class ValueFormats
     public const int LetterBytesMax = 4;
 
     /// <summary>A length for <see cref="Show"/> that cuts nothing.</summary>
-    public const int Whole = 1 << 30;
+    public const int NoLimit = 1 << 30;
 
     private const int UuidBytes = 16;
     private const int BytesPerHexRow = 16;

@@ -32,10 +32,10 @@ internal sealed class CoordinatorConnection(KafkaCluster cluster, string group)
     }
 
     /// <exception cref="ClientException">There is an error.</exception>
-    public void Require(short error, string? message = null)
+    public void ThrowIfError(short error, string? message = null)
     {
         if (error != 0) Forget();
-        Refusal.Require(group, error, message);
+        Refusal.ThrowIfError(group, error, message);
     }
 
     private void Forget()

@@ -43,10 +43,10 @@ internal static class GroupDescription
         {
             // A deleted topic has no partitions. The group keeps its offsets there for a while.
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
-            int[] withLeader = described.Led();
+            int[] withLeader = described.PartitionsWithLeader();
             Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, withLeader, PartitionOffsets.End);
             Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, withLeader, PartitionOffsets.Start);
-            foreach (int partition in described.Choose(named: null).Union(committed[topic]).Order())
+            foreach (int partition in described.ChoosePartitions(named: null).Union(committed[topic]).Order())
             {
                 TopicPartition key = new(topic, partition);
                 long? end = ends.Find(partition);

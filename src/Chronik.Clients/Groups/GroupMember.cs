@@ -195,7 +195,7 @@ internal sealed class GroupMember(KafkaCluster cluster, string group, string top
     private async Task<Dictionary<string, int>> CountPartitionsAsync(IEnumerable<string> topics) =>
         (await cluster.MetadataAsync(topics).ConfigureAwait(false)).Topics.ToDictionary(one => one.Name!, one => one.Partitions.Count);
 
-    private void Require(short error) => _coordinator.Require(error, (KafkaError)error switch
+    private void Require(short error) => _coordinator.ThrowIfError(error, (KafkaError)error switch
     {
         KafkaError.InconsistentGroupProtocol => "this is no consumer group, or one of its members does not offer the assignor range",
         KafkaError.FencedInstanceId => $"another process has joined with the same name, {instance}",

@@ -31,7 +31,7 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
         List<ResetRow> rows = [];
         foreach (string topic in wanted.Order(StringComparer.Ordinal))
         {
-            int[] chosen = (await cluster.TopicAsync(topic)).Choose(partitions);
+            int[] chosen = (await cluster.TopicAsync(topic)).ChoosePartitions(partitions);
             await to.RequireReachedAsync(cluster, topic, chosen);
             Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, chosen, PartitionOffsets.Start);
             Dictionary<int, long> offsets = await to.ResolveAsync(cluster, topic, chosen);

@@ -15,15 +15,15 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
         (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
 
     /// <summary>Whether the cluster is Chronik, at this level or a later one.</summary>
-    public static async Task<bool> HasAsync(ClientConnection broker, int level) =>
+    public static async Task<bool> IsAtLeastAsync(ClientConnection broker, int level) =>
         (await FeaturesAsync(broker)).FinalizedFeatures.Exists(one => one.Name == FeatureLevel.Name && one.MaxVersionLevel >= level);
 
     /// <exception cref="ClientException">The cluster has no level.</exception>
     public static async Task<ClusterLevel> ReadAsync(KafkaCluster cluster)
     {
-        string feature = await IsChronikAsync(await cluster.AnyAsync()) ? FeatureLevel.Name : KafkaFeature;
+        string feature = await IsChronikAsync(await cluster.AnyBrokerAsync()) ? FeatureLevel.Name : KafkaFeature;
         List<ApiVersionsResponse> all = [];
-        foreach (int broker in await cluster.BrokersAsync()) all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
+        foreach (int broker in await cluster.BrokerIdsAsync()) all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
         int? level = all.SelectMany(one => one.FinalizedFeatures).Where(one => one.Name == feature).Max(one => (int?)one.MaxVersionLevel);
         int? newest = all.SelectMany(one => one.SupportedFeatures).Where(one => one.Name == feature).Min(one => (int?)one.MaxVersion);
         return level is null || newest is null
@@ -36,15 +36,15 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     /// <exception cref="ClientException">The cluster refuses.</exception>
     public async Task<string?> RaiseAsync(KafkaCluster cluster, short level, bool isDry)
     {
-        UpdateFeaturesResponse answer = await (await cluster.AnyAsync()).AskAsync(new UpdateFeaturesRequest
+        UpdateFeaturesResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(new UpdateFeaturesRequest
         {
             FeatureUpdates = [new() { Feature = Feature, MaxVersionLevel = level }],
             TimeoutMs = cluster.TimeoutMs,
             ValidateOnly = isDry,
         }, UpdateVersion);
-        Refusal.Require($"level {level}", answer.ErrorCode, answer.ErrorMessage);
+        Refusal.ThrowIfError($"level {level}", answer.ErrorCode, answer.ErrorMessage);
         foreach (UpdateFeaturesResponse.UpdatableFeatureResult result in answer.Results)
-            Refusal.Require($"level {level}", result.ErrorCode, result.ErrorMessage);
+            Refusal.ThrowIfError($"level {level}", result.ErrorCode, result.ErrorMessage);
         return Feature == FeatureLevel.Name ? answer.Results.FirstOrDefault()?.ErrorMessage : null;
     }
 

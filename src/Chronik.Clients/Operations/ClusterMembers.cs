@@ -25,7 +25,7 @@ internal static class ClusterMembers
         short error = answer.ErrorCode != 0 ? answer.ErrorCode : answer.Topics[0].Partitions[0].ErrorCode;
         if ((KafkaError)error == KafkaError.NotLeaderOrFollower)
             throw new ClientException("the metadata has no leader at the moment. `chronik cluster status` shows which nodes are missing.");
-        Refusal.Require("the quorum", error);
+        Refusal.ThrowIfError("the quorum", error);
         DescribeQuorumResponse.PartitionData log = answer.Topics[0].Partitions[0];
         IEnumerable<QuorumRow> members = log.CurrentVoters
             .Select(one => Row(one, one.ReplicaId == log.LeaderId ? "leader" : "voter"))
@@ -41,7 +41,7 @@ internal static class ClusterMembers
     public static async Task UnregisterAsync(KafkaCluster cluster, int broker)
     {
         UnregisterBrokerResponse answer =
-            await (await cluster.AnyAsync()).AskAsync(new UnregisterBrokerRequest { BrokerId = broker }, UnregisterVersion);
-        Refusal.Require($"broker {broker}", answer.ErrorCode, answer.ErrorMessage);
+            await (await cluster.AnyBrokerAsync()).AskAsync(new UnregisterBrokerRequest { BrokerId = broker }, UnregisterVersion);
+        Refusal.ThrowIfError($"broker {broker}", answer.ErrorCode, answer.ErrorMessage);
     }
 }

@@ -21,7 +21,7 @@ internal static class GroupListing
     public static async Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster)
     {
         List<GroupEntry> groups = [];
-        foreach (int broker in await cluster.BrokersAsync())
+        foreach (int broker in await cluster.BrokerIdsAsync())
         {
             groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
             {
@@ -137,7 +137,7 @@ internal static class GroupListing
         }
         catch (ConnectionLostException lost)
         {
-            cluster.Forget(lost);
+            cluster.DropConnection(lost);
             return null;
         }
     }

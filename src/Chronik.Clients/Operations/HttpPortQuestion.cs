@@ -13,7 +13,7 @@ internal static class HttpPortQuestion
     public static async Task<Uri?> AskAsync(ClientConnection broker, string key = HttpPortRequest.Key)
     {
         DescribeConfigsResponse answer = await broker.AskAsync(HttpPortRequest.For(key), Version);
-        Refusal.Require($"the HTTP port of {broker.Address}", answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
+        Refusal.ThrowIfError($"the HTTP port of {broker.Address}", answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
         string? address = answer.Results[0].Configs.Find(one => one.Name == key)?.Value;
         return Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri.Scheme is "http" or "https" ? uri : null;
     }

@@ -27,7 +27,7 @@ internal static class KnownTransactions
     public static async Task<IReadOnlyList<TransactionDetails>> ListAsync(KafkaCluster cluster, bool withEnded = false)
     {
         List<TransactionDetails> all = [];
-        foreach (int broker in await cluster.BrokersAsync())
+        foreach (int broker in await cluster.BrokerIdsAsync())
             all.AddRange(await cluster.RetryAsync($"broker {broker}", () => ListAsync(cluster, broker, withEnded)));
         return [.. all.OrderBy(one => one.Began ?? DateTimeOffset.MaxValue).ThenBy(one => one.Id, StringComparer.Ordinal)];
     }
@@ -103,10 +103,10 @@ internal static class KnownTransactions
         int coordinator = await cluster.RetryAsync(id, async () =>
         {
             FindCoordinatorRequest request = new() { Key = id, KeyType = TransactionKey };
-            FindCoordinatorResponse found = await (await cluster.AnyAsync()).AskAsync(request, CoordinatorVersion);
+            FindCoordinatorResponse found = await (await cluster.AnyBrokerAsync()).AskAsync(request, CoordinatorVersion);
             return (found.NodeId, (KafkaError)found.ErrorCode);
         });
-        await cluster.BrokersAsync(); // Learns the coordinator's address.
+        await cluster.BrokerIdsAsync(); // Learns the coordinator's address.
         return await cluster.BrokerAsync(coordinator);
     }
 }

@@ -13,12 +13,12 @@ internal static class LeaderElections
     public static async Task<(IReadOnlyList<TopicPartition> Elected, List<string> Refusals)> ElectAsync(
         KafkaCluster cluster, string? topic, IEnumerable<int> partitions)
     {
-        ElectLeadersResponse answer = await (await cluster.AnyAsync()).AskAsync(new ElectLeadersRequest
+        ElectLeadersResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(new ElectLeadersRequest
         {
             TopicPartitions = topic is null ? null : [new() { Topic = topic, Partitions = [.. partitions] }],
             TimeoutMs = cluster.TimeoutMs / 2, // The answer about slow elections must arrive before the client gives up.
         }, Version);
-        Refusal.Require("elections", answer.ErrorCode);
+        Refusal.ThrowIfError("elections", answer.ErrorCode);
         List<TopicPartition> elected = [];
         List<string> refusals = [];
         foreach (ElectLeadersResponse.ReplicaElectionResult result in answer.ReplicaElectionResults)

@@ -73,13 +73,13 @@ internal static class MoveThrottle
 
         if (changes.Count == 0) return [];
         await TopicSettings.Of(topic).AlterAsync(cluster, changes);
-        return (await cluster.BrokersAsync()).Where(broker => brokers.Contains($"{broker}"));
+        return (await cluster.BrokerIdsAsync()).Where(broker => brokers.Contains($"{broker}"));
     }
 
     // Only a running broker takes settings.
     private static async Task SetRatesAsync(KafkaCluster cluster, HashSet<int> brokers, string? rate)
     {
-        foreach (int broker in (await cluster.BrokersAsync()).Where(brokers.Contains))
+        foreach (int broker in (await cluster.BrokerIdsAsync()).Where(brokers.Contains))
         {
             try
             {

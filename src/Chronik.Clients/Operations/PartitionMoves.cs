@@ -26,7 +26,7 @@ internal static class PartitionMoves
         Dictionary<TopicPartition, List<int>> replicas = [];
         foreach (MetadataResponse.MetadataResponseTopic topic in (await cluster.MetadataAsync(topics.Distinct())).Topics)
         {
-            if ((KafkaError)topic.ErrorCode != KafkaError.UnknownTopicOrPartition) Refusal.Require(topic.Name!, topic.ErrorCode);
+            if ((KafkaError)topic.ErrorCode != KafkaError.UnknownTopicOrPartition) Refusal.ThrowIfError(topic.Name!, topic.ErrorCode);
             foreach (MetadataResponse.MetadataResponsePartition one in topic.Partitions)
                 replicas[new TopicPartition(topic.Name!, one.PartitionIndex)] = one.ReplicaNodes;
         }
@@ -45,7 +45,7 @@ internal static class PartitionMoves
         foreach ((TopicPartition key, IReadOnlyList<int> to) in wanted)
         {
             // TopicAsync refuses a missing topic, and Choose a missing partition.
-            if (!replicas.ContainsKey(key)) (await cluster.TopicAsync(key.Topic)).Choose([key.Partition]);
+            if (!replicas.ContainsKey(key)) (await cluster.TopicAsync(key.Topic)).ChoosePartitions([key.Partition]);
             IReadOnlyList<int> from = moving.GetValueOrDefault(key)?.From ?? replicas.GetValueOrDefault(key, []);
             plan.Add(new PartitionMove(key.Topic, key.Partition, from, to));
         }
@@ -66,7 +66,7 @@ internal static class PartitionMoves
     {
         ListPartitionReassignmentsRequest request = new() { TimeoutMs = cluster.TimeoutMs };
         ListPartitionReassignmentsResponse answer = await cluster.AskAnyAsync(request, Version);
-        Refusal.Require("moves", answer.ErrorCode, answer.ErrorMessage);
+        Refusal.ThrowIfError("moves", answer.ErrorCode, answer.ErrorMessage);
         return
         [
             .. from topic in answer.Topics.OrderBy(one => one.Name, StringComparer.Ordinal)
@@ -81,7 +81,7 @@ internal static class PartitionMoves
     public static async Task<IReadOnlyList<PartitionMove>> MeasureAsync(KafkaCluster cluster, IReadOnlyList<PartitionMove> moves)
     {
         Dictionary<int, Dictionary<TopicPartition, long>> sizes = [];
-        foreach (int broker in await cluster.BrokersAsync())
+        foreach (int broker in await cluster.BrokerIdsAsync())
         {
             try
             {
@@ -89,7 +89,7 @@ internal static class PartitionMoves
             }
             catch (ConnectionLostException lost)
             {
-                cluster.Forget(lost); // Partitions often move because a broker is down.
+                cluster.DropConnection(lost); // Partitions often move because a broker is down.
             }
         }
 
@@ -133,8 +133,8 @@ internal static class PartitionMoves
                 request.Topics[^1].Partitions.Add(new() { PartitionIndex = move.Partition, Replicas = replicasOf(move) });
         }
 
-        AlterPartitionReassignmentsResponse answer = await (await cluster.AnyAsync()).AskAsync(request, Version);
-        Refusal.Require("moves", answer.ErrorCode, answer.ErrorMessage);
+        AlterPartitionReassignmentsResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, Version);
+        Refusal.ThrowIfError("moves", answer.ErrorCode, answer.ErrorMessage);
         return (
             from topic in answer.Responses
             from one in topic.Partitions

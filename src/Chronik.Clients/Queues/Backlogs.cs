@@ -15,7 +15,7 @@ internal static class Backlogs
     /// the cluster's level decides.
     /// </summary>
     public static async Task<bool> AreKnownAsync(KafkaCluster cluster) =>
-        await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware);
+        await ClusterLevel.IsAtLeastAsync(await cluster.AnyBrokerAsync(), FeatureLevel.RecordAware);
 
     /// <summary>
     /// Lists a topic's backlogs: the records of a partition that wait for delivery. A backlog holds the dead letters of a share group, or
@@ -26,9 +26,9 @@ internal static class Backlogs
         {
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
             List<DescribeWaitingResponse.Backlog> all = [];
-            foreach (int leaderless in described.Choose(named: null).Except(described.Led()))
+            foreach (int leaderless in described.ChoosePartitions(named: null).Except(described.PartitionsWithLeader()))
                 all.Add(new() { Partition = leaderless, GroupId = "", Problem = NoLeader });
-            foreach (IGrouping<int, int> led in described.ByLeader(described.Led()))
+            foreach (IGrouping<int, int> led in described.ByLeader(described.PartitionsWithLeader()))
             {
                 DescribeWaitingRequest request = new() { Topic = topic, Partitions = [.. led], MaxRecords = maxRecords };
                 DescribeWaitingResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(request, Version);

@@ -27,7 +27,7 @@ internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> 
         {
             PartitionReader<(Fingerprint, long)> reader =
                 new(cluster, topic, partition, (_, in _, in record) => (Fingerprint.Of(record), record.Timestamp));
-            await foreach (List<(Fingerprint, long)> page in reader.RangeAsync(_readUpTo.GetValueOrDefault(partition, start), end))
+            await foreach (List<(Fingerprint, long)> page in reader.ReadRangeAsync(_readUpTo.GetValueOrDefault(partition, start), end))
             {
                 await onPage();
                 foreach ((Fingerprint fingerprint, long timestamp) in page)

@@ -12,7 +12,7 @@ internal sealed record LetterChoice(LetterRange Range, string? Group = null, boo
     public bool Includes(DeadLetter letter, LetterMarks marks)
     {
         bool isOfGroup = Group is null || Group == (letter.Group ?? "");
-        return isOfGroup && (IncludesHandled || !marks.Has(letter));
+        return isOfGroup && (IncludesHandled || !marks.IsMarked(letter));
     }
 
     /// <summary>The offsets to read. A single letter is always read, to tell a handled one from a missing one.</summary>
@@ -20,7 +20,7 @@ internal sealed record LetterChoice(LetterRange Range, string? Group = null, boo
 
     public IAsyncEnumerable<DeadLetter> ReadAsync(KafkaCluster cluster, LetterMarks marks) => ToRead(marks)
         .ReadAsync(cluster, (partition, in _, in record) => DeadLetter.Read(partition, record)).SelectMany(page => page)
-        .Where(letter => Includes(letter, marks)).Select(letter => letter with { IsHandled = marks.Has(letter) });
+        .Where(letter => Includes(letter, marks)).Select(letter => letter with { IsHandled = marks.IsMarked(letter) });
 
     /// <exception cref="ClientException">The user has named one letter, and it is missing or handled.</exception>
     public async Task RequireNamedAsync(KafkaCluster cluster, LetterMarks marks)

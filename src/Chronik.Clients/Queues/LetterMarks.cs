@@ -37,16 +37,16 @@ internal sealed class LetterMarks(Guid topicId)
     {
         string group = GroupOf(topic);
         MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic], withIds: true)).Topics[0];
-        Refusal.Require(topic, described.ErrorCode);
+        Refusal.ThrowIfError(topic, described.ErrorCode);
         LetterMarks marks = new(described.TopicId);
         OffsetFetchRequest request =
-            new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. described.Choose(named: null)] }] };
+            new() { GroupId = group, Topics = [new() { Name = topic, PartitionIndexes = [.. described.ChoosePartitions(named: null)] }] };
         try
         {
             OffsetFetchResponse answer = await cluster.AskCoordinatorAsync(group, request, FetchVersion, one => one.ErrorCode);
             foreach (OffsetFetchResponse.OffsetFetchResponsePartition one in answer.Topics.SelectMany(all => all.Partitions))
             {
-                Refusal.Require(group, one.ErrorCode);
+                Refusal.ThrowIfError(group, one.ErrorCode);
                 marks._partitions[one.PartitionIndex] = PartitionMarks.Parse(described.TopicId, one.CommittedOffset, one.Metadata ?? "")
                     ?? throw new ClientException(
                         $"Another program or a newer version has written the offsets of the group {group}, which mark the handled letters. "
@@ -61,11 +61,11 @@ internal sealed class LetterMarks(Guid topicId)
         return marks;
     }
 
-    public bool Has(DeadLetter letter) => this[letter.Partition].Has(letter);
+    public bool IsMarked(DeadLetter letter) => this[letter.Partition].IsMarked(letter);
 
     /// <summary>The parts of a range that may have open letters.</summary>
     public LetterRange Narrow(LetterRange range) => range with { Parts = [.. range.Parts.SelectMany(UnmarkedPartsOf)] };
 
     private IEnumerable<PartitionRange> UnmarkedPartsOf(PartitionRange part) =>
-        this[part.Partition].All.GapsIn(part.From, part.End).Select(gap => new PartitionRange(part.Partition, gap.From, gap.End));
+        this[part.Partition].HandledOffsets.GapsIn(part.From, part.End).Select(gap => new PartitionRange(part.Partition, gap.From, gap.End));
 }

@@ -29,10 +29,10 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
         try
         {
             if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await DescribeAsync(origin.Topic);
-            _topics[origin.Topic].Choose([origin.Partition]); // Throws if the topic has no such partition.
+            _topics[origin.Topic].ChoosePartitions([origin.Partition]); // Throws if the topic has no such partition.
             PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => CountAndCopy(record));
             IEnumerable<Parcel> needOriginal = parcels.Where(parcel => needsProof || !parcel.Letter.IsWhole);
-            originals = await reader.PickAsync(needOriginal.Select(parcel => parcel.Origin.Offset));
+            originals = await reader.ReadAtAsync(needOriginal.Select(parcel => parcel.Origin.Offset));
         }
         catch (ClientException e) when (!e.IsTemporary)
         {
@@ -84,7 +84,7 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
         }
 
         if (original is null && !letter.HasCopy) parcel.Refusal = $"it has no copy of the record, and {parcel.Origin} is deleted.";
-        else if (needsProof && await proof.ProblemAsync(letter, parcel.Record, original) is { } problem)
+        else if (needsProof && await proof.FindProblemAsync(letter, parcel.Record, original) is { } problem)
             parcel.Refusal = $"{problem} {proof.Advice(parcel.Origin)}";
     }
 }

@@ -36,7 +36,7 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
 
     /// <summary>Why the letter may be forged, or be about a deleted topic with the origin's name; null if it passes.</summary>
     /// <param name="original">The record at the letter's origin; null if there is none.</param>
-    public async Task<string?> ProblemAsync(DeadLetter letter, NewRecord content, NewRecord? original)
+    public async Task<string?> FindProblemAsync(DeadLetter letter, NewRecord content, NewRecord? original)
     {
         LetterOrigin origin = letter.Origin!;
         if (original is not { } record) return $"there is no record {origin} to compare it with.";

@@ -22,7 +22,7 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> P
     public static async Task<LetterRange> FromAsync(KafkaCluster cluster, string topic, Position from, int? partition = null)
     {
         int[]? named = partition is { } number ? [number] : null;
-        int[] partitions = (await cluster.TopicAsync(topic)).Choose(named);
+        int[] partitions = (await cluster.TopicAsync(topic)).ChoosePartitions(named);
         Dictionary<int, long> starts = await from.ResolveAsync(cluster, topic, partitions);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.End, isCommitted: true);
         return new(topic, [.. partitions.Select(index => new PartitionRange(index, starts[index], ends[index]))]);
@@ -71,7 +71,7 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<PartitionRange> P
 
     /// <summary>Reads one partition after the other, in pages.</summary>
     public IAsyncEnumerable<List<T>> ReadAsync<T>(KafkaCluster cluster, RecordMapper<T> map) => Parts.ToAsyncEnumerable()
-        .SelectMany(part => new PartitionReader<T>(cluster, Topic, part.Partition, map).RangeAsync(part.From, part.End));
+        .SelectMany(part => new PartitionReader<T>(cluster, Topic, part.Partition, map).ReadRangeAsync(part.From, part.End));
 
     private IEnumerable<LetterRange> ByPartition() => Parts.GroupBy(part => part.Partition, (_, same) => new LetterRange(Topic, [.. same]));
 }

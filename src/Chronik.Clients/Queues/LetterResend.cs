@@ -47,7 +47,7 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         {
             await MarkDuplicatesAsync().Quietly(); // Otherwise the next run would send the written records again.
             string open = _tally.Sent > _sentAndMarked ? $"; the letters of {_tally.Sent - _sentAndMarked} may still be open" : "";
-            string uncertain = _writer.Doubtful > 0 ? $"; {_writer.Doubtful} more may be written or not" : "";
+            string uncertain = _writer.RecordsInDoubt > 0 ? $"; {_writer.RecordsInDoubt} more may be written or not" : "";
             string message = $"{e.Message.TrimEnd('.')}. Records written: {_tally.Sent}{open}{uncertain}.";
             throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
         }
@@ -67,7 +67,7 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
             {
                 if (await TryHandleAsync(walk, chunk)) continue;
                 _tally.Problems.Add(
-                    $"The rest of partition {partition} is not sent: {PartitionMarks.Full} "
+                    $"The rest of partition {partition} is not sent: {PartitionMarks.FullMessage} "
                     + "`chronik dead-letter resend` with --dismiss-refused does that as it goes.");
                 return;
             }
@@ -140,9 +140,9 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     /// <summary>Marks all other letters about the sent records, because their groups get these records too.</summary>
     private async Task MarkDuplicatesAsync()
     {
-        (_, long unmarked) = MayMark ? await editor.SweepAsync(range: null, _tally.HasSent) : (0, 0);
+        (_, long unmarked) = MayMark ? await editor.MarkMatchingAsync(range: null, _tally.HasSent) : (0, 0);
         if (unmarked > 0)
-            _tally.Problems.Add($"{Words.Count(unmarked, "other letter")} about the sent records cannot be marked: {PartitionMarks.Full}");
+            _tally.Problems.Add($"{Words.Count(unmarked, "other letter")} about the sent records cannot be marked: {PartitionMarks.FullMessage}");
         _tally.ForgetRecords();
     }
 }

@@ -26,7 +26,7 @@ internal sealed class MarkEditor : IAsyncDisposable
         foreach ((int partition, long start, _) in whole.Parts)
         {
             _savedTexts[partition] = marks[partition].Pack();
-            marks[partition].All.Add(0, start); // Expired letters need no marks of their own.
+            marks[partition].HandledOffsets.Add(0, start); // Expired letters need no marks of their own.
         }
     }
 
@@ -68,14 +68,14 @@ internal sealed class MarkEditor : IAsyncDisposable
     {
         string text = Marks[partition].Pack();
         if (_lock is null || text == _savedTexts.GetValueOrDefault(partition)) return;
-        await _lock.CommitAsync(partition, Marks[partition].All.FirstMissing, text);
+        await _lock.CommitAsync(partition, Marks[partition].HandledOffsets.FirstMissing, text);
         _savedTexts[partition] = text;
     }
 
     /// <summary>Marks the open letters that pass a test, and joins the ranges of earlier marks.</summary>
     /// <param name="range">Null for the whole topic.</param>
     /// <returns>How many letters got a mark, and for how many there was no room.</returns>
-    public async Task<(long Marked, long Left)> SweepAsync(LetterRange? range, LetterTest test)
+    public async Task<(long Marked, long Left)> MarkMatchingAsync(LetterRange? range, LetterTest test)
     {
         long marked = 0;
         long withoutRoom = 0;
@@ -103,7 +103,7 @@ internal sealed class MarkEditor : IAsyncDisposable
         (DeadLetter, bool) Read(int partition, in RecordBatchView batch, in RecordView record)
         {
             DeadLetter letter = DeadLetter.Read(partition, record);
-            return (letter, !Marks.Has(letter) && test(letter, record));
+            return (letter, !Marks.IsMarked(letter) && test(letter, record));
         }
     }
 

@@ -31,12 +31,12 @@ internal sealed class MarkWalk(PartitionMarks marks, long start)
     public void Pass(DeadLetter letter, bool isHandled)
     {
         long next = letter.Offset + 1;
-        if (isHandled || marks.Has(letter))
+        if (isHandled || marks.IsMarked(letter))
         {
             bool widensCommonRange = WidensCommonRange(letter);
             if (!widensCommonRange) _handledInRow++;
             bool isForAllGroups = widensCommonRange || (_handledInRow == LongRun && HasRoomFor(1));
-            if (isForAllGroups) marks.All.Add(_afterAnyOpen, next);
+            if (isForAllGroups) marks.HandledOffsets.Add(_afterAnyOpen, next);
             if (!isForAllGroups || WidensGroupRange(letter)) marks.AddForGroup(letter, StartOf(letter));
             return;
         }
@@ -52,7 +52,7 @@ internal sealed class MarkWalk(PartitionMarks marks, long start)
     }
 
     // A range from offset 0 counts as widened even if it is new: there is only one such range.
-    private bool WidensCommonRange(DeadLetter letter) => _afterAnyOpen == 0 || marks.All.Touches(_afterAnyOpen, letter.Offset + 1);
+    private bool WidensCommonRange(DeadLetter letter) => _afterAnyOpen == 0 || marks.HandledOffsets.Touches(_afterAnyOpen, letter.Offset + 1);
 
     private bool WidensGroupRange(DeadLetter letter) => marks.OfGroup(letter)?.Touches(StartOf(letter), letter.Offset + 1) == true;
 

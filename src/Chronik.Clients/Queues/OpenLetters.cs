@@ -31,7 +31,7 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
         long bytes = 0;
         await foreach (List<DeadLetter> page in newest.ReadAsync(cluster, ReadAndMeasure))
         {
-            foreach (string group in page.Where(letter => !marks.Has(letter)).Select(letter => letter.Group ?? ""))
+            foreach (string group in page.Where(letter => !marks.IsMarked(letter)).Select(letter => letter.Group ?? ""))
                 counts[group] = counts.GetValueOrDefault(group) + 1;
             if (bytes > BytesMax) break;
         }

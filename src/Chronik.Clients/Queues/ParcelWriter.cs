@@ -12,7 +12,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
     private readonly Dictionary<string, Producer> _producers = [];
 
     /// <summary>After a failure: the number of records for which it is unknown whether they were written.</summary>
-    public int Doubtful => _producers.Values.Sum(producer => producer.Doubtful);
+    public int RecordsInDoubt => _producers.Values.Sum(producer => producer.RecordsInDoubt);
 
     /// <param name="parcels">All for one partition.</param>
     /// <exception cref="ClientException">The broker does not answer, or it is unknown whether records are written.</exception>
@@ -23,7 +23,7 @@ internal sealed class ParcelWriter(KafkaCluster cluster)
         {
             await WriteTogetherAsync(parcels[0].Origin, parcels);
         }
-        catch (ClientException e) when (!e.IsTemporary && Doubtful == 0)
+        catch (ClientException e) when (!e.IsTemporary && RecordsInDoubt == 0)
         {
             _producers.Remove(parcels[0].Origin.Topic); // A producer cannot be used after a failure.
             Parcel[] rest = [.. parcels.Where(parcel => !parcel.IsWritten)];

@@ -15,7 +15,7 @@ internal sealed class PartitionMarks(Guid topicId)
     public const int TextMax = 4096;
 
     /// <summary>Tells the user why the text has no room for another mark.</summary>
-    public const string Full = "too many open letters lie between handled ones. Send or dismiss the oldest open letters first.";
+    public const string FullMessage = "too many open letters lie between handled ones. Send or dismiss the oldest open letters first.";
 
     private const string Version = "1";
     private const int CachedKeysMax = 1_000;
@@ -25,9 +25,9 @@ internal sealed class PartitionMarks(Guid topicId)
     private readonly Dictionary<string, string> _keys = []; // By group, to save a hash for each letter.
 
     /// <summary>The offsets that have no open letter of any group, so that readers can skip them.</summary>
-    public OffsetSet All { get; private set; } = new();
+    public OffsetSet HandledOffsets { get; private set; } = new();
 
-    public bool IsEmpty => All.IsEmpty && _groups.Count == 0;
+    public bool IsEmpty => HandledOffsets.IsEmpty && _groups.Count == 0;
 
     /// <summary>Null if the text is not understood. The marks of an earlier topic with the same name are dropped.</summary>
     /// <param name="text">Empty after a reset of the group: then all letters before the committed offset are handled.</param>
@@ -39,7 +39,7 @@ internal sealed class PartitionMarks(Guid topicId)
             if (text.Split(';') is not [Version, string id, string all, .. string[] groups]) return null;
             if (id != $"{topicId:N}") return marks;
             if (OffsetSet.Parse(all) is not { } common) return null;
-            marks.All = common;
+            marks.HandledOffsets = common;
             foreach (string group in groups)
             {
                 if (group.Split(':') is not [string key, string ranges] || OffsetSet.Parse(ranges) is not { } own) return null;
@@ -47,11 +47,11 @@ internal sealed class PartitionMarks(Guid topicId)
             }
         }
 
-        marks.All.Add(0, committed);
+        marks.HandledOffsets.Add(0, committed);
         return marks;
     }
 
-    public bool Has(DeadLetter letter) => All.Contains(letter.Offset) || OfGroup(letter)?.Contains(letter.Offset) == true;
+    public bool IsMarked(DeadLetter letter) => HandledOffsets.Contains(letter.Offset) || OfGroup(letter)?.Contains(letter.Offset) == true;
 
     /// <summary>The offsets that have no open letter of this letter's group; null for none.</summary>
     public OffsetSet? OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter));
@@ -75,15 +75,15 @@ internal sealed class PartitionMarks(Guid topicId)
         return key;
     }
 
-    /// <summary>Drops the ranges that <see cref="All"/> has made needless, and returns the text.</summary>
+    /// <summary>Drops the ranges that <see cref="HandledOffsets"/> has made needless, and returns the text.</summary>
     public string Pack()
     {
         foreach ((string key, OffsetSet own) in _groups)
         {
-            own.RemoveRangesWithin(All);
+            own.RemoveRangesWithin(HandledOffsets);
             if (own.IsEmpty) _groups.Remove(key);
         }
 
-        return $"{Version};{topicId:N};{All}{string.Concat(_groups.Select(group => $";{group.Key}:{group.Value}"))}";
+        return $"{Version};{topicId:N};{HandledOffsets}{string.Concat(_groups.Select(group => $";{group.Key}:{group.Value}"))}";
     }
 }

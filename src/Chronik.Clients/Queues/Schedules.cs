@@ -25,7 +25,7 @@ internal static class Schedules
         string[] schedules = [.. (await DeliveryLinks.ReadAllAsync(cluster)).Targets
             .Where(link => link.Value == topic && link.Key.Kind == ConfigResourceKind.Topic).Select(link => link.Key.Name)];
         string advice = schedules.Length > 0
-            ? $"Its records wait in {Words.Some(schedules)}."
+            ? $"Its records wait in {Words.FirstFew(schedules)}."
             : $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.";
         throw new ClientException($"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. {advice}");
     }
@@ -40,7 +40,7 @@ internal static class Schedules
     public static async Task CancelOffsetAsync(KafkaCluster cluster, string topic, int partition, long offset, bool isDry = false)
     {
         await RequireAsync(cluster, topic);
-        int[] chosen = (await cluster.TopicAsync(topic)).Choose([partition]);
+        int[] chosen = (await cluster.TopicAsync(topic)).ChoosePartitions([partition]);
         long end = (await PartitionOffsets.ListAsync(cluster, topic, chosen, PartitionOffsets.End))[partition];
         if (offset >= end) throw new ClientException($"{topic}-{partition} has no offset {offset}: it ends at {end}.");
         if (!isDry) await WriteCancellationAsync(cluster, topic, chosen, ScheduleHeaders.CancelOffset, $"{offset}");
@@ -69,7 +69,7 @@ internal static class Schedules
         // one partition gets a key, for which the header's name serves.
         ReadOnlyMemory<byte>? key = partitions is null ? null : new ReadOnlyMemory<byte>?(Encoding.UTF8.GetBytes(header));
         NewRecord cancellation = new(key, Value: null, [new(header, Encoding.UTF8.GetBytes(value))], Timestamp: null);
-        foreach (int partition in described.Choose(partitions)) await producer.AddAsync(cancellation, partition);
+        foreach (int partition in described.ChoosePartitions(partitions)) await producer.AddAsync(cancellation, partition);
         await producer.FlushAsync();
     }
 }

@@ -67,7 +67,7 @@ internal static class StoppedDeliveries
     {
         string noun = kind == ConfigResourceKind.Topic ? "schedule" : "group";
         string plural = names.Length == 1 ? "" : "s";
-        return $"the {noun}{plural} {Words.Some(names.Order(StringComparer.Ordinal), NamesMax)}";
+        return $"the {noun}{plural} {Words.FirstFew(names.Order(StringComparer.Ordinal), NamesMax)}";
     }
 
     private static string Warning(string topic, ConfigResourceKind kind, string[] names)

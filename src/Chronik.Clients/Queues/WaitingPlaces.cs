@@ -54,7 +54,7 @@ internal sealed class WaitingPlaces(KafkaCluster cluster, string topic, int part
             Dictionary<long, long> times = same.ToDictionary(one => one.Offset, one => one.Due);
             PartitionReader<WaitingRow<T>> reader = new(cluster, topic, same.Key, (partition, in batch, in record) =>
                 new(times[record.Offset.Value], record.HeaderText(ScheduleHeaders.Id), map(partition, batch, record)));
-            rows.AddRange((await reader.PickAsync(times.Keys)).Values);
+            rows.AddRange((await reader.ReadAtAsync(times.Keys)).Values);
         }
 
         return rows.OrderBy(row => row.Due);
@@ -64,7 +64,7 @@ internal sealed class WaitingPlaces(KafkaCluster cluster, string topic, int part
     {
         IEnumerable<string> problems = backlogs.Where(one => one.Problem is not null)
             .GroupBy(one => one.Problem, one => $"{topic}-{one.Partition}")
-            .Select(same => $"Nothing is delivered from {Words.Some(same)}: {same.Key}");
+            .Select(same => $"Nothing is delivered from {Words.FirstFew(same)}: {same.Key}");
         return new(backlogs.Sum(one => one.Waiting), [.. rows], [.. problems], IsIncomplete);
     }
 

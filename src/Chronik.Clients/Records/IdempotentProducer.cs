@@ -55,7 +55,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public async Task<KafkaError> InitAsync()
     {
         InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
-        InitProducerIdResponse answer = await (await cluster.AnyAsync()).AskAsync(request, InitVersion);
+        InitProducerIdResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, InitVersion);
         if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
         _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp());
         foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
@@ -131,7 +131,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         if (sent.Count == 0) return results;
         try
         {
-            ClientConnection connection = await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyAsync());
+            ClientConnection connection = await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyBrokerAsync());
             ProduceResponse response = await connection.AskAsync(RequestFor(sent), ProduceVersion);
             ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
                 response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
@@ -191,7 +191,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
 
     private List<BatchResult> RetryAfterLoss(ConnectionLostException lost, IEnumerable<PartitionBatch> batches)
     {
-        cluster.Forget(lost);
+        cluster.DropConnection(lost);
         List<BatchResult> results = [];
         foreach (PartitionBatch batch in batches)
         {

@@ -36,13 +36,13 @@ internal sealed class Producer
     public long Written { get; private set; }
 
     /// <summary>Where the last written batch begins; null before the first one. The offset is -1 if the broker did not name it.</summary>
-    public (int Partition, long Offset)? Last { get; private set; }
+    public (int Partition, long Offset)? LastBatchStart { get; private set; }
 
     /// <summary>
     /// How many records after the <see cref="Written"/> ones may or may not have been written: an answer was lost, or only some partitions
     /// have succeeded.
     /// </summary>
-    public int Doubtful => _isInDoubt ? _unflushed : 0;
+    public int RecordsInDoubt => _isInDoubt ? _unflushed : 0;
 
     /// <summary>The most bytes of a record. With compression, text may be larger than max.message.bytes allows.</summary>
     public int LargestRecord => _isCompressed ? RequestBytes : Topic.MaxMessageBytes ?? RequestBytes;
@@ -139,7 +139,7 @@ internal sealed class Producer
     private void TrackResultsOrThrow(IReadOnlyList<BatchResult> results)
     {
         _isInDoubt |= results.Any(result => result.MayBeWritten);
-        if (results.LastOrDefault(result => result.Outcome == BatchOutcome.Written) is { } last) Last = (last.Partition, last.Offset);
+        if (results.LastOrDefault(result => result.Outcome == BatchOutcome.Written) is { } last) LastBatchStart = (last.Partition, last.Offset);
         if (results.FirstOrDefault(result => result.Outcome == BatchOutcome.Refused) is { } refused)
             throw refused.Error == KafkaError.MessageTooLarge ? TooLarge("a record") : RefusalOf(refused);
         if (results.FirstOrDefault(result => result.Outcome == BatchOutcome.TimedOut) is { } late)

@@ -36,7 +36,7 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
     public string Topic { get; set; } = "";
 
     /// <summary>A warning if the last record can be decoded in more than one way; otherwise null.</summary>
-    public string? Note => _value?.Note ?? _key?.Note;
+    public string? AmbiguityWarning => _value?.Note ?? _key?.Note;
 
     /// <summary>Decodes a record, and remembers its schemas for <see cref="Describe"/>. The result is valid until the next call.</summary>
     public RecordView Decode(scoped in RecordView record) =>

@@ -11,7 +11,7 @@ internal static class Amounts
 
     /// <summary>The value as a broker takes it. The key says which units there are. The broker judges a value without a unit.</summary>
     /// <exception cref="ClientException">The unit does not fit the key.</exception>
-    public static string Plain(string key, string value)
+    public static string ToBrokerValue(string key, string value)
     {
         if (value.Length == 0 || !char.IsAsciiDigit(value[0]) || !char.IsAsciiLetter(value[^1])) return value;
         int end = value.AsSpan().IndexOfAnyExcept("0123456789.");

@@ -21,7 +21,7 @@ internal static class MetricsSubscriptions
     public static async Task<IReadOnlyList<string>> NamesAsync(KafkaCluster cluster)
     {
         ListConfigResourcesResponse answer = await cluster.AskAnyAsync(new ListConfigResourcesRequest(), ListVersion);
-        Refusal.Require("client metrics", answer.ErrorCode);
+        Refusal.ThrowIfError("client metrics", answer.ErrorCode);
         return [.. answer.ConfigResources.Select(one => one.ResourceName).Order(StringComparer.Ordinal)];
     }
 

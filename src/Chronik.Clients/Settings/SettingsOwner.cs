@@ -58,7 +58,7 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
         DescribeConfigsResponse answer = Broker is null
             ? await cluster.AskAnyAsync(request, DescribeVersion)
             : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersion);
-        Refusal.Require(Subject, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
+        Refusal.ThrowIfError(Subject, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
         return
         [
             .. answer.Results[0].Configs.OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => new SettingRow(
@@ -74,7 +74,7 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
         cluster,
         changes.Select(one => one.Value is null
             ? new ConfigChange(one.Name, ConfigOperation.Delete, null)
-            : new ConfigChange(one.Name, ConfigOperation.Set, Amounts.Plain(one.Name, one.Value))),
+            : new ConfigChange(one.Name, ConfigOperation.Set, Amounts.ToBrokerValue(one.Name, one.Value))),
         isDry);
 
     /// <exception cref="ClientException">The broker refuses.</exception>
@@ -88,13 +88,13 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
         foreach ((string name, ConfigOperation operation, string? value) in changes)
             request.Resources[0].Configs.Add(new() { Name = name, ConfigOperation = (sbyte)operation, Value = value });
         IncrementalAlterConfigsResponse answer = await (await ConnectAsync(cluster)).AskAsync(request, AlterVersion);
-        Refusal.Require(Subject, answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage);
+        Refusal.ThrowIfError(Subject, answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage);
     }
 
     private async Task<ClientConnection> ConnectAsync(KafkaCluster cluster)
     {
-        if (Broker is not { } id) return await cluster.AnyAsync();
-        IReadOnlyList<int> running = await cluster.BrokersAsync();
+        if (Broker is not { } id) return await cluster.AnyBrokerAsync();
+        IReadOnlyList<int> running = await cluster.BrokerIdsAsync();
         return running.Contains(id)
             ? await cluster.BrokerAsync(id)
             : throw new ClientException($"broker {id} does not run in this cluster. These brokers do: {string.Join(", ", running.Order())}")

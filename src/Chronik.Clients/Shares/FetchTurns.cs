@@ -21,7 +21,7 @@ internal sealed class FetchTurns(Action changed)
 
     /// <summary>Puts a reader in line, or keeps it there. Returns true if it may fetch.</summary>
     /// <param name="waitMs">How long its leader may wait for records; not at all while another leader has some.</param>
-    public bool IsNext(ShareLeaderReader reader, out int waitMs)
+    public bool TryTakeTurn(ShareLeaderReader reader, out int waitMs)
     {
         lock (_queue)
         {

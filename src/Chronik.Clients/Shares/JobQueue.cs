@@ -69,7 +69,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     }
 
     /// <summary>Acquires nothing until the next <see cref="TryTake"/>.</summary>
-    public void Rest()
+    public void PauseAcquiring()
     {
         lock (_lock) _wantsJobs = false;
     }
@@ -85,7 +85,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
-    public void End(Job job, JobAnswer answer)
+    public void FinishJob(Job job, JobAnswer answer)
     {
         lock (_lock)
         {
@@ -162,7 +162,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     }
 
     /// <summary>The leader has taken an answer or a renewal.</summary>
-    public void Confirm(Job job, JobAnswer type, TimeSpan lockTime)
+    public void OnAnswerAccepted(Job job, JobAnswer type, TimeSpan lockTime)
     {
         lock (_lock)
         {
@@ -174,7 +174,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     /// <summary>
     /// The leader has refused an answer or a renewal. After a refused renewal the lock may still hold, because a group may forbid renewals.
     /// </summary>
-    public void Refuse(ShareLeaderReader holder, Job job, JobAnswer type)
+    public void OnAnswerRefused(ShareLeaderReader holder, Job job, JobAnswer type)
     {
         lock (_lock)
         {

@@ -50,8 +50,8 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             await AttemptAsync(async () => pause = await member.HeartbeatAsync(), stop);
             await AttemptAsync(async () =>
             {
-                ILookup<int, int> byLeader = await leaders.GroupAsync(member.Partitions);
-                foreach (int partition in byLeader.SelectMany(led => led)) leaders.Succeed(partition); // It no longer counts as failing.
+                ILookup<int, int> byLeader = await leaders.GroupByLeaderAsync(member.Partitions);
+                foreach (int partition in byLeader.SelectMany(led => led)) leaders.OnSuccess(partition); // It no longer counts as failing.
                 UpdateReaders(cluster, member, byLeader, stop);
             }, stop);
             await Task.Delay(pause < HeartbeatPauseMax ? pause : HeartbeatPauseMax, stop).Quietly();

@@ -49,7 +49,7 @@ internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember mem
         foreach (int added in partitions.Except(_partitions)) request.Topics[0].Partitions.Add(new() { PartitionIndex = added });
         _partitions = partitions;
         ShareFetchResponse answer = await leader.AskAsync(request, Version);
-        Refusal.Require(member.Group, answer.ErrorCode, answer.ErrorMessage);
+        Refusal.ThrowIfError(member.Group, answer.ErrorCode, answer.ErrorMessage);
         return answer;
     }
 
@@ -70,7 +70,7 @@ internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember mem
             new() { GroupId = member.Group, MemberId = member.Id, ShareSessionEpoch = NextEpoch(), Topics = [topic] };
         request.IsRenewAck = answers.Any(one => one.Type == JobAnswer.Renew);
         ShareAcknowledgeResponse answer = await leader.AskAsync(request, Version);
-        Refusal.Require(member.Group, answer.ErrorCode, answer.ErrorMessage);
+        Refusal.ThrowIfError(member.Group, answer.ErrorCode, answer.ErrorMessage);
         return answer.Responses.SelectMany(one => one.Partitions)
             .Where(one => one.ErrorCode != 0).ToDictionary(one => one.PartitionIndex, one => (KafkaError)one.ErrorCode);
     }

@@ -32,7 +32,7 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
         if ((KafkaError)answer.ErrorCode == KafkaError.GroupIdNotFound)
             throw new ClientException($"{group}: {answer.ErrorMessage ?? "this is not a share group"}");
         if ((KafkaError)answer.ErrorCode is KafkaError.UnknownMemberId or KafkaError.FencedMemberEpoch) return RetryTimeout.Backoff;
-        _coordinator.Require(answer.ErrorCode, answer.ErrorMessage);
+        _coordinator.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
         _epoch = answer.MemberEpoch;
         if (answer.Assignment is { } assignment)
         {

@@ -37,7 +37,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             if (due.Count > 0) await SendAnswersAsync(fetcher, due);
             if (isLastRound || (Partitions.Length == 0 && !holdsLocks)) break;
             bool isReady = Partitions.Length > 0 && _backoffEnd.HasPassed;
-            if (isReady && consumer.Turns.IsNext(this, out int waitMs) && _jobs.Room is > 0 and int room)
+            if (isReady && consumer.Turns.TryTakeTurn(this, out int waitMs) && _jobs.Room is > 0 and int room)
                 await FetchAsync(fetcher, room, holdsLocks ? Math.Min(waitMs, BusyWaitMs) : waitMs);
             else await changed.WaitAsync(TimeSpan.FromMilliseconds(BusyWaitMs), stop).Quietly();
         }
@@ -102,7 +102,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             switch (errors.GetValueOrDefault(answers.Key))
             {
                 case KafkaError.None:
-                    foreach ((Job job, JobAnswer type) in answers) _jobs.Confirm(job, type, _lockTime);
+                    foreach ((Job job, JobAnswer type) in answers) _jobs.OnAnswerAccepted(job, type, _lockTime);
                     break;
                 case KafkaError.InvalidRecordState when answers.Count() > 1:
                     foreach ((Job, JobAnswer)[] half in answers.Chunk((answers.Count() + 1) / 2))
@@ -121,7 +121,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 
     private void Refuse(Job job, JobAnswer type)
     {
-        _jobs.Refuse(this, job, type);
+        _jobs.OnAnswerRefused(this, job, type);
         string cause = type == JobAnswer.Renew ? "is lost, or the group has share.renew.acknowledge.enable=false" : "is lost";
         consumer.Warn($"{NameOf(job.Key.Partition)}: the record at offset {job.Key.Offset} may come again: its lock {cause}");
     }

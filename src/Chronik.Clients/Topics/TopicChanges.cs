@@ -31,11 +31,11 @@ internal static class TopicChanges
                 Configs = [.. settings.Select(one => new CreateTopicsRequest.CreatableTopicConfig
                 {
                     Name = one.Name,
-                    Value = Amounts.Plain(one.Name, one.Value),
+                    Value = Amounts.ToBrokerValue(one.Name, one.Value),
                 })],
             })],
         };
-        return (await (await cluster.AnyAsync()).AskAsync(request, CreateVersion)).Topics;
+        return (await (await cluster.AnyBrokerAsync()).AskAsync(request, CreateVersion)).Topics;
     }
 
     /// <returns>A result for each topic, which may be an error.</returns>
@@ -43,27 +43,27 @@ internal static class TopicChanges
         KafkaCluster cluster, IEnumerable<string> names)
     {
         DeleteTopicsRequest request = new() { TopicNames = [.. names], TimeoutMs = cluster.TimeoutMs };
-        return (await (await cluster.AnyAsync()).AskAsync(request, DeleteVersion)).Responses;
+        return (await (await cluster.AnyBrokerAsync()).AskAsync(request, DeleteVersion)).Responses;
     }
 
     /// <param name="count">The new number of partitions.</param>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public static async Task GrowAsync(KafkaCluster cluster, string topic, int count, bool isDry = false)
     {
-        CreatePartitionsResponse answer = await (await cluster.AnyAsync()).AskAsync(new CreatePartitionsRequest
+        CreatePartitionsResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(new CreatePartitionsRequest
         {
             Topics = [new() { Name = topic, Count = count, Assignments = null }],
             TimeoutMs = cluster.TimeoutMs,
             ValidateOnly = isDry,
         }, GrowVersion);
-        Refusal.Require(topic, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
+        Refusal.ThrowIfError(topic, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
     }
 
     /// <summary>Deletes the records that a topic has now. Records that arrive meanwhile stay, also when the request is repeated.</summary>
     /// <exception cref="ClientException">The broker refuses, or a partition has no leader.</exception>
     public static async Task EmptyAsync(KafkaCluster cluster, string topic)
     {
-        int[] all = (await cluster.TopicAsync(topic)).Choose(null);
+        int[] all = (await cluster.TopicAsync(topic)).ChoosePartitions(null);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, all, PartitionOffsets.End);
         await cluster.RetryAsync(topic, async () =>
         {

@@ -7,7 +7,7 @@ internal static class TopicPartitions
 {
     /// <summary>The named partitions; all if none is named.</summary>
     /// <exception cref="ClientException">The topic does not have such a partition.</exception>
-    public static int[] Choose(this MetadataResponse.MetadataResponseTopic topic, int[]? named)
+    public static int[] ChoosePartitions(this MetadataResponse.MetadataResponseTopic topic, int[]? named)
     {
         int[] all = [.. topic.Partitions.Select(one => one.PartitionIndex).Order()];
         if (named is not { Length: > 0 }) return all;
@@ -17,7 +17,7 @@ internal static class TopicPartitions
     }
 
     /// <summary>The partitions that have a leader.</summary>
-    public static int[] Led(this MetadataResponse.MetadataResponseTopic topic) =>
+    public static int[] PartitionsWithLeader(this MetadataResponse.MetadataResponseTopic topic) =>
         [.. topic.Partitions.Where(one => one.LeaderId >= 0).Select(one => one.PartitionIndex)];
 
     /// <summary>Some partitions by their leaders.</summary>

@@ -50,7 +50,7 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
         !IsUsed || Decide(client, operation, type, name).IsAllowed;
 
     /// <summary>False if no ACL can limit the client.</summary>
-    internal bool Limits(Client client) => IsUsed && !_authorizer.IsSuperUser(client.Principal);
+    internal bool IsSubjectToAcls(Client client) => IsUsed && !_authorizer.IsSuperUser(client.Principal);
 
     /// <summary>Decides by the ACLs.</summary>
     protected virtual AclDecision Decide(Client client, AclOperation operation, AclResourceType type, string name) =>

@@ -10,7 +10,7 @@ internal sealed class CreationAccess(AccessControl control, MetadataImage image,
     private ILookup<string?, ConfigResource> Sources => field ??= DeliveryTargets.SourcesByTarget(image);
 
     /// <summary>Null if the client may create the topic.</summary>
-    public ItemResult? Refusal(NewTopic topic)
+    public ItemResult? FindRefusal(NewTopic topic)
     {
         if (!control.IsUsed) return null;
         string? target = topic.Configs.FirstOrDefault(config => config.Key == ScheduleConfigs.Target).Value?.Trim();
@@ -19,7 +19,7 @@ internal sealed class CreationAccess(AccessControl control, MetadataImage image,
 
         // An existing schedule or group may already name the new topic as its target.
         TargetNames targetNames = new(image.Security.Acls, Allows);
-        if (targetNames.Refusal(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
+        if (targetNames.WhyNotCreate(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
 
         // If the topic exists, this node reports that itself. Leaving it to the controller is unsafe: the topic may be deleted there by
         // now, and the controller would then create it.

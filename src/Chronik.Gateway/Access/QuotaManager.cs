@@ -23,7 +23,7 @@ internal sealed class QuotaManager(IBrokerNode node, TimeProvider time)
 
     /// <summary>Counts an amount for the quota with that key.</summary>
     /// <returns>How long the client has to pause, in milliseconds.</returns>
-    public long Count(string key, string user, string clientId, double amount) =>
+    public long RecordAndGetThrottleMs(string key, string user, string clientId, double amount) =>
         _clients.Record(Quotas, key, user, clientId, amount, NowMs);
 
     /// <summary>Counts the records of a fetch.</summary>

@@ -35,7 +35,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     public bool IsEmpty { get; private set; }
 
     /// <summary>Declares that the request needs no permission.</summary>
-    public void None() => IsDecided = true;
+    public void RequireNothing() => IsDecided = true;
 
     /// <summary>Refuses the whole request unless the client has a permission.</summary>
     /// <returns>False when the request is refused.</returns>
@@ -85,10 +85,10 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     {
         IsDecided = true;
         if (items is null) return;
-        List<(T Item, KafkaError Error)> denied = Take(items, operation, resourceOf);
+        List<(T Item, KafkaError Error)> denied = RemoveDenied(items, operation, resourceOf);
         if (denied.Count == 0) return;
         IsEmpty |= items.Count == 0;
-        Change(answer =>
+        AmendAnswer(answer =>
         {
             foreach ((T item, KafkaError error) in denied) add(answer, item, error);
         });
@@ -101,7 +101,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
         int refused = items.RemoveAll(item =>
         {
             if (check(item) is not { } refusal) return false;
-            Change(answer => add(answer, item, refusal));
+            AmendAnswer(answer => add(answer, item, refusal));
             return true;
         });
         IsEmpty |= refused > 0 && items.Count == 0;
@@ -109,7 +109,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
 
     /// <summary>Takes the items out of a list that the client may not use.</summary>
     /// <returns>The items with the error for each.</returns>
-    public List<(T Item, KafkaError Error)> Take<T>(List<T> items, AclOperation operation, Func<T, AclResource?> resourceOf)
+    public List<(T Item, KafkaError Error)> RemoveDenied<T>(List<T> items, AclOperation operation, Func<T, AclResource?> resourceOf)
     {
         IsDecided = true;
         List<(T, KafkaError)> denied = [];
@@ -128,15 +128,15 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     /// <summary>Whether an item was marked.</summary>
     public bool IsDenied(object item) => _denied is not null && _denied.Exists(denied => ReferenceEquals(denied, item));
 
-    /// <summary>Registers a change that <see cref="Complete"/> applies to the answer before the client gets it.</summary>
-    public void Change(Action<TResponse> change)
+    /// <summary>Registers a change that <see cref="ApplyAmendments"/> applies to the answer before the client gets it.</summary>
+    public void AmendAnswer(Action<TResponse> change)
     {
         IsDecided = true;
         (_answerChanges ??= []).Add(change);
     }
 
     /// <summary>Applies the registered changes to the answer, once.</summary>
-    public void Complete(TResponse answer)
+    public void ApplyAmendments(TResponse answer)
     {
         List<Action<TResponse>> changes = _answerChanges ?? [];
         _answerChanges = null;

@@ -117,7 +117,7 @@ public sealed class GatewayMetrics : IDisposable
         Interlocked.Add(ref _bytesIn, bytes);
     }
 
-    internal void Answered(ApiKey api, long receivedAt, int bytes)
+    internal void CountAnswer(ApiKey api, long receivedAt, int bytes)
     {
         TimeSpan taken = Stopwatch.GetElapsedTime(receivedAt);
         Interlocked.Increment(ref _requests[(int)api]);
@@ -128,15 +128,15 @@ public sealed class GatewayMetrics : IDisposable
 
     internal void FollowerRead(FollowerReadPolicy policy) => _followerReads[(int)policy].Add();
 
-    internal void Forwarded(ApiKey api) => _forwarded.Of(api.ToString()).Add();
+    internal void CountForwarded(ApiKey api) => _forwarded.Of(api.ToString()).Add();
 
-    internal void Produced(short error) => _produced.Add(error);
+    internal void CountProduceResult(short error) => _produced.Add(error);
 
-    internal void Fetched(short error) => _fetched.Add(error);
+    internal void CountFetchResult(short error) => _fetched.Add(error);
 
-    internal void Throttled(string reason) => _throttled.Of(reason).Add();
+    internal void CountThrottle(string reason) => _throttled.Of(reason).Add();
 
-    internal void Error(string reason) => _errors.Of(reason).Add();
+    internal void CountError(string reason) => _errors.Of(reason).Add();
 
     private IEnumerable<Measurement<double>> MeasureClients((string Key, string Type)[] quotas, Func<ClientUsage, double> value) =>
         from quota in quotas

@@ -33,7 +33,7 @@ internal sealed record FatalAnswer(KafkaError Error, string RequestSummary)
         or KafkaError.InvalidRequest or KafkaError.UnsupportedVersion or KafkaError.UnknownServerError;
 
     /// <summary>Returns null, without allocating, if the answer is not fatal. Does not examine answers to Produce.</summary>
-    public static FatalAnswer? Of(IRequestMessage request, IResponseMessage response)
+    public static FatalAnswer? Find(IRequestMessage request, IResponseMessage response)
     {
         KafkaError error = ErrorOf(request.ApiKey, response);
         return IsFatal(error) ? Describe(request, response, error) : null;

@@ -19,7 +19,7 @@ internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, Time
     private readonly FatalAnswerLimit _limit = new(time);
     private readonly FatalAnswerState _state = new(node);
 
-    public void Note(FatalAnswer answer, ApiKey api, short version, string clientId, string clientHost)
+    public void LogRateLimited(FatalAnswer answer, ApiKey api, short version, string clientId, string clientHost)
     {
         string client = Truncate($"client '{clientId}' at {clientHost}");
         if (_limit.Allows(answer.Error, Truncate(answer.TransactionalId ?? answer.GroupId ?? client), out long omitted))

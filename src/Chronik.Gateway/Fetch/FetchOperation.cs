@@ -96,9 +96,9 @@ internal sealed class FetchOperation(
         // The connection's next fetch waits longer for the partitions that this one leaves unconfirmed. But if this fetch has already
         // waited for the full time, the next one must not: such a partition may have no leader.
         bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
-        request.Connection.LeftUnconfirmed = hasWaitedFully ? null : Reader.Unconfirmed;
+        request.Connection.UnconfirmedPartitions = hasWaitedFully ? null : Reader.Unconfirmed;
         End();
-        request.Complete(request.Connection.Quota.MaySend(request, Reader.Bytes) ? Respond() : RespondThrottled());
+        request.Complete(request.Connection.Quota.TryChargeFetch(request, Reader.Bytes) ? Respond() : RespondThrottled());
         return true;
     }
 
@@ -127,7 +127,7 @@ internal sealed class FetchOperation(
         // The wait for a confirmation is short, unless there is nothing else to send, or a partition is starving: the previous fetch has
         // left it unconfirmed too.
         TimeSpan confirmationWait = services.Limits.FollowerFetchGrace;
-        bool isStarving = request.Connection.LeftUnconfirmed is { } left && Reader.Unconfirmed.Overlaps(left);
+        bool isStarving = request.Connection.UnconfirmedPartitions is { } left && Reader.Unconfirmed.Overlaps(left);
         bool hasNothingToSend = !Reader.MustAnswer && Reader.Bytes == 0;
         if (isStarving || hasNothingToSend || confirmationWait > followerMax) confirmationWait = followerMax;
         return confirmationWait > wait ? confirmationWait : wait;
@@ -170,7 +170,7 @@ internal sealed class FetchOperation(
 
     private FetchResponse Respond()
     {
-        foreach (FetchResult result in _results) services.Metrics.Fetched(result.Data.ErrorCode);
+        foreach (FetchResult result in _results) services.Metrics.CountFetchResult(result.Data.ErrorCode);
         FetchSession? session = scope.Session;
         FetchResponse response = new() { SessionId = session?.Id ?? 0 };
         if (session is null)

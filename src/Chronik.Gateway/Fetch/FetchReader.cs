@@ -105,7 +105,7 @@ internal sealed class FetchReader(FetchOperation operation)
         catch (Exception e)
         {
             Log.HandlerFailed(Services.Log, e, ApiKey.Fetch, Request.Version);
-            Services.Metrics.Error("handler");
+            Services.Metrics.CountError("handler");
             return Refuse(index, item, data, e is IOException ? KafkaError.KafkaStorageError : KafkaError.UnknownServerError);
         }
     }
@@ -114,8 +114,8 @@ internal sealed class FetchReader(FetchOperation operation)
     {
         if (operation.IsDenied(index)) return Refuse(index, item, data, KafkaError.TopicAuthorizationFailed);
         (Partition? partition, KafkaError error) = Request.Version >= FetchOperation.FirstVersionWithTopicIds
-            ? Services.Node.FindHere(item.Key.Id, item.Key.Partition)
-            : Services.Node.FindHere(item.Key.Name, item.Key.Partition);
+            ? Services.Node.FindLocalPartition(item.Key.Id, item.Key.Partition)
+            : Services.Node.FindLocalPartition(item.Key.Name, item.Key.Partition);
         if (partition is null) return Refuse(index, item, data, error);
         bool? isConfirmed = IsConfirmed(index, partition); // Before reading the view, so that the view includes the confirmed records.
         PartitionView view = partition.View;

@@ -86,7 +86,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
             foreach (int index in indexes) _results[index] = new LeaderResult();
             LeaderResult[] results = [.. indexes.Select(index => _results[index]!)];
             TimeSpan wait = oneLeaderHasAll && left > TimeSpan.Zero ? left : TimeSpan.Zero;
-            Services.Metrics.Forwarded(ApiKey.Fetch);
+            Services.Metrics.CountForwarded(ApiKey.Fetch);
             FetchRequest forwarded = RequestFor(indexes, wait);
             ForwardedCall call = new(forwarded, Request.Version, ExpectsAnswer: true, wait, answer =>
             {
@@ -147,7 +147,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         foreach (LeaderResult? result in _results)
         {
             if (result is not { IsComplete: true, Bytes: > 0 }) continue;
-            Request.CountAnswer(result.Bytes);
+            Request.TakeAnswerMemory(result.Bytes);
             result.Bytes = 0;
         }
     }

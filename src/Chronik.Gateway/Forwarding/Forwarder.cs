@@ -62,7 +62,7 @@ internal sealed class Forwarder(GatewayServices services, Action<string> abort) 
     }
 
     /// <summary>Counts a batch that was sent.</summary>
-    public void Sent(PartitionId partitionId, ForwardLink link)
+    public void OnBatchSent(PartitionId partitionId, ForwardLink link)
     {
         lock (_routes)
         {
@@ -72,7 +72,7 @@ internal sealed class Forwarder(GatewayServices services, Action<string> abort) 
     }
 
     /// <summary>Counts a batch that was answered. Any thread.</summary>
-    public void Answered(PartitionId partitionId)
+    public void OnBatchAnswered(PartitionId partitionId)
     {
         lock (_routes)
         {

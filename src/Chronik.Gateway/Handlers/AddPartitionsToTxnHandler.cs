@@ -85,7 +85,7 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
         }
 
         AddPartitionsToTxnRequest single = new() { Transactions = [transaction] };
-        return (await AskAsync(transaction.TransactionalId, single, version).ConfigureAwait(false)).ResultsByTransaction[0];
+        return (await AskCoordinatorAsync(transaction.TransactionalId, single, version).ConfigureAwait(false)).ResultsByTransaction[0];
     }
 
     private KafkaError ErrorOrNotAttempted(string topic, int index)

@@ -121,7 +121,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         }
 
         TResponse response = answer.Result;
-        if (FatalAnswer.Of(body, response) is { } fatal) request.LogFatal(fatal);
+        if (FatalAnswer.Find(body, response) is { } fatal) request.LogFatal(fatal);
         Finish(response, request, access);
     }
 
@@ -142,7 +142,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
             return;
         }
 
-        access?.Complete(answer);
+        access?.ApplyAmendments(answer);
         request.Complete(answer);
     }
 
@@ -152,8 +152,8 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         try
         {
             response = await answer.ConfigureAwait(false);
-            if (FatalAnswer.Of(body, response) is { } fatal) request.LogFatal(fatal);
-            access?.Complete(response);
+            if (FatalAnswer.Find(body, response) is { } fatal) request.LogFatal(fatal);
+            access?.ApplyAmendments(response);
         }
         catch (Exception e)
         {
@@ -173,7 +173,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
             _ => KafkaError.UnknownServerError,
         };
         Log.HandlerFailed(Services.Log, e, Key, request.Version);
-        Services.Metrics.Error("handler");
+        Services.Metrics.CountError("handler");
         Finish(Failure(body, request, error), request, access);
     }
 }

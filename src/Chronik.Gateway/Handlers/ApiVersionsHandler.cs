@@ -52,7 +52,7 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
         request.Complete(response);
     }
 
-    protected override void Authorize(ApiVersionsRequest body, RequestAccess<ApiVersionsResponse> access) => access.None();
+    protected override void Authorize(ApiVersionsRequest body, RequestAccess<ApiVersionsResponse> access) => access.RequireNothing();
 
     protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest body, Request request)
     {

@@ -24,9 +24,9 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
         }
 
         CreationAccess creation = new(Services.Access, access.Metadata, access.Client);
-        access.Filter(body.Topics, topic => creation.Refusal(Read(topic)), (answer, topic, refusal) =>
+        access.Filter(body.Topics, topic => creation.FindRefusal(Read(topic)), (answer, topic, refusal) =>
             answer.Topics.Add(Describe(topic.Name, new TopicResult(refusal.Error, refusal.Message, topic.Name, TopicId.None))));
-        access.Change(answer =>
+        access.AmendAnswer(answer =>
         {
             foreach (CreateTopicsResponse.CreatableTopicResult topic in answer.Topics.Where(topic => topic.ErrorCode == 0))
                 if (!access.Allows(AclOperation.DescribeConfigs, AclResource.Topic(topic.Name), isAudited: false)) HideConfigs(topic);

@@ -20,7 +20,7 @@ internal sealed class DeleteGroupsHandler(GatewayServices services)
         foreach (string group in body.GroupsNames.Distinct(StringComparer.Ordinal))
         {
             DeleteGroupsRequest forGroup = new() { GroupsNames = [group] };
-            response.Results.AddRange((await AskAsync(group, forGroup, request).ConfigureAwait(false)).Results);
+            response.Results.AddRange((await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false)).Results);
         }
 
         return response;

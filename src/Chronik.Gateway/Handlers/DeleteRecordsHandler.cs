@@ -38,7 +38,7 @@ internal sealed class DeleteRecordsHandler(GatewayServices services)
         string topic, DeleteRecordsRequest.DeleteRecordsPartition asked)
     {
         if (TopicNames.IsInternal(topic)) return Describe(asked, KafkaError.InvalidTopicException, KafkaOffset.Unknown);
-        (Partition? partition, KafkaError error) = Services.Node.FindHere(topic, asked.PartitionIndex);
+        (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(topic, asked.PartitionIndex);
         if (partition is null) return Describe(asked, error, KafkaOffset.Unknown);
         if (!partition.View.IsLeader) return Describe(asked, KafkaError.NotLeaderOrFollower, KafkaOffset.Unknown);
         if (asked.Offset < KafkaOffset.Unknown.Value) return Describe(asked, KafkaError.OffsetOutOfRange, KafkaOffset.Unknown);

@@ -15,7 +15,7 @@ internal sealed class DescribeClusterHandler(GatewayServices services)
     private const sbyte Controllers = 2;
 
     protected override void Authorize(DescribeClusterRequest body, RequestAccess<DescribeClusterResponse> access) =>
-        access.None();
+        access.RequireNothing();
 
     protected override ValueTask<DescribeClusterResponse> HandleAsync(DescribeClusterRequest body, Request request)
     {

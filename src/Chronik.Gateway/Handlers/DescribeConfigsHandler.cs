@@ -16,14 +16,14 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
     {
         // Chronik's tools ask for the addresses of the HTTP port and of the schema registry as if they were configs.
         // Every client may ask for the registry's address.
-        if (HttpPortRequest.Is(body, HttpPortRequest.RegistryKey))
+        if (HttpPortRequest.Matches(body, HttpPortRequest.RegistryKey))
         {
-            access.None();
+            access.RequireNothing();
             return;
         }
 
         // Describe on the cluster allows reading its status over HTTP, so it also allows asking for the HTTP port.
-        if (HttpPortRequest.Is(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
+        if (HttpPortRequest.Matches(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
         access.Filter(
             body.Resources, AclOperation.DescribeConfigs, asked => AclResource.OfConfigs(asked.ResourceType, asked.ResourceName),
             (answer, asked, error) => answer.Results.Add(EmptyResult(asked, error, null)));
@@ -44,9 +44,9 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
                 if (isWanted) result.Configs.Add(Describe(config, body));
             }
 
-            if (HttpPortRequest.Is(body) && request.Connection.Listener.HttpAddress is { } http)
+            if (HttpPortRequest.Matches(body) && request.Connection.Listener.HttpAddress is { } http)
                 result.Configs.Add(DescribePort(HttpPortRequest.Key, http));
-            if (HttpPortRequest.Is(body, HttpPortRequest.RegistryKey) && request.Connection.Listener.RegistryAddress is { } registry)
+            if (HttpPortRequest.Matches(body, HttpPortRequest.RegistryKey) && request.Connection.Listener.RegistryAddress is { } registry)
                 result.Configs.Add(DescribePort(HttpPortRequest.RegistryKey, registry));
             response.Results.Add(result);
         }

@@ -20,7 +20,7 @@ internal sealed class DescribeGroupsHandler(GatewayServices services)
         foreach (string group in body.Groups)
         {
             DescribeGroupsRequest forGroup = new() { Groups = [group], IncludeAuthorizedOperations = body.IncludeAuthorizedOperations };
-            response.Groups.AddRange((await AskAsync(group, forGroup, request).ConfigureAwait(false)).Groups);
+            response.Groups.AddRange((await AskCoordinatorAsync(group, forGroup, request).ConfigureAwait(false)).Groups);
         }
 
         if (body.IncludeAuthorizedOperations)

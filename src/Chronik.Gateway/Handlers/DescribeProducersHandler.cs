@@ -36,7 +36,7 @@ internal sealed class DescribeProducersHandler(GatewayServices services)
 
     private async Task<DescribeProducersResponse.PartitionResponse> DescribeAsync(string topic, int index)
     {
-        (Partition? partition, KafkaError error) = Services.Node.FindHere(topic, index);
+        (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(topic, index);
         if (partition is null) return Refused(index, error);
         if (!partition.View.IsLeader) return Refused(index, KafkaError.NotLeaderOrFollower);
         IReadOnlyList<ProducerSummary> producers = await partition.DescribeProducersAsync().ConfigureAwait(false);

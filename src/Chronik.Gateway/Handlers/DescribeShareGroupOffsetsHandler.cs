@@ -21,9 +21,9 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         foreach ((int index, DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group) in body.Groups.Index())
         {
             // The answer has the allowed groups first, in the order of the request.
-            if (group.Topics is null) access.Change(answer => HideTopics(answer.Groups[index], access));
-            else if (access.Take(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName)) is [_, ..] denied)
-                access.Change(answer => AddRefused(answer.Groups[index], denied));
+            if (group.Topics is null) access.AmendAnswer(answer => HideTopics(answer.Groups[index], access));
+            else if (access.RemoveDenied(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName)) is [_, ..] denied)
+                access.AmendAnswer(answer => AddRefused(answer.Groups[index], denied));
         }
     }
 
@@ -32,7 +32,7 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
     {
         DescribeShareGroupOffsetsResponse response = new();
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group in body.Groups)
-            response.Groups.AddRange((await AskAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
+            response.Groups.AddRange((await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
         return response;
     }
 

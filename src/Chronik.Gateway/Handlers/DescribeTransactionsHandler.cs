@@ -15,7 +15,7 @@ internal sealed class DescribeTransactionsHandler(GatewayServices services)
         access.Filter(
             body.TransactionalIds, AclOperation.Describe, id => AclResource.TransactionalId(id),
             (answer, id, error) => answer.TransactionStates.Add(new() { TransactionalId = id, ErrorCode = (short)error }));
-        access.Change(answer =>
+        access.AmendAnswer(answer =>
         {
             foreach (DescribeTransactionsResponse.ListedTransaction transaction in answer.TransactionStates)
                 transaction.Topics.RemoveAll(
@@ -29,7 +29,7 @@ internal sealed class DescribeTransactionsHandler(GatewayServices services)
         foreach (string id in body.TransactionalIds)
         {
             DescribeTransactionsRequest forId = new() { TransactionalIds = [id] };
-            response.TransactionStates.AddRange((await AskAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
+            response.TransactionStates.AddRange((await AskCoordinatorAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
         }
 
         return response;

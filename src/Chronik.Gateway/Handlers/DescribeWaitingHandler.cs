@@ -20,7 +20,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
     protected override void Authorize(DescribeWaitingRequest body, RequestAccess<DescribeWaitingResponse> access)
     {
         if (!access.Require(AclOperation.Read, AclResource.Topic(body.Topic))) return;
-        access.Change(answer => answer.Backlogs.RemoveAll(backlog =>
+        access.AmendAnswer(answer => answer.Backlogs.RemoveAll(backlog =>
             backlog.GroupId.Length > 0 && !access.Allows(AclOperation.Describe, AclResource.Group(backlog.GroupId), isAudited: false)));
     }
 
@@ -31,7 +31,7 @@ internal sealed class DescribeWaitingHandler(GatewayServices services)
         DescribeWaitingResponse answer = new() { IsSchedule = ScheduleConfigs.TargetOf(topic.Configs) is not null };
         foreach (int number in body.Partitions.Distinct())
         {
-            (Partition? partition, KafkaError error) = Services.Node.FindHere(body.Topic, number);
+            (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(body.Topic, number);
             if (partition is null) return Failure(body, request, error);
             int maxRecords = Math.Clamp(body.MaxRecords, 0, RecordsMax);
             if (await partition.DescribeSendersAsync(maxRecords).ConfigureAwait(false) is not { } senders)

@@ -28,7 +28,7 @@ internal sealed class EndTxnHandler(GatewayServices services)
         using CancelOnDispose cancellation = new();
         request.Operation = cancellation;
         EndTxnResponse response =
-            await AskAsync(body.TransactionalId, body, request.Version, cancellation.Token).ConfigureAwait(false);
+            await AskCoordinatorAsync(body.TransactionalId, body, request.Version, cancellation.Token).ConfigureAwait(false);
         response.ErrorCode = (short)TransactionResponses.ForClient(
             (KafkaError)response.ErrorCode, request.Version, FirstVersionWithProducerFenced);
         return response;

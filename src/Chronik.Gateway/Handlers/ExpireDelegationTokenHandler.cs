@@ -12,7 +12,7 @@ internal sealed class ExpireDelegationTokenHandler(GatewayServices services)
 {
     protected override async Task<ExpireDelegationTokenResponse> ServeAsync(ExpireDelegationTokenRequest body, Client client)
     {
-        if (Find(body.Hmac) is not { } id) return Failure(KafkaError.DelegationTokenNotFound);
+        if (FindTokenId(body.Hmac) is not { } id) return Failure(KafkaError.DelegationTokenNotFound);
         long period = body.ExpiryTimePeriodMs;
         ItemResult result = await SubmitAsync(new ExtendToken(id, client.Principal.Text, NowMs, period)).ConfigureAwait(false);
         return new ExpireDelegationTokenResponse

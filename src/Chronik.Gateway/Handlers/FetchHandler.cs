@@ -20,7 +20,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
     /// <summary>
     /// Checks nothing: a session may have topics that the request does not name, so <see cref="FetchOperation"/> authorizes each topic.
     /// </summary>
-    protected override void Authorize(FetchRequest body, RequestAccess<FetchResponse> access) => access.None();
+    protected override void Authorize(FetchRequest body, RequestAccess<FetchResponse> access) => access.RequireNothing();
 
     protected override void Serve(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)
     {
@@ -60,7 +60,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
 
     private void StartIncremental(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)
     {
-        if (Services.Sessions.Use(body.SessionId) is not { } session)
+        if (Services.Sessions.FindAndTouch(body.SessionId) is not { } session)
         {
             Refuse(request, KafkaError.FetchSessionIdNotFound);
             return;
@@ -83,7 +83,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
             }
 
             Update(session, body);
-            session.Advance();
+            session.AdvanceEpoch();
             empty = session.Count == 0;
             items = [.. session.Items];
         }

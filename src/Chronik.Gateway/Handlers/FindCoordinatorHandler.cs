@@ -27,7 +27,7 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
     {
         if (KindOf(body.KeyType, access.Version) is not { } kind)
         {
-            access.None(); // The type is refused.
+            access.RequireNothing(); // The type is refused.
             return;
         }
 

@@ -13,7 +13,7 @@ internal sealed class GetTelemetrySubscriptionsHandler(GatewayServices services,
     : ApiHandler<GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse>(services, ApiKey.GetTelemetrySubscriptions)
 {
     protected override void Authorize(
-        GetTelemetrySubscriptionsRequest body, RequestAccess<GetTelemetrySubscriptionsResponse> access) => access.None();
+        GetTelemetrySubscriptionsRequest body, RequestAccess<GetTelemetrySubscriptionsResponse> access) => access.RequireNothing();
 
     protected override ValueTask<GetTelemetrySubscriptionsResponse> HandleAsync(GetTelemetrySubscriptionsRequest body, Request request)
     {

@@ -35,7 +35,7 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(Gatewa
         TResponse response = new();
         foreach (string groupId in GroupIdsOf(body))
         {
-            foreach (TGroup group in GroupsOf(await AskAsync(groupId, RequestFor(groupId), request).ConfigureAwait(false)))
+            foreach (TGroup group in GroupsOf(await AskCoordinatorAsync(groupId, RequestFor(groupId), request).ConfigureAwait(false)))
             {
                 AddOperations(body, request, group);
                 bool isHidden = Services.Access.IsUsed

@@ -15,13 +15,13 @@ internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices servic
     /// <summary>The group of a request. Not called when <see cref="HandleAsync"/> is overridden.</summary>
     protected virtual string GroupIdOf(TRequest body) => throw new NotSupportedException();
 
-    protected override ValueTask<TResponse> HandleAsync(TRequest body, Request request) => AskAsync(GroupIdOf(body), body, request);
+    protected override ValueTask<TResponse> HandleAsync(TRequest body, Request request) => AskCoordinatorAsync(GroupIdOf(body), body, request);
 
     protected sealed override TResponse Failure(TRequest body, Request request, KafkaError error) =>
         (TResponse)GroupResponses.Error(body, request.Version, error);
 
     /// <summary>Returns NOT_COORDINATOR when the coordinator is not on this node.</summary>
-    protected async ValueTask<TResponse> AskAsync(string groupId, TRequest body, Request request)
+    protected async ValueTask<TResponse> AskCoordinatorAsync(string groupId, TRequest body, Request request)
     {
         if (Services.Node.Metadata.Level < level) return Failure(body, request, KafkaError.UnsupportedVersion);
         IResponseMessage? response =

@@ -14,7 +14,7 @@ internal sealed class ListGroupsHandler(GatewayServices services)
     protected override void Authorize(ListGroupsRequest body, RequestAccess<ListGroupsResponse> access)
     {
         if (access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
-        access.Change(answer => answer.Groups.RemoveAll(
+        access.AmendAnswer(answer => answer.Groups.RemoveAll(
             group => !access.Allows(AclOperation.Describe, AclResource.Group(group.GroupId), isAudited: false)));
     }
 

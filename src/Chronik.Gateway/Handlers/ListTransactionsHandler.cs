@@ -12,7 +12,7 @@ internal sealed class ListTransactionsHandler(GatewayServices services)
     : TransactionHandler<ListTransactionsRequest, ListTransactionsResponse>(services, ApiKey.ListTransactions)
 {
     protected override void Authorize(ListTransactionsRequest body, RequestAccess<ListTransactionsResponse> access) =>
-        access.Change(answer => answer.TransactionStates.RemoveAll(
+        access.AmendAnswer(answer => answer.TransactionStates.RemoveAll(
             listed => !access.Allows(AclOperation.Describe, AclResource.TransactionalId(listed.TransactionalId), isAudited: false)));
 
     protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest body, Request request)

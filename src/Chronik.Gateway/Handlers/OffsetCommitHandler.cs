@@ -40,7 +40,7 @@ internal sealed class OffsetCommitHandler(GatewayServices services)
 
         body.Topics = accepted;
         if (accepted.Count == 0 && refused.Count > 0) return new OffsetCommitResponse { Topics = refused };
-        OffsetCommitResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
+        OffsetCommitResponse response = await AskCoordinatorAsync(body.GroupId, body, request).ConfigureAwait(false);
         response.Topics.AddRange(refused);
         return response;
     }

@@ -44,7 +44,7 @@ internal sealed class OffsetDeleteHandler(GatewayServices services)
 
         body.Topics.RemoveAll(topic => topic.Partitions.Count == 0);
         if (body.Topics.Count == 0 && refused.Count > 0) return new OffsetDeleteResponse { Topics = refused };
-        OffsetDeleteResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
+        OffsetDeleteResponse response = await AskCoordinatorAsync(body.GroupId, body, request).ConfigureAwait(false);
         if (response.ErrorCode == (short)KafkaError.None) response.Topics.AddRange(refused);
         return response;
     }

@@ -29,7 +29,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
 
         // Null asks for all topics of a group. Only the answer names these topics, so the answer is filtered.
-        if (body.Groups.Exists(group => group.Topics is null)) access.Change(answer => HideTopics(answer, access));
+        if (body.Groups.Exists(group => group.Topics is null)) access.AmendAnswer(answer => HideTopics(answer, access));
         for (int index = 0; index < body.Groups.Count; index++) AuthorizeTopics(body.Groups[index], index, access);
     }
 
@@ -44,7 +44,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
 
     private async ValueTask<OffsetFetchResponse> AskCoordinatorsAsync(OffsetFetchRequest body, Request request)
     {
-        if (request.Version < FirstVersionWithGroups) return await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
+        if (request.Version < FirstVersionWithGroups) return await AskCoordinatorAsync(body.GroupId, body, request).ConfigureAwait(false);
         OffsetFetchResponse response = new();
         foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in body.Groups)
         {
@@ -52,7 +52,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
                 ? ResolveIdsAndRemoveUnknown(group)
                 : [];
             OffsetFetchRequest forGroup = new() { Groups = [group], RequireStable = body.RequireStable };
-            OffsetFetchResponse answer = await AskAsync(group.GroupId, forGroup, request).ConfigureAwait(false);
+            OffsetFetchResponse answer = await AskCoordinatorAsync(group.GroupId, forGroup, request).ConfigureAwait(false);
             foreach (OffsetFetchResponse.OffsetFetchResponseGroup part in answer.Groups)
             {
                 if (request.Version >= FirstVersionWithTopicIds) FillIdsAndRemoveDeleted(part);
@@ -68,12 +68,12 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     {
         if (body.Topics is null)
         {
-            access.Change(answer => answer.Topics.RemoveAll(topic => !MayDescribe(access, topic.Name)));
+            access.AmendAnswer(answer => answer.Topics.RemoveAll(topic => !MayDescribe(access, topic.Name)));
             return;
         }
 
         List<OffsetFetchResponse.OffsetFetchResponseTopic> refused = access
-            .Take(body.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.Name))
+            .RemoveDenied(body.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.Name))
             .ConvertAll(denied => new OffsetFetchResponse.OffsetFetchResponseTopic
             {
                 Name = denied.Item.Name,
@@ -85,7 +85,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
                     ErrorCode = (short)denied.Error,
                 }),
             });
-        access.Change(answer =>
+        access.AmendAnswer(answer =>
         {
             if (answer.ErrorCode == (short)KafkaError.None) answer.Topics.AddRange(refused);
         });
@@ -105,9 +105,9 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         if (group.Topics is null) return;
         bool hasIds = access.Version >= FirstVersionWithTopicIds;
         List<OffsetFetchResponse.OffsetFetchResponseTopics> refused = access
-            .Take(group.Topics, AclOperation.Describe, topic => hasIds ? access.Topic(topic.TopicId) : AclResource.Topic(topic.Name))
+            .RemoveDenied(group.Topics, AclOperation.Describe, topic => hasIds ? access.Topic(topic.TopicId) : AclResource.Topic(topic.Name))
             .ConvertAll(denied => Refused(denied.Item, denied.Error));
-        access.Change(answer =>
+        access.AmendAnswer(answer =>
         {
             if (answer.Groups.ElementAtOrDefault(index) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
         });

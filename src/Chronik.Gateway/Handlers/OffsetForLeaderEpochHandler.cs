@@ -42,7 +42,7 @@ internal sealed class OffsetForLeaderEpochHandler(GatewayServices services)
 
     private OffsetForLeaderEpochResponse.EpochEndOffset Find(string topic, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
     {
-        (Partition? partition, KafkaError error) = Services.Node.FindHere(topic, asked.Partition);
+        (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(topic, asked.Partition);
         if (partition is null) return Refused(asked, error);
         PartitionView view = partition.View;
         error = view.CheckLeader(asked.CurrentLeaderEpoch);

@@ -26,7 +26,7 @@ internal sealed class ProduceHandler(GatewayServices services)
             if (access.Refusal != KafkaError.None) return;
         }
 
-        access.None(); // The request as a whole needs no further permission. Topics are denied one by one.
+        access.RequireNothing(); // The request as a whole needs no further permission. Topics are denied one by one.
         bool hasIds = access.Version >= ProduceOperation.FirstVersionWithTopicIds;
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
         {
@@ -41,7 +41,7 @@ internal sealed class ProduceHandler(GatewayServices services)
 
         // A request that waits for its coordinator or for schemas also holds up the later ones, so that batches stay in order.
         OrderedWork waiting = request.Connection.WaitingProduces;
-        Task confirmed = operation.ConfirmAsync();
+        Task confirmed = operation.RunChecksAsync();
         if (waiting.IsFree && confirmed.IsCompleted) operation.Start();
         else waiting.Add(operation, confirmed);
     }

@@ -12,7 +12,7 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class PushTelemetryHandler(GatewayServices services, ClientTelemetry telemetry)
     : ApiHandler<PushTelemetryRequest, PushTelemetryResponse>(services, ApiKey.PushTelemetry)
 {
-    protected override void Authorize(PushTelemetryRequest body, RequestAccess<PushTelemetryResponse> access) => access.None();
+    protected override void Authorize(PushTelemetryRequest body, RequestAccess<PushTelemetryResponse> access) => access.RequireNothing();
 
     protected override ValueTask<PushTelemetryResponse> HandleAsync(PushTelemetryRequest body, Request request)
     {

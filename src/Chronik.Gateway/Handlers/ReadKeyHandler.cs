@@ -19,7 +19,7 @@ internal sealed class ReadKeyHandler(GatewayServices services) : ApiHandler<Read
 
     protected override ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest body, Request request)
     {
-        (Partition? partition, KafkaError error) = Services.Node.FindHere(body.Topic, body.Partition);
+        (Partition? partition, KafkaError error) = Services.Node.FindLocalPartition(body.Topic, body.Partition);
         if (partition is null) return new(KeyReader.Refused(error, null));
         return new(KeyReader.ReadAsync(body, partition, Services.Node.Metadata, Services.Time));
     }

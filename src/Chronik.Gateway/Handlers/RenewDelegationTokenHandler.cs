@@ -14,7 +14,7 @@ internal sealed class RenewDelegationTokenHandler(GatewayServices services)
 {
     protected override async Task<RenewDelegationTokenResponse> ServeAsync(RenewDelegationTokenRequest body, Client client)
     {
-        if (Find(body.Hmac) is not { } id) return Failure(KafkaError.DelegationTokenNotFound);
+        if (FindTokenId(body.Hmac) is not { } id) return Failure(KafkaError.DelegationTokenNotFound);
         long period = body.RenewPeriodMs > 0 ? Math.Min(body.RenewPeriodMs, Settings.ExpiryMs) : Settings.ExpiryMs;
         ItemResult result = await SubmitAsync(new ExtendToken(id, client.Principal.Text, NowMs, period)).ConfigureAwait(false);
         return new RenewDelegationTokenResponse

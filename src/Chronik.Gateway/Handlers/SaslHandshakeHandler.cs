@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class SaslHandshakeHandler(GatewayServices services)
     : AuthorizingHandler<SaslHandshakeRequest, SaslHandshakeResponse>(services, ApiKey.SaslHandshake)
 {
-    protected override void Authorize(SaslHandshakeRequest body, RequestAccess<SaslHandshakeResponse> access) => access.None();
+    protected override void Authorize(SaslHandshakeRequest body, RequestAccess<SaslHandshakeResponse> access) => access.RequireNothing();
 
     protected override void Serve(SaslHandshakeRequest body, Request request, RequestAccess<SaslHandshakeResponse>? access)
     {

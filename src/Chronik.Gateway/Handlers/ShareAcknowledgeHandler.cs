@@ -23,7 +23,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         if (string.IsNullOrEmpty(body.GroupId)) return Refused(KafkaError.InvalidGroupId);
         if (string.IsNullOrEmpty(body.MemberId)) return Refused(KafkaError.InvalidRequest);
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.Use(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
+            Services.ShareSessions.FindOrOpen(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
         if (session is null) return Refused(error);
         ShareTerms config = SharePartitions.ConfigOf(Services.Node, session.GroupId);
         SharePartitions partitions = new(Services, request, session);

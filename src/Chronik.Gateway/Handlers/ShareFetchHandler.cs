@@ -28,7 +28,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
             return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.Use(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
+            Services.ShareSessions.FindOrOpen(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
         if (error == KafkaError.ShareSessionLimitReached) return RefuseAtLimitAsync(body, request);
         if (session is null) return new(Refused(error));
         Update(session, body);
@@ -52,7 +52,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
     {
         using ResponseDelay delay = new(TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs)), Services.Time);
         request.Operation = delay;
-        await delay.Ended.ConfigureAwait(false);
+        await delay.Completion.ConfigureAwait(false);
         string limit = $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit.";
         return Refused(KafkaError.ShareSessionLimitReached, limit);
     }
@@ -120,7 +120,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         {
             KafkaError error = (KafkaError)(data.ErrorCode != 0 ? data.ErrorCode : data.AcknowledgeErrorCode);
             (data.CurrentLeader.LeaderId, data.CurrentLeader.LeaderEpoch) = partitions.LeaderOf(partitionId, error);
-            Services.Metrics.Fetched(data.ErrorCode);
+            Services.Metrics.CountFetchResult(data.ErrorCode);
         }
 
         // LeaderOf has collected the address of each leader that it returned.

@@ -43,7 +43,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         string? reason = topics.Select(RefusalOf).OfType<string>().FirstOrDefault();
         if (reason is not null)
             return new() { ErrorCode = (short)KafkaError.StreamsInvalidTopology, ErrorMessage = reason, Status = [] };
-        StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
+        StreamsGroupHeartbeatResponse response = await AskCoordinatorAsync(body.GroupId, body, request).ConfigureAwait(false);
         if (response.Status?.Find(entry => entry.StatusCode == MissingInternalTopics) is not { } status) return response;
         if (!_creating.TryAdd(body.GroupId, true)) return response;
         try

@@ -35,7 +35,7 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
         (await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeout).ConfigureAwait(false))[0];
 
     /// <summary>The id of the token whose password is this HMAC; null when there is none.</summary>
-    protected string? Find(ReadOnlyMemory<byte> hmac) => Services.Node.Metadata.Security.Tokens.Keys
+    protected string? FindTokenId(ReadOnlyMemory<byte> hmac) => Services.Node.Metadata.Security.Tokens.Keys
         .FirstOrDefault(id => CryptographicOperations.FixedTimeEquals(Users.TokenHmac(Settings.Secret, id), hmac.Span));
 
     private async Task AnswerAsync(TRequest body, Request request)

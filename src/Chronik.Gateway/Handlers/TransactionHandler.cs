@@ -15,7 +15,7 @@ internal abstract class TransactionHandler<TRequest, TResponse>(GatewayServices 
         (TResponse)TransactionResponses.Error(body, error);
 
     /// <summary>Returns NOT_COORDINATOR when the coordinator is not on this node.</summary>
-    protected async ValueTask<TResponse> AskAsync(
+    protected async ValueTask<TResponse> AskCoordinatorAsync(
         string transactionalId, TRequest body, short version, CancellationToken cancellation = default) =>
         (TResponse)(await Services.Node.AskTransactionCoordinatorAsync(transactionalId, body, version, cancellation).ConfigureAwait(false)
             ?? TransactionResponses.Error(body, KafkaError.NotCoordinator));

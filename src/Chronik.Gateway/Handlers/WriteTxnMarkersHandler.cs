@@ -42,7 +42,7 @@ internal sealed class WriteTxnMarkersHandler(GatewayServices services)
     {
         if (Services.Node.Metadata.Level < FeatureLevel.Transactions) return KafkaError.UnsupportedVersion;
         if (marker.ProducerId < 0 || marker.ProducerEpoch < 0) return KafkaError.InvalidRequest;
-        (_, KafkaError error) = Services.Node.FindHere(topic, index);
+        (_, KafkaError error) = Services.Node.FindLocalPartition(topic, index);
         return error != KafkaError.None
             ? error
             : await Services.Node.WriteMarkerAsync(

@@ -58,7 +58,7 @@ internal readonly struct BrokerLookup(IBrokerNode node, GatewaySettings settings
         id == node.Id || (node.Metadata.Brokers.TryGetValue(id, out BrokerImage? broker) && IsAvailable(node, broker));
 
     /// <summary>The brokers that lack the client's listener; null when there are none.</summary>
-    public HashSet<NodeId>? WithoutListener()
+    public HashSet<NodeId>? FindIdsWithoutListener()
     {
         HashSet<NodeId>? without = null;
         foreach (BrokerImage broker in node.Metadata.Brokers.Values)

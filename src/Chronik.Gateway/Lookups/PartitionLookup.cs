@@ -9,7 +9,7 @@ namespace Chronik.Gateway.Lookups;
 /// <summary>Finds partitions by the names or ids that clients use, and returns Kafka's error when this node cannot serve one.</summary>
 internal static class PartitionLookup
 {
-    public static (Partition? Partition, KafkaError Error) FindHere(this IBrokerNode node, string topic, int index)
+    public static (Partition? Partition, KafkaError Error) FindLocalPartition(this IBrokerNode node, string topic, int index)
     {
         // This node has the metadata log as a partition, but clients must not see it.
         if (topic == TopicNames.ClusterMetadata) return (null, KafkaError.UnknownTopicOrPartition);
@@ -18,7 +18,7 @@ internal static class PartitionLookup
         return (null, exists ? KafkaError.NotLeaderOrFollower : KafkaError.UnknownTopicOrPartition);
     }
 
-    public static (Partition? Partition, KafkaError Error) FindHere(this IBrokerNode node, TopicId topic, int index)
+    public static (Partition? Partition, KafkaError Error) FindLocalPartition(this IBrokerNode node, TopicId topic, int index)
     {
         if (topic == TopicId.ClusterMetadata || !node.Metadata.TopicsById.TryGetValue(topic, out TopicImage? image))
             return (null, KafkaError.UnknownTopicId);

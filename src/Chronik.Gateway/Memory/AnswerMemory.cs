@@ -94,7 +94,7 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
     }
 
     /// <summary>While more than half is in use, closes the connections that have held memory for longer than the timeout.</summary>
-    public void Sweep()
+    public void CloseOverdueHolders()
     {
         List<AnswerLease>? evicted = null;
         lock (_lock)

@@ -30,7 +30,7 @@ internal sealed class MemoryBudget(long limit, long reserve)
     }
 
     /// <summary>True while requests wait for memory.</summary>
-    public bool IsShort
+    public bool HasWaiters
     {
         get
         {

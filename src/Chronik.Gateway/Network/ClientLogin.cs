@@ -124,7 +124,7 @@ internal sealed class ClientLogin
         if (answer.Failure is { } reason) LogFailure($"{_session.Mechanism}: {reason}");
         if (!isFirstLogin || _session.Identity is not { } identity) return answer;
         _connection.Principal = identity.Principal;
-        Services.Logins.Succeeded(_connection.Client, _session.Mechanism!);
+        Services.LoginLog.Succeeded(_connection.Client, _session.Mechanism!);
         return answer;
     }
 
@@ -204,7 +204,7 @@ internal sealed class ClientLogin
         if (await ReadAsync(LengthPrefixBytes, cancellation).ConfigureAwait(false) is not { } bytes) return null;
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (size is >= 0 and <= FrameBytesMax) return await ReadAsync(size, cancellation).ConfigureAwait(false);
-        Services.Metrics.Error("framing");
+        Services.Metrics.CountError("framing");
         LogFailure(ForeignProtocol.Describe(bytes, hasLogin: true)
             ?? $"{size} bytes are too many before a login: at most {FrameBytesMax}");
         return null;
@@ -241,5 +241,5 @@ internal sealed class ClientLogin
         await _connection.Output.WriteAsync(bytes, cancellation).ConfigureAwait(false);
     }
 
-    private void LogFailure(string reason) => Services.Logins.Failed(_connection.Client, reason);
+    private void LogFailure(string reason) => Services.LoginLog.Failed(_connection.Client, reason);
 }

@@ -20,13 +20,13 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     private string User => connection.Principal.Name;
 
     /// <summary>The thread begins to work for the connection.</summary>
-    public void Begin()
+    public void BeginWork()
     {
         if (_quotas.IsUsed) _workingSince = _time.GetTimestamp();
     }
 
     /// <summary>The thread ends its work for the connection.</summary>
-    public void End()
+    public void EndWork()
     {
         if (_workingSince == 0) return;
         _unchargedWork += _time.GetElapsedTime(_workingSince);
@@ -35,7 +35,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
     /// <summary>Counts the records that a fetch has found, and sets the request's pause.</summary>
     /// <returns>False when the client has to pause, and gets an answer without records.</returns>
-    public bool MaySend(Request request, long bytes)
+    public bool TryChargeFetch(Request request, long bytes)
     {
         if (!_quotas.IsUsed || IsExempt(request)) return true;
         (long pause, bool isSent) = _quotas.CountFetch(User, request.ClientId, bytes);
@@ -50,8 +50,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (_workingSince != 0)
         {
             // Adds the time so far to _unchargedWork, and goes on measuring.
-            End();
-            Begin();
+            EndWork();
+            BeginWork();
         }
 
         long pause = Math.Max(request.PauseMs, CountForPause(request, QuotaKeys.RequestPercentage, PercentOfSecond(_unchargedWork)));
@@ -65,7 +65,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
-        connection.Services.Metrics.Throttled("quota");
+        connection.Services.Metrics.CountThrottle("quota");
     }
 
     /// <summary>Counts work that another thread has done for a request. The next answer names the pause. Any thread.</summary>
@@ -110,7 +110,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
     /// <summary>Adds an amount to the client's use of a quota. Returns how long the client must pause, in milliseconds.</summary>
     private long CountForPause(Request request, string key, double amount) =>
-        IsExempt(request) ? 0 : _quotas.Count(key, User, request.ClientId, amount);
+        IsExempt(request) ? 0 : _quotas.RecordAndGetThrottleMs(key, User, request.ClientId, amount);
 
     /// <summary>
     /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only

@@ -137,7 +137,7 @@ internal sealed class KafkaConnection
     /// Partitions that the latest fetch left out because their leaders did not confirm in time how far they may be read; null for none. The
     /// next fetch waits for them. For the connection actor's thread.
     /// </summary>
-    public HashSet<FetchKey>? LeftUnconfirmed { get; set; }
+    public HashSet<FetchKey>? UnconfirmedPartitions { get; set; }
 
     public EndPoint? Remote => _context.RemoteEndPoint;
 
@@ -148,7 +148,7 @@ internal sealed class KafkaConnection
     public string ClientHost => Remote is IPEndPoint ip ? "/" + ip.Address : "/unknown";
 
     /// <summary>The time since a request arrived or was answered, or since a pause ended.</summary>
-    public TimeSpan Idle
+    public TimeSpan IdleTime
     {
         get
         {
@@ -166,7 +166,7 @@ internal sealed class KafkaConnection
     /// How long the current request has been arriving while it holds memory. Zero when no request is arriving, or when
     /// it waits for memory itself.
     /// </summary>
-    public TimeSpan Arriving
+    public TimeSpan RequestReadTime
     {
         get
         {
@@ -175,14 +175,14 @@ internal sealed class KafkaConnection
         }
     }
 
-    /// <summary>Resets <see cref="Idle"/>.</summary>
+    /// <summary>Resets <see cref="IdleTime"/>.</summary>
     public void Touch() => Volatile.Write(ref _lastActivityMs, Environment.TickCount64);
 
     /// <summary>Sets the connection's actor, which lets the reader start.</summary>
     public void Attach(IActorRef actor) => _actor.TrySetResult(actor);
 
     /// <summary>The actor has stopped, and no longer uses the socket or buffers.</summary>
-    public void Finish()
+    public void OnActorStopped()
     {
         _forwarder?.Dispose();
         Services.ShareSessions.Close(Id);
@@ -308,7 +308,7 @@ internal sealed class KafkaConnection
                     if (Volatile.Read(ref _pausedUntil) != 0 && PauseLeft > TimeSpan.Zero) await WaitOutPauseAsync().ConfigureAwait(false);
                     if (!TryBeginRequest(ref unread)) return false;
                     ValueTask entered = Gate.EnterAsync(_requestBytes);
-                    if (!entered.IsCompleted) Services.Metrics.Throttled("in-flight");
+                    if (!entered.IsCompleted) Services.Metrics.CountThrottle("in-flight");
                     await entered.AsTask().WaitAsync(_closing.Token).ConfigureAwait(false);
                     Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64); // Waiting for the gate is not the client's fault.
                 }
@@ -347,7 +347,7 @@ internal sealed class KafkaConnection
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (size < RequestHeaderMinimum || size > Services.Limits.MaxRequestBytes)
         {
-            Services.Metrics.Error("framing");
+            Services.Metrics.CountError("framing");
             if (ForeignProtocol.Describe(bytes) is { } what) Log.Foreign(Services.Log, Remote, what);
             else Log.WrongSize(Services.Log, Remote, size, GatewayLimits.MaxRequestBytesKey, Services.Limits.MaxRequestBytes);
             return false;
@@ -374,7 +374,7 @@ internal sealed class KafkaConnection
         else
         {
             _waitsForMemory = true;
-            Services.Metrics.Throttled("memory");
+            Services.Metrics.CountThrottle("memory");
             lease = await memory.TakeAsync(bytes, BufferPool.BlockBytes(_requestBytes), _closing.Token).ConfigureAwait(false);
             // Count only the time in which the request holds memory that others need, not its own wait.
             Volatile.Write(ref _arrivingSinceMs, Environment.TickCount64);

@@ -185,7 +185,7 @@ internal sealed class Request : IDeadLetterSuppression
     /// Takes the request's memory over, so that the request can be answered while other threads still use its frame.
     /// On the connection's thread.
     /// </summary>
-    public DetachedMemory Detach() =>
+    public DetachedMemory DetachMemory() =>
         new(Connection.Services, Interlocked.Exchange(ref _frame, null), _frameMemory, _answerMemory.DetachDecoded());
 
     /// <summary>Encodes the response into <see cref="Parts"/>.</summary>
@@ -212,7 +212,7 @@ internal sealed class Request : IDeadLetterSuppression
 
     /// <summary>Counts the memory of another node's answer until this request's response was sent. On the connection's thread.</summary>
     /// <exception cref="AnswerMemoryFullException">The answer is large, and the memory for large ones is full.</exception>
-    public void CountAnswer(int bytes) => _answerMemory.TakeAnswer(bytes);
+    public void TakeAnswerMemory(int bytes) => _answerMemory.TakeAnswer(bytes);
 
     /// <summary>Call when the response was sent, or never will be.</summary>
     public void Release()
@@ -233,14 +233,14 @@ internal sealed class Request : IDeadLetterSuppression
 
     /// <summary>Logs an answer that ends a producer or a group member. Call before the answer is sent, from any thread.</summary>
     public void LogFatal(FatalAnswer answer) =>
-        Connection.Services.FatalAnswers.Note(answer, Api, Version, ClientId, Connection.ClientHost);
+        Connection.Services.FatalAnswers.LogRateLimited(answer, Api, Version, ClientId, Connection.ClientHost);
 
     /// <summary>Adds the answered request to the metrics.</summary>
     public void RecordMetrics()
     {
         int bytes = 0;
         foreach (ResponsePart part in CollectionsMarshal.AsSpan(Parts)) bytes += part.Length;
-        Connection.Services.Metrics.Answered(Api, _receivedAt, bytes);
+        Connection.Services.Metrics.CountAnswer(Api, _receivedAt, bytes);
     }
 
     /// <summary>Calls <see cref="GatewayServices.Answered"/> once. Returns false when the response must not be sent.</summary>

@@ -18,7 +18,7 @@ internal sealed class ForwardedProduce(
     GatewayServices services, ProduceRequest body, Request request, List<ProduceSlot> slots, Action completed)
 {
     private readonly Dictionary<ForwardLink, LeaderRequest> _byLeader = [];
-    private long _reservedBytes; // Bytes taken from GatewayServices.Forwarding.
+    private long _reservedBytes; // Bytes taken from GatewayServices.ForwardingBudget.
 
     /// <summary>The number of leaders that get a request.</summary>
     public int Count => _byLeader.Count;
@@ -70,8 +70,8 @@ internal sealed class ForwardedProduce(
     {
         foreach ((ForwardLink link, LeaderRequest forwarded) in _byLeader)
         {
-            services.Metrics.Forwarded(ApiKey.Produce);
-            foreach ((_, PartitionId partitionId) in forwarded.Slots) request.Connection.Forwarder.Sent(partitionId, link);
+            services.Metrics.CountForwarded(ApiKey.Produce);
+            foreach ((_, PartitionId partitionId) in forwarded.Slots) request.Connection.Forwarder.OnBatchSent(partitionId, link);
             bool expectsAnswer = body.Acks != (short)RequiredAcks.None;
             TimeSpan maxWait = services.Limits.AdminTimeoutFor(body.TimeoutMs);
             link.Send(
@@ -82,13 +82,13 @@ internal sealed class ForwardedProduce(
     /// <summary>Call when the request has ended.</summary>
     public void ReturnMemory()
     {
-        if (_reservedBytes > 0) services.Forwarding.Return(_reservedBytes);
+        if (_reservedBytes > 0) services.ForwardingBudget.Return(_reservedBytes);
     }
 
     private bool TryReserveMemory()
     {
         if (_reservedBytes > 0) return true;
-        if (!services.Forwarding.TryTake(request.HeldBytes)) return false;
+        if (!services.ForwardingBudget.TryTake(request.HeldBytes)) return false;
         _reservedBytes = request.HeldBytes;
         return true;
     }
@@ -104,7 +104,7 @@ internal sealed class ForwardedProduce(
             if (answer == ForwardedCall.NoAnswer) slots[slot].Accept(); // acks=0: the batch was sent, and no answer is due.
             else if (results.Count != forwarded.Slots.Count) slots[slot].Refuse(KafkaError.NotLeaderOrFollower, "the leader was lost");
             else slots[slot].CopyFrom(results[i]);
-            request.Connection.Forwarder.Answered(partitionId);
+            request.Connection.Forwarder.OnBatchAnswered(partitionId);
         }
 
         completed();

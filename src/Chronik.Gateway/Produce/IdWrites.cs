@@ -31,7 +31,7 @@ internal sealed class IdWrites(GatewayServices services, Request request, IAppen
             if (services.Node.Find(topic.Id, data.Index) is not { } partition) continue;
             if (IdWriteOf(topic, partition, request.SliceOf(data.Records).Span) is not { } write) continue;
             _bySlot[firstSlot + i] = write;
-            if (partition.Published.IsLeader) _searches.Add(write.PrepareAsync());
+            if (partition.PublishedView.IsLeader) _searches.Add(write.PrepareAsync());
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class IdWrites(GatewayServices services, Request request, IAppen
     // Null for a batch without ids, and for one that is too large or damaged: ProducedBatch refuses that batch later, with the cause.
     private IdWrite? IdWriteOf(TopicImage topic, Partition partition, ReadOnlySpan<byte> batch)
     {
-        TopicConfig config = partition.Published.Config;
+        TopicConfig config = partition.PublishedView.Config;
         RecordBatchRules rules = new(config.MaxMessageBytes, AllowZstd: true, long.MinValue, long.MaxValue);
         if (RecordBatchValidator.Validate(batch, rules, out _, out _) != KafkaError.None) return null;
         return IdWrite.Of(services.Schedules!, topic, partition.Id.Partition, config, new RecordBatchView(batch));

@@ -42,11 +42,11 @@ internal sealed class ProduceOperation(
     public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
 
     /// <summary>Starts the checks that must complete before <see cref="Start"/>.</summary>
-    public Task ConfirmAsync()
+    public Task RunChecksAsync()
     {
         request.Operation = this; // Until Start, a disconnect calls Dispose.
         if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
-        return _rules.ConfirmAsync(this);
+        return _rules.RunChecksAsync(this);
     }
 
     /// <summary>The client disconnected, or the request timed out, before <see cref="Start"/>.</summary>
@@ -93,7 +93,7 @@ internal sealed class ProduceOperation(
 
     public void Appended(int slot, in AppendResult result)
     {
-        _slots[slot].Answer(result with { Error = TransactionConfirmation.ForClient(result.Error, request.Version) });
+        _slots[slot].SetResult(result with { Error = TransactionConfirmation.ToClientError(result.Error, request.Version) });
         CompletePending();
     }
 
@@ -108,7 +108,7 @@ internal sealed class ProduceOperation(
         }
 
         // Partitions may still read the frame, so its memory must outlive the answer.
-        DetachedMemory detached = request.Detach();
+        DetachedMemory detached = request.DetachMemory();
         _detached = detached;
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
         else detached.ReturnMemory(); // The last partition has answered just now.
@@ -167,7 +167,7 @@ internal sealed class ProduceOperation(
         catch (Exception e)
         {
             Log.HandlerFailed(services.Log, e, ApiKey.Produce, request.Version);
-            services.Metrics.Error("handler");
+            services.Metrics.CountError("handler");
             _slots[slot].Refuse(KafkaError.UnknownServerError, null);
         }
     }
@@ -176,7 +176,7 @@ internal sealed class ProduceOperation(
     {
         ProduceSlot state = _slots[slot];
         (Partition? partition, KafkaError error) = topic.FindPartition(data.Index, services.Node, request.Version);
-        if (!_rules.Admit(topic, data, state)) return;
+        if (!_rules.TryAdmitBatch(topic, data, state)) return;
 
         bool mayForward = services.Settings.Forward && !_rules.IsForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
         if (mayForward && TryForward(slot, topic, data, partition)) return;
@@ -214,7 +214,7 @@ internal sealed class ProduceOperation(
         ProduceResponse response, ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
     {
         AppendResult result = slot.Result;
-        services.Metrics.Produced((short)result.Error);
+        services.Metrics.CountProduceResult((short)result.Error);
         bool isAudited = access is { Refusal: not KafkaError.None }; // Refused access is a matter for the audit log.
         if (result.Error != KafkaError.None && !isAudited) LogIfFatal(topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()

@@ -36,7 +36,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
 
     /// <summary>Asks the transaction's coordinator, looks for the ids of scheduled records, and checks schemas.</summary>
     /// <param name="sink">Gets the results of the appends.</param>
-    public Task ConfirmAsync(IAppendSink sink)
+    public Task RunChecksAsync(IAppendSink sink)
     {
         if (access is { Refusal: not KafkaError.None }) return Task.CompletedTask;
         if (IsTransactional) _transaction = new TransactionConfirmation(services, body, request, access);
@@ -63,7 +63,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
     /// A batch for a schedule is written again to the target, so it needs a permission there, and counts twice for the quota.
     /// </summary>
     /// <returns>False after refusing the batch.</returns>
-    public readonly bool Admit(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, ProduceSlot state)
+    public readonly bool TryAdmitBatch(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, ProduceSlot state)
     {
         if (access is not null && ScheduleTargetOf(topic) is { } target && !access.Allows(AclOperation.Write, target))
         {
@@ -75,7 +75,7 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
         return true;
     }
 
-    /// <summary>Validates a batch, and adds the results of <see cref="ConfirmAsync"/> for the partition's leader.</summary>
+    /// <summary>Validates a batch, and adds the results of <see cref="RunChecksAsync"/> for the partition's leader.</summary>
     /// <param name="compressed">Set if the topic demands another codec. Release it after the append.</param>
     /// <returns>Null after refusing the batch.</returns>
     public readonly AppendRequest? PrepareAppend(
@@ -119,8 +119,8 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
         {
             IsForwarded = IsForwarded,
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = transactionProblem ?? verdict.RetryReason ?? ids?.Delay,
-            Invalid = verdict.Refusal ?? ids?.Refusal,
+            Unconfirmed = transactionProblem ?? verdict.RetryReason ?? ids?.RetryReason,
+            ValidationRefusal = verdict.Refusal ?? ids?.Refusal,
             NotBeforeMs = ids?.NotBeforeMs ?? 0,
             MayRead = config.KeyIndex == KeyIndexMode.Versions && MayRead(partition.Name.Topic),
         };

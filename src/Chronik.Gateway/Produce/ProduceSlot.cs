@@ -27,7 +27,7 @@ internal sealed class ProduceSlot
     public BatchProducer? Producer { get; set; }
 
     /// <summary>Call once, from any thread.</summary>
-    public void Answer(in AppendResult result)
+    public void SetResult(in AppendResult result)
     {
         if (result.BadRecord is { } record) BadRecords = [record];
         _result = result;
@@ -36,13 +36,13 @@ internal sealed class ProduceSlot
 
     /// <summary>For acks=0: the batch was sent to the leader, which does not answer.</summary>
     public void Accept() =>
-        Answer(new AppendResult(KafkaError.None, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, null));
+        SetResult(new AppendResult(KafkaError.None, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, null));
 
     /// <summary>Copies the leader's answer.</summary>
     public void CopyFrom(ProduceResponse.PartitionProduceResponse response)
     {
         BadRecords = [.. response.RecordErrors.Select(bad => bad.BatchIndex)];
-        Answer(new AppendResult(
+        SetResult(new AppendResult(
             (KafkaError)response.ErrorCode, new KafkaOffset(response.BaseOffset), response.LogAppendTimeMs,
             new KafkaOffset(response.LogStartOffset), response.ErrorMessage));
     }
@@ -50,6 +50,6 @@ internal sealed class ProduceSlot
     public void Refuse(KafkaError error, string? message, params IReadOnlyList<int> badRecords)
     {
         BadRecords = badRecords;
-        Answer(new AppendResult(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message));
+        SetResult(new AppendResult(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message));
     }
 }

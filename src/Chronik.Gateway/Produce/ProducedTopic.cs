@@ -20,6 +20,6 @@ internal static class ProducedTopic
     public static (Partition? Partition, KafkaError Error) FindPartition(
         this ProduceRequest.TopicProduceData topic, int index, IBrokerNode node, short version) =>
         version >= ProduceOperation.FirstVersionWithTopicIds
-            ? node.FindHere(new TopicId(topic.TopicId), index)
-            : node.FindHere(topic.Name, index);
+            ? node.FindLocalPartition(new TopicId(topic.TopicId), index)
+            : node.FindLocalPartition(topic.Name, index);
 }

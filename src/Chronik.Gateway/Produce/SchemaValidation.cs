@@ -136,12 +136,12 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
             Checkpoint.Pass(); // Lets the scheduler of the shared threads pause or cancel this check.
             if (record.IsValueSkipped) return (Invalid(record.WhySkipped), LacksSchema: false);
             foreach (SubjectCheck subject in subjects)
-                if (subject.Refusal(record) is { } refusal) return (Invalid(refusal), subject.LacksSchema);
+                if (subject.WhyInvalid(record) is { } refusal) return (Invalid(refusal), subject.LacksSchema);
             index++;
         }
 
         return default;
 
-        SchemaVerdict Invalid(string reason) => new(BatchRefusal.Of(index, reason));
+        SchemaVerdict Invalid(string reason) => new(BatchRefusal.ForRecord(index, reason));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, str
 
     /// <summary>Why a record is refused; null if it is valid. Also sets <see cref="LacksSchema"/>.</summary>
     /// <exception cref="SchemaException">The stored schema is invalid.</exception>
-    public string? Refusal(in RecordView record)
+    public string? WhyInvalid(in RecordView record)
     {
         if (isKey ? record.IsKeyNull : record.IsValueNull) return null;
         if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix))

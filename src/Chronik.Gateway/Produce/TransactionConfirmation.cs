@@ -48,7 +48,7 @@ internal sealed class TransactionConfirmation(
             KafkaError.ConcurrentTransactions or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator
                 or KafkaError.CoordinatorLoadInProgress =>
                 (KafkaError.NotEnoughReplicas, $"the coordinator cannot confirm yet that the transaction is open: {error}"),
-            _ => (ForClient(error, request.Version), "the transaction is not open, or does not contain this partition"),
+            _ => (ToClientError(error, request.Version), "the transaction is not open, or does not contain this partition"),
         };
     }
 
@@ -56,7 +56,7 @@ internal sealed class TransactionConfirmation(
     public KafkaOffset? ConfirmedAt(int slot) => _confirmations?[slot]?.At;
 
     /// <summary>From version 11 on, clients know the error for transactions that can only be aborted.</summary>
-    public static KafkaError ForClient(KafkaError error, short version) =>
+    public static KafkaError ToClientError(KafkaError error, short version) =>
         error == KafkaError.InvalidTxnState && version >= FirstVersionWithAbortable ? KafkaError.TransactionAbortable : error;
 
     private IEnumerable<Unconfirmed> UnconfirmedBatches()

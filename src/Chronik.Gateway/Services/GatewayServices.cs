@@ -34,13 +34,13 @@ public sealed class GatewayServices
         Log = log;
         Time = time;
         Audit = new AuditLog(audit ?? log, time);
-        Logins = new LoginLog(audit ?? log, time);
+        LoginLog = new LoginLog(audit ?? log, time);
         FatalAnswers = new FatalAnswerLog(node, log, time);
         Access = new AccessControl(settings.Access, node, Audit);
 
         // The request memory has a reserve for one request of the largest size. Forwarded requests may hold half of the rest.
         RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
-        Forwarding = new ForwardingBudget((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
+        ForwardingBudget = new ForwardingBudget((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
         AnswerMemory = new AnswerMemory(
             settings.Limits.MaxAnswerMemory, settings.Limits.AnswerMemoryGrace, settings.Limits.RequestMemoryPatience, time);
         Sessions = new FetchSessions(settings.Limits, time);
@@ -86,7 +86,7 @@ public sealed class GatewayServices
     internal ScheduleIds? Schedules => (Node as ChronikNode)?.Schedules;
 
     /// <summary>Gets who logged in, and who could not.</summary>
-    internal LoginLog Logins { get; }
+    internal LoginLog LoginLog { get; }
 
     /// <summary>Gets the answers that end a producer or a group member.</summary>
     internal FatalAnswerLog FatalAnswers { get; }
@@ -104,7 +104,7 @@ public sealed class GatewayServices
     internal MemoryBudget RequestMemory { get; }
 
     /// <summary>The share of <see cref="RequestMemory"/> for forwarded requests.</summary>
-    internal ForwardingBudget Forwarding { get; }
+    internal ForwardingBudget ForwardingBudget { get; }
 
     /// <summary>For large decoded requests and large answers.</summary>
     internal AnswerMemory AnswerMemory { get; }

@@ -78,7 +78,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     }
 
     /// <summary>Wraps to 1, because epoch 0 opens a session.</summary>
-    public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+    public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
 }
 
 /// <summary>
@@ -118,7 +118,7 @@ internal sealed class FetchSessions(GatewayLimits limits, TimeProvider time)
     }
 
     /// <summary>Finds a session and marks it as used.</summary>
-    public FetchSession? Use(int id)
+    public FetchSession? FindAndTouch(int id)
     {
         lock (_lock)
         {

@@ -47,7 +47,7 @@ internal sealed class ShareSession(string groupId, ShareMember member)
     }
 
     /// <summary>Wraps to 1, because epoch 0 opens a session.</summary>
-    public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+    public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
 
     /// <summary>The member has acquired records of a partition. They are released when the session ends. Thread-safe.</summary>
     public void TrackAcquired(Partition partition)

@@ -15,7 +15,7 @@ internal sealed class ShareSessions(GatewayLimits limits)
 
     /// <summary>Finds the session of a request, or opens one. Call on the connection's thread.</summary>
     /// <param name="mayOpen">False for a request that only acknowledges.</param>
-    public (ShareSession? Session, KafkaError Error) Use(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
+    public (ShareSession? Session, KafkaError Error) FindOrOpen(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
     {
         ShareSession? known = _byConnection.GetValueOrDefault(connectionId);
         bool isSameMember = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
@@ -24,7 +24,7 @@ internal sealed class ShareSessions(GatewayLimits limits)
         if (!isSameMember) return (null, KafkaError.ShareSessionNotFound);
         if (epoch == FinalEpoch) return (known, KafkaError.None);
         if (epoch != known!.NextEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
-        known.Advance();
+        known.AdvanceEpoch();
         return (known, KafkaError.None);
     }
 

@@ -9,7 +9,7 @@ internal sealed class ResponseDelay : IDisposable
     public ResponseDelay(TimeSpan length, TimeProvider time) =>
         _timer = time.CreateTimer(_ => _ended.TrySetResult(), null, length, Timeout.InfiniteTimeSpan);
 
-    public Task Ended => _ended.Task;
+    public Task Completion => _ended.Task;
 
     public void Dispose()
     {

@@ -77,7 +77,7 @@ internal sealed class ShareFetchOperation : IDisposable
 
             if (_mustAnswer || _isTimedOut) return;
             foreach ((PartitionId partitionId, Partition partition, KafkaOffset end) in _caughtUp)
-                CreateReader(partitionId, partition).Watch(end);
+                CreateReader(partitionId, partition).WatchLog(end);
             while (!_mustAnswer && !_isTimedOut)
                 if (!await HandleOffersAsync().ConfigureAwait(false)) return;
         }
@@ -163,7 +163,7 @@ internal sealed class ShareFetchOperation : IDisposable
             FoundBatches records = await Task.Run(() => FoundBatches.ReadAsync(
                 _services.Node.RemoteReader, reader.Partition, from, _bytesLeft, _recordsLeft, _config.ReadsCommitted))
                 .ConfigureAwait(false);
-            if (!_request.Connection.Quota.MaySend(_request, records.Length))
+            if (!_request.Connection.Quota.TryChargeFetch(_request, records.Length))
             {
                 _bytesLeft = 0;
                 _mustAnswer = true; // The client asks again after its pause.

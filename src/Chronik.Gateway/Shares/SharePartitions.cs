@@ -38,7 +38,7 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     public (Partition? Partition, KafkaError Error) Find(PartitionId partitionId)
     {
         if (!MayRead(partitionId.Topic)) return (null, KafkaError.TopicAuthorizationFailed);
-        (Partition? partition, KafkaError error) = services.Node.FindHere(partitionId.Topic, partitionId.Partition);
+        (Partition? partition, KafkaError error) = services.Node.FindLocalPartition(partitionId.Topic, partitionId.Partition);
         return partition is null || partition.View.IsLeader ? (partition, error) : (null, KafkaError.NotLeaderOrFollower);
     }
 

@@ -32,7 +32,7 @@ internal sealed class ShareReader(PartitionId partitionId, Partition partition, 
     public void Wake() => Offer(KafkaError.None, null);
 
     /// <summary>Waits for records from an offset on, as a consumer's fetch does. That costs the replica nothing.</summary>
-    public void Watch(KafkaOffset end)
+    public void WatchLog(KafkaOffset end)
     {
         IsWatchingLog = true;
         partition.Waiters.Add(this, end);

@@ -64,7 +64,7 @@ internal readonly record struct CollectorAnswer(string? Problem, TimeSpan Pause 
     {
         string text = base64.Replace('+', '-').Replace('/', '_'); // gRPC may leave the padding out, which only Base64Url allows.
         if (!Base64Url.IsValid(text)) return 0;
-        ReadOnlyMemory<byte> detail = ProtobufField.All(Base64Url.DecodeFromChars(text))
+        ReadOnlyMemory<byte> detail = ProtobufField.ReadAll(Base64Url.DecodeFromChars(text))
             .FirstOrDefault(field => field.Number == 3 && ProtobufField.Find(field.Bytes, 1).Bytes.Span.EndsWith(".RetryInfo"u8)).Bytes;
         ReadOnlyMemory<byte> delay = ProtobufField.Find(ProtobufField.Find(detail, 2).Bytes, 1).Bytes;
         return ProtobufField.Find(delay, 1).Value;

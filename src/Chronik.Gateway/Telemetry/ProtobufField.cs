@@ -12,10 +12,10 @@ internal readonly record struct ProtobufField(ulong Number, ulong Value, ReadOnl
 
     /// <summary>The first field with a number. One that is missing is 0 and empty, as in protobuf.</summary>
     public static ProtobufField Find(ReadOnlyMemory<byte> message, ulong number) =>
-        All(message).FirstOrDefault(field => field.Number == number);
+        ReadAll(message).FirstOrDefault(field => field.Number == number);
 
     /// <summary>The fields up to the first that is damaged, or has a type of fixed size.</summary>
-    public static IEnumerable<ProtobufField> All(ReadOnlyMemory<byte> message)
+    public static IEnumerable<ProtobufField> ReadAll(ReadOnlyMemory<byte> message)
     {
         while (TakeVarint(ref message) is { } tag && TakeVarint(ref message) is { } value)
         {

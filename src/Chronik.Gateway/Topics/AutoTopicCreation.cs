@@ -23,7 +23,7 @@ internal sealed class AutoTopicCreation(GatewayServices services)
         foreach (NewTopic topic in missing)
         {
             ItemResult? refusal = MayCreate(request, topic.Name)
-                ? creation.Refusal(topic)
+                ? creation.FindRefusal(topic)
                 : new(KafkaError.TopicAuthorizationFailed, $"the client may not create topic {topic.Name}");
             if (refusal is null) allowed.Add(topic);
             else if (refusal.Error != KafkaError.TopicAlreadyExists) refused[topic.Name] = refusal;

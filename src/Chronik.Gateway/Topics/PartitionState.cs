@@ -16,7 +16,7 @@ internal readonly record struct PartitionState(
 /// <param name="knowsListenerNotFound">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
 internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool knowsListenerNotFound)
 {
-    private readonly HashSet<NodeId>? _withoutListener = brokers.WithoutListener();
+    private readonly HashSet<NodeId>? _withoutListener = brokers.FindIdsWithoutListener();
 
     public PartitionState Of(TopicImage topic, int index)
     {

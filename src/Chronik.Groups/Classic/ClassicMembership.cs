@@ -64,7 +64,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public HashSet<string>? SubscribedTopics { get; private set; }
 
     /// <summary>The value of the last committed metadata record; null when there is none.</summary>
-    public byte[]? Persisted { get; set; }
+    public byte[]? CommittedMetadata { get; set; }
 
     public override string TypeName => "classic";
 
@@ -75,7 +75,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public override bool IsEmpty => _state == GroupState.Empty;
 
     public override bool IsUnused =>
-        IsEmpty && _members.Count == 0 && PendingMembers.Count == 0 && Persisted is null && Outdated.Count == 0;
+        IsEmpty && _members.Count == 0 && PendingMembers.Count == 0 && CommittedMetadata is null && PendingTombstones.Count == 0;
 
     public bool IsConsumerGroup => ProtocolType == ConsumerSubscription.ProtocolType;
 
@@ -128,8 +128,8 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         LeaderId ??= member.Id;
         _members.Add(member.Id, member);
         CountSupporter(member, 1);
-        Charge(member.Bytes);
-        if (member.Join is not null) WaitingJoins++;
+        ChargeMemory(member.Bytes);
+        if (member.WaitingJoin is not null) WaitingJoins++;
         RemovePending(member.Id);
     }
 
@@ -138,12 +138,12 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     public void AddPending(string memberId)
     {
-        if (_pendingMembers.Add(memberId)) Charge(BytesOfPending(memberId));
+        if (_pendingMembers.Add(memberId)) ChargeMemory(BytesOfPending(memberId));
     }
 
     public void Assign(GroupMember member, byte[] assignment)
     {
-        Charge(assignment.Length - member.Assignment.Length);
+        ChargeMemory(assignment.Length - member.Assignment.Length);
         member.Assignment = assignment;
     }
 
@@ -162,8 +162,8 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         if (_members.Remove(memberId, out GroupMember? member))
         {
             CountSupporter(member, -1);
-            Charge(-member.Bytes);
-            if (member.Join is not null) WaitingJoins--;
+            ChargeMemory(-member.Bytes);
+            if (member.WaitingJoin is not null) WaitingJoins--;
             if (member.InstanceId is not null) _staticMembers.Remove(member.InstanceId);
         }
 
@@ -176,7 +176,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public GroupMember ReplaceStatic(string instanceId, string oldId, string newId, string clientId, string clientHost)
     {
         GroupMember old = _members[oldId];
-        Invariant.Require(old.Join is null && old.Sync is null && old.InstanceId == instanceId);
+        Invariant.Require(old.WaitingJoin is null && old.WaitingSync is null && old.InstanceId == instanceId);
         _members.Remove(oldId);
         bool waitsForSync = PendingSync.Remove(oldId);
         GroupMember successor = new(newId, instanceId, clientId, clientHost)
@@ -187,7 +187,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
             Assignment = old.Assignment,
         };
         _members.Add(newId, successor);
-        Charge(successor.Bytes - old.Bytes);
+        ChargeMemory(successor.Bytes - old.Bytes);
         _staticMembers[instanceId] = newId;
         if (waitsForSync) PendingSync.Add(newId);
         if (IsLeader(oldId)) LeaderId = newId;
@@ -197,9 +197,9 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public void Update(GroupMember member, List<MemberProtocol> protocols, int sessionTimeoutMs, int rebalanceTimeoutMs)
     {
         CountSupporter(member, -1);
-        Charge(-member.Bytes);
+        ChargeMemory(-member.Bytes);
         member.Protocols = protocols;
-        Charge(member.Bytes);
+        ChargeMemory(member.Bytes);
         CountSupporter(member, 1);
         member.SessionTimeoutMs = sessionTimeoutMs;
         member.RebalanceTimeoutMs = rebalanceTimeoutMs;
@@ -208,14 +208,14 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     /// <summary>Sets or clears a member's waiting join, and returns the previous one.</summary>
     public GroupCall? SetWaitingJoin(GroupMember member, GroupCall? join)
     {
-        GroupCall? before = member.Join;
+        GroupCall? before = member.WaitingJoin;
         WaitingJoins += (join is null ? 0 : 1) - (before is null ? 0 : 1);
-        member.Join = join;
+        member.WaitingJoin = join;
         return before;
     }
 
     /// <summary>True when a client with these protocols can join: the group is empty, or all members support one of them.</summary>
-    public bool Accepts(string protocolType, List<MemberProtocol> protocols)
+    public bool SupportsProtocols(string protocolType, List<MemberProtocol> protocols)
     {
         if (State == GroupState.Empty) return protocolType.Length > 0 && protocols.Count > 0;
         return protocolType == ProtocolType && protocols.Exists(protocol => IsSupportedByAll(protocol.Name));
@@ -266,7 +266,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     public override bool IsSubscribedTo(string topic) => SubscribedTopics?.Contains(topic) ?? IsConsumerGroup;
 
     /// <summary>Checks that the sender is a member. A static member must also use its current member id.</summary>
-    public KafkaError Validate(string memberId, string? instanceId)
+    public KafkaError ValidateMember(string memberId, string? instanceId)
     {
         if (instanceId is not null)
         {
@@ -285,7 +285,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         // A negative generation comes from a client outside the group, such as an admin tool. It may commit only to an empty group.
         if (generation < 0 && State == GroupState.Empty) return KafkaError.None;
         if (generation < 0 && request.MemberId.Length == 0 && request.GroupInstanceId is null) return KafkaError.UnknownMemberId;
-        KafkaError error = Validate(request.MemberId, request.GroupInstanceId);
+        KafkaError error = ValidateMember(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (generation != Generation) return KafkaError.IllegalGeneration;
         if (State == GroupState.CompletingRebalance) return KafkaError.RebalanceInProgress;
@@ -298,7 +298,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         // Old producers do not name a member, nor do producers whose consumer is in no group.
         bool namesNoMember = request.MemberId.Length == 0 && request.GroupInstanceId is null;
         if (request.GenerationId < 0 && (State == GroupState.Empty || namesNoMember)) return KafkaError.None;
-        KafkaError error = Validate(request.MemberId, request.GroupInstanceId);
+        KafkaError error = ValidateMember(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (request.GenerationId != Generation) return KafkaError.IllegalGeneration;
         RestartSession(_members[request.MemberId]);
@@ -318,25 +318,25 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         return ProtocolType is null || isStable ? offset.CommittedAtMs : null;
     }
 
-    public override IEnumerable<CoordinatorRecord> LiveRecords() => Persisted is null ? [] : [GroupRecords.Metadata(Id, Persisted)];
+    public override IEnumerable<CoordinatorRecord> LiveRecords() => CommittedMetadata is null ? [] : [GroupRecords.Metadata(Id, CommittedMetadata)];
 
-    public override long EstimateLiveBytes() => Persisted?.Length ?? 0;
+    public override long EstimateLiveBytes() => CommittedMetadata?.Length ?? 0;
 
-    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. Outdated, GroupRecords.MetadataTombstone(Id)];
+    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. PendingTombstones, GroupRecords.MetadataTombstone(Id)];
 
     public void RestartSession(GroupMember member) =>
         Table.Timers.Set(GroupTimerKey.SessionOf(this, member.Id), Table.Now + member.SessionTimeoutMs);
 
     /// <summary>Appends the group's metadata as it is now, with these assignments.</summary>
-    public void Write(Dictionary<string, byte[]>? assignments, Action<KafkaError> settled)
+    public void AppendMetadata(Dictionary<string, byte[]>? assignments, Action<KafkaError> settled)
     {
         CoordinatorRecord record = GroupRecords.Metadata(this, assignments);
-        Table.Append(Group, [.. Outdated, record], error =>
+        Table.Append(Group, [.. PendingTombstones, record], error =>
         {
             if (error == KafkaError.None)
             {
-                Persisted = record.Value;
-                Outdated = [];
+                CommittedMetadata = record.Value;
+                PendingTombstones = [];
             }
 
             settled(error);
@@ -347,7 +347,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     private void RemovePending(string memberId)
     {
-        if (_pendingMembers.Remove(memberId)) Charge(-BytesOfPending(memberId));
+        if (_pendingMembers.Remove(memberId)) ChargeMemory(-BytesOfPending(memberId));
     }
 
     private void CountSupporter(GroupMember member, int by)

@@ -50,7 +50,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         // An empty group of a newer protocol becomes classic when a new classic member joins.
         bool hasNewerProtocol = found.Membership is ConsumerMembership or StreamsMembership;
         bool mayBecomeClassic = !found.IsDead && hasNewerProtocol && found.Membership.IsEmpty;
-        if (mayBecomeClassic && request.MemberId.Length == 0) found.Become(new ClassicMembership(found, table));
+        if (mayBecomeClassic && request.MemberId.Length == 0) found.ChangeMembership(new ClassicMembership(found, table));
 
         if (found.Membership is ClassicMembership group) Join(group, join);
         else if (mayBecomeClassic) Refuse(join, request.MemberId, KafkaError.UnknownMemberId);
@@ -74,9 +74,9 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             return;
         }
 
-        KafkaError memoryError = table.Limits.Memory.Refuse(group, BytesNeeded(group, join), out string? refusal);
+        KafkaError memoryError = table.Limits.Memory.CheckRoom(group, BytesNeeded(group, join), out string? refusal);
         if (memoryError != KafkaError.None) Refuse(join, memberId, memoryError, refusal);
-        else if (!group.Accepts(join.Request.ProtocolType, join.Protocols)) Refuse(join, memberId, KafkaError.InconsistentGroupProtocol);
+        else if (!group.SupportsProtocols(join.Request.ProtocolType, join.Protocols)) Refuse(join, memberId, KafkaError.InconsistentGroupProtocol);
         else if (memberId.Length == 0) JoinNew(group, join);
         else if (group.PendingMembers.Contains(memberId)) JoinPending(group, join);
         else Rejoin(group, join);
@@ -89,7 +89,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     {
         GroupState.Empty => true,
         GroupState.PreparingRebalance =>
-            (group.TryGetMember(memberId, out GroupMember? member) && member.Join is not null)
+            (group.TryGetMember(memberId, out GroupMember? member) && member.WaitingJoin is not null)
                 || group.WaitingJoins < table.Limits.GroupSizeMax,
         _ => group.Members.ContainsKey(memberId) || group.Members.Count < table.Limits.GroupSizeMax,
     };
@@ -155,7 +155,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     private void Rejoin(ClassicMembership group, JoinAttempt join)
     {
         string memberId = join.Request.MemberId;
-        KafkaError error = group.Validate(memberId, join.Request.GroupInstanceId);
+        KafkaError error = group.ValidateMember(memberId, join.Request.GroupInstanceId);
         if (error != KafkaError.None)
         {
             Refuse(join, memberId, error);
@@ -163,7 +163,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         }
 
         GroupMember member = group.Members[memberId];
-        bool hasSameProtocols = member.Supports(join.Protocols);
+        bool hasSameProtocols = member.HasSameProtocols(join.Protocols);
         switch (group.State)
         {
             // The member may have missed the answer to its join, so repeat it.
@@ -191,7 +191,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             SessionTimeoutMs = join.Request.SessionTimeoutMs,
             RebalanceTimeoutMs = join.RebalanceTimeoutMs,
             Protocols = join.Protocols,
-            Join = join.Call,
+            WaitingJoin = join.Call,
             IsNew = true,
         };
         if (group.Members.Count == 0) group.ProtocolType = join.Request.ProtocolType;
@@ -226,7 +226,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         {
             case GroupState.Stable when group.SelectProtocol() == group.ProtocolName:
                 int generation = group.Generation;
-                group.Write(assignments: null, error => FinishReplacement(group, generation, old, member, leaderBefore, error));
+                group.AppendMetadata(assignments: null, error => FinishReplacement(group, generation, old, member, leaderBefore, error));
                 break;
 
             // The leader may already be assigning partitions to the old id, so the new one would get none.
@@ -249,7 +249,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         // Another change may have answered the join meanwhile: the member left, or is part of a rebalance.
         bool isCurrent = group.State == GroupState.Stable && group.Generation == generation
             && group.TryGetMember(member.Id, out GroupMember? current) && current == member;
-        if (!isCurrent || member.Join is not { } join) return;
+        if (!isCurrent || member.WaitingJoin is not { } join) return;
         group.SetWaitingJoin(member, null);
         if (error == KafkaError.None)
         {

@@ -54,16 +54,16 @@ internal sealed class GroupMember
     public bool IsNew { get; set; }
 
     /// <summary>The JoinGroup that waits for other members. Set it with <see cref="ClassicMembership.SetWaitingJoin"/>.</summary>
-    public GroupCall? Join { get; set; }
+    public GroupCall? WaitingJoin { get; set; }
 
     /// <summary>The SyncGroup that waits for the assignment.</summary>
-    public GroupCall? Sync { get; set; }
+    public GroupCall? WaitingSync { get; set; }
 
     /// <summary>Approximate memory.</summary>
     public long Bytes => BytesOf(Id, InstanceId, ClientId, ClientHost, Protocols) + Assignment.Length;
 
     /// <summary>A member cannot send heartbeats while it waits for a response.</summary>
-    public bool IsExcusedFromHeartbeat => !IsNew && (Join is not null || Sync is not null);
+    public bool IsExcusedFromHeartbeat => !IsNew && (WaitingJoin is not null || WaitingSync is not null);
 
     /// <summary>The approximate memory of a member without its assignment.</summary>
     public static long BytesOf(string id, string? instanceId, string clientId, string clientHost, List<MemberProtocol> protocols)
@@ -85,5 +85,5 @@ internal sealed class GroupMember
     }
 
     /// <summary>True when the member's protocols, their order and their metadata are the same.</summary>
-    public bool Supports(List<MemberProtocol> protocols) => MemberProtocol.AreSame(Protocols, protocols);
+    public bool HasSameProtocols(List<MemberProtocol> protocols) => MemberProtocol.AreSame(Protocols, protocols);
 }

@@ -32,14 +32,14 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
 
         // If an older SyncGroup of this member still waits, the client has given up on it. Its connection needs an answer anyway.
         rebalances.ReplySync(member, new SyncGroupResponse { ErrorCode = (short)KafkaError.RebalanceInProgress });
-        member.Sync = call;
+        member.WaitingSync = call;
         if (group.IsLeader(member.Id)) StoreAssignments(group, request);
     }
 
     private static KafkaError ValidateSync(ClassicMembership group, SyncGroupRequest request)
     {
         if (group.State == GroupState.Dead) return KafkaError.CoordinatorNotAvailable;
-        KafkaError error = group.Validate(request.MemberId, request.GroupInstanceId);
+        KafkaError error = group.ValidateMember(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (request.GenerationId != group.Generation) return KafkaError.IllegalGeneration;
         if (Contradicts(request.ProtocolType, group.ProtocolType) || Contradicts(request.ProtocolName, group.ProtocolName))
@@ -54,7 +54,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
     {
         long bytes = 0;
         foreach (SyncGroupRequest.SyncGroupRequestAssignment assignment in request.Assignments) bytes += assignment.Assignment.Length;
-        KafkaError memoryError = table.Limits.Memory.Refuse(group, bytes, out string? refusal);
+        KafkaError memoryError = table.Limits.Memory.CheckRoom(group, bytes, out string? refusal);
         if (memoryError != KafkaError.None)
         {
             // Kafka returns this error when the group's record is too large for its log.
@@ -71,7 +71,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         }
 
         int generation = group.Generation;
-        group.Write(assignments, error => FinishSync(group, generation, assignments, error));
+        group.AppendMetadata(assignments, error => FinishSync(group, generation, assignments, error));
     }
 
     private void FinishSync(ClassicMembership group, int generation, Dictionary<string, byte[]> assignments, KafkaError error)
@@ -97,7 +97,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         foreach (GroupMember member in group.Members.Values)
         {
             group.Assign(member, assignments.GetValueOrDefault(member.Id, []));
-            if (member.Sync is null) continue;
+            if (member.WaitingSync is null) continue;
             rebalances.ReplySync(member, SyncResponse(group, member));
 
             // The member could not send heartbeats while it waited. Now it must.
@@ -122,7 +122,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         if (request.GroupId.Length == 0) return KafkaError.InvalidGroupId;
         if (!table.TryFind(request.GroupId, out ClassicMembership? group)) return KafkaError.UnknownMemberId;
         if (group.State == GroupState.Dead) return KafkaError.CoordinatorNotAvailable;
-        KafkaError error = group.Validate(request.MemberId, request.GroupInstanceId);
+        KafkaError error = group.ValidateMember(request.MemberId, request.GroupInstanceId);
         if (error != KafkaError.None) return error;
         if (request.GenerationId != group.Generation) return KafkaError.IllegalGeneration;
         group.RestartSession(group.Members[request.MemberId]);
@@ -144,11 +144,11 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
 
         LeaveGroupResponse response = new();
         bool anyoneLeft = false;
-        foreach ((string memberId, string? instanceId) in Leaving(request, version))
+        foreach ((string memberId, string? instanceId) in LeavingMembersOf(request, version))
         {
             error = group is null ? KafkaError.UnknownMemberId : Leave(group, memberId, instanceId);
             anyoneLeft |= error == KafkaError.None;
-            Report(response, version, memberId, instanceId, error);
+            AddLeaveResult(response, version, memberId, instanceId, error);
         }
 
         // OnMemberLeft writes to the log only if the group becomes empty. A change of LastWrite shows that it has written.
@@ -167,13 +167,13 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
     }
 
     /// <summary>Before version 3, a request has one member, and the response one error.</summary>
-    public static void Report(LeaveGroupResponse response, short version, string memberId, string? instanceId, KafkaError error)
+    public static void AddLeaveResult(LeaveGroupResponse response, short version, string memberId, string? instanceId, KafkaError error)
     {
         if (version < 3) response.ErrorCode = (short)error;
         else response.Members.Add(new() { MemberId = memberId, GroupInstanceId = instanceId, ErrorCode = (short)error });
     }
 
-    public static IEnumerable<(string MemberId, string? InstanceId)> Leaving(LeaveGroupRequest request, short version) =>
+    public static IEnumerable<(string MemberId, string? InstanceId)> LeavingMembersOf(LeaveGroupRequest request, short version) =>
         version < 3 ? [(request.MemberId, null)] : request.Members.Select(member => (member.MemberId, member.GroupInstanceId));
 
     private KafkaError Leave(ClassicMembership group, string memberId, string? instanceId)
@@ -193,7 +193,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
             return KafkaError.None;
         }
 
-        KafkaError error = group.Validate(memberId, instanceId);
+        KafkaError error = group.ValidateMember(memberId, instanceId);
         if (error == KafkaError.None) rebalances.RemoveMember(group, group.Members[memberId]);
         return error;
     }

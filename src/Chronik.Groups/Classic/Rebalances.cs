@@ -23,7 +23,7 @@ internal sealed class Rebalances(GroupTable table)
         if (group.Members.Count > table.Limits.GroupSizeMax) PrepareRebalance(group);
     }
 
-    public void Expire(ClassicMembership group, GroupTimerKey key)
+    public void OnTimerExpired(ClassicMembership group, GroupTimerKey key)
     {
         switch (key.Kind)
         {
@@ -47,7 +47,7 @@ internal sealed class Rebalances(GroupTable table)
             foreach (GroupMember member in group.Members.Values)
             {
                 group.Assign(member, []);
-                if (member.Sync is not null) group.RestartSession(member); // The member could not send heartbeats while it waited.
+                if (member.WaitingSync is not null) group.RestartSession(member); // The member could not send heartbeats while it waited.
                 ReplySync(member, new() { ErrorCode = (short)KafkaError.RebalanceInProgress });
             }
         }
@@ -98,7 +98,7 @@ internal sealed class Rebalances(GroupTable table)
     private void CompleteJoin(ClassicMembership group)
     {
         table.Timers.Cancel(GroupTimerKey.JoinOf(group));
-        foreach (GroupMember member in group.Members.Values.Where(member => member.Join is null && member.InstanceId is null).ToList())
+        foreach (GroupMember member in group.Members.Values.Where(member => member.WaitingJoin is null && member.InstanceId is null).ToList())
         {
             table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
             group.Remove(member.Id);
@@ -110,9 +110,9 @@ internal sealed class Rebalances(GroupTable table)
             return;
         }
 
-        if (group.Members[group.LeaderId!].Join is null)
+        if (group.Members[group.LeaderId!].WaitingJoin is null)
         {
-            GroupMember? leader = group.Members.Values.FirstOrDefault(member => member.Join is not null);
+            GroupMember? leader = group.Members.Values.FirstOrDefault(member => member.WaitingJoin is not null);
             if (leader is null)
             {
                 // Only static members are left, and none has joined: wait for one of them, or for the end of their sessions.
@@ -149,7 +149,7 @@ internal sealed class Rebalances(GroupTable table)
         group.PendingSync.Clear();
 
         // If this write is lost, a restart restores the previous generation, and its members time out.
-        group.Write(assignments: null, settled: _ => { });
+        group.AppendMetadata(assignments: null, settled: _ => { });
     }
 
     private void ExpireSync(ClassicMembership group)
@@ -207,8 +207,8 @@ internal sealed class Rebalances(GroupTable table)
 
     public void ReplySync(GroupMember member, SyncGroupResponse response, string? refusal = null)
     {
-        if (member.Sync is not { } sync) return;
-        member.Sync = null;
+        if (member.WaitingSync is not { } sync) return;
+        member.WaitingSync = null;
         table.Reply(sync.Token, response, refusal);
     }
 

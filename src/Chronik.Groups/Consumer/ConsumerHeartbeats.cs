@@ -51,16 +51,16 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     private void PassToGroup(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
-            Take(call, request, request.GroupId, request.MemberEpoch);
+            HandleHeartbeat(call, request, request.GroupId, request.MemberEpoch);
         else if (request.MemberEpoch != 0)
             Refuse(call, request, KafkaError.UnknownMemberId, $"Group {classic.Id} is a classic group: the member has to join it first.");
         else if (upgrades.FindUnknownTopic(classic) is { } topic)
             Refuse(call, request, KafkaError.CoordinatorLoadInProgress, $"The group reads {topic}, which the coordinator does not know.");
-        else Take(call, request, request.GroupId, request.MemberEpoch);
+        else HandleHeartbeat(call, request, request.GroupId, request.MemberEpoch);
     }
 
     /// <summary>Takes the result of a check, and handles all waiting heartbeats again. One of them may start the next check.</summary>
-    public void Checked(ExpressionCheck check)
+    public void OnExpressionChecked(ExpressionCheck check)
     {
         _lastCheck = check;
         (GroupCall, ConsumerGroupHeartbeatRequest)[] waiting = [.. _waiting];
@@ -115,8 +115,8 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     protected override IImageMembership? MembershipOf(Group group, ConsumerGroupHeartbeatRequest request, ref string? refusal) =>
         group.Membership switch
         {
-            ClassicMembership { IsEmpty: true } => group.Become(new ConsumerMembership(group, Table)),
-            ClassicMembership classic => upgrades.Run(classic, request, out refusal),
+            ClassicMembership { IsEmpty: true } => group.ChangeMembership(new ConsumerMembership(group, Table)),
+            ClassicMembership classic => upgrades.TryUpgrade(classic, request, out refusal),
             _ => group.Membership as ConsumerMembership,
         };
 

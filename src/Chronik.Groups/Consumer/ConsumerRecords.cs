@@ -44,14 +44,14 @@ internal sealed class ConsumerRecords()
         foreach ((string expression, ResolvedTopics found) in after.Expressions)
         {
             if (before.Expressions.GetValueOrDefault(expression) == found) continue;
-            yield return (key with { Item = expression }).With(
+            yield return (key with { Item = expression }).ToRecord(
                 new ConsumerGroupRegularExpressionValue { Topics = [.. found.Topics], Timestamp = found.AtMs });
         }
     }
 
     protected override CoordinatorRecord Write(GroupRecordKey key, ConsumerGroup group) => key.Type == GroupType
-        ? key.With(new ConsumerGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
-        : key.With(new ConsumerGroupTargetAssignmentMetadataValue
+        ? key.ToRecord(new ConsumerGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
+        : key.ToRecord(new ConsumerGroupTargetAssignmentMetadataValue
         {
             AssignmentEpoch = group.AssignmentEpoch,
             AssignmentTimestamp = group.AssignedAtMs,
@@ -89,9 +89,9 @@ internal sealed class ConsumerRecords()
 
     protected override CoordinatorRecord Write(GroupRecordKey key, ConsumerMember member) => key.Type switch
     {
-        MemberType => key.With(DetailsOf(member)),
-        TargetType => key.With(TargetOf(member)),
-        _ => key.With(CurrentOf(member)),
+        MemberType => key.ToRecord(DetailsOf(member)),
+        TargetType => key.ToRecord(TargetOf(member)),
+        _ => key.ToRecord(CurrentOf(member)),
     };
 
     protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) => type switch

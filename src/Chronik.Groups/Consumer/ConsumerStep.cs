@@ -129,14 +129,14 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     private GroupAnswer Leave(LeaveGroupRequest request, short version)
     {
         LeaveGroupResponse response = new();
-        foreach ((string memberId, string? instanceId) in GroupSessions.Leaving(request, version))
+        foreach ((string memberId, string? instanceId) in GroupSessions.LeavingMembersOf(request, version))
         {
             // An administrator removes a static member by its instance id.
             bool usesMemberId = memberId.Length > 0 || instanceId is null;
             string leaving = usesMemberId ? memberId : Image.StaticMembers.GetValueOrDefault(instanceId!, "");
             KafkaError error = Image.ValidateClassic(leaving, instanceId);
             if (error == KafkaError.None) Remove(leaving);
-            GroupSessions.Report(response, version, memberId, instanceId, error);
+            GroupSessions.AddLeaveResult(response, version, memberId, instanceId, error);
         }
 
         return new GroupAnswer(response);
@@ -234,7 +234,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         int epoch = Limits.PlantedFault == GroupFault.RunAhead ? Image.Epoch : Image.AssignmentEpoch;
         _owned ??= OwnedPartitions();
         ConsumerMember next = Reconciliation.Advance(member, epoch, reported, _owned);
-        return Advance(member, next, usedEpoch);
+        return AdvanceMember(member, next, usedEpoch);
     }
 
     /// <summary>

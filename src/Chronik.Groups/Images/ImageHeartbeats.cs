@@ -24,7 +24,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     protected abstract IImageMembership? MembershipOf(Group group, TRequest request, ref string? refusal);
 
     /// <summary>Takes a well-formed request.</summary>
-    protected void Take(GroupCall call, TRequest request, string groupId, int memberEpoch)
+    protected void HandleHeartbeat(GroupCall call, TRequest request, string groupId, int memberEpoch)
     {
         if (table.Topics is null)
         {
@@ -49,16 +49,16 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
         group ??= table.Create(groupId, out refusal);
         if (group is null) Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal!, isLimit: true);
         else if (group.IsDead) Refuse(call, request, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
-        else Take(call, request, group);
+        else HandleHeartbeat(call, request, group);
     }
 
     protected void Refuse(GroupCall call, TRequest request, KafkaError error, string message, bool isLimit = false) =>
         table.Reply(call.Token, GroupResponses.Error(request, call.Version, error, message), isLimit ? message : null);
 
-    private void Take(GroupCall call, TRequest request, Group group)
+    private void HandleHeartbeat(GroupCall call, TRequest request, Group group)
     {
         // Memory.Refuse only checks the memory limits: it returns an error, and sends no answer.
-        KafkaError error = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
+        KafkaError error = table.Limits.Memory.CheckRoom(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
         if (error != KafkaError.None) Refuse(call, request, error, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
         else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");

@@ -46,7 +46,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     public override bool IsEmpty => Image.Members.IsEmpty && !_isWriting;
 
-    public override bool IsUnused => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
+    public override bool IsUnused => IsEmpty && Image.Epoch == 0 && PendingTombstones.Count == 0;
 
     public override bool Expires => true;
 
@@ -78,7 +78,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     public override long EstimateLiveBytes() => Bytes;
 
-    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. Outdated, .. records.Tombstones(Id, Image)];
+    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. PendingTombstones, .. records.Tombstones(Id, Image)];
 
     public override void Unload()
     {
@@ -161,7 +161,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             else if (!member.Revocation.Equals(known?.Revocation)) Table.Timers.Set(revocation, Table.Now + member.RebalanceTimeoutMs);
         }
 
-        Charge(bytes);
+        ChargeMemory(bytes);
     }
 
     /// <summary>Called when nothing waits, and no write is on its way.</summary>
@@ -179,7 +179,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     }
 
     /// <summary>The records to write. After a change of the group's type, they hold the whole image instead of a difference.</summary>
-    private List<CoordinatorRecord> Changes(TImage before, TImage after) => Outdated.Count == 0
+    private List<CoordinatorRecord> Changes(TImage before, TImage after) => PendingTombstones.Count == 0
         ? records.Changes(Id, before, after)
         : [.. records.Removals(Id, before, after), .. records.Changes(Id, GroupImage<TImage, TMember>.None, after)];
 
@@ -204,13 +204,13 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
         _isWriting = true;
         _unansweredMembers.UnionWith(inputs.Select(input => input.MemberId));
-        Table.Append(Group, [.. Outdated, .. changes], error =>
+        Table.Append(Group, [.. PendingTombstones, .. changes], error =>
         {
             _isWriting = false;
             _unansweredMembers.Clear();
             if (error == KafkaError.None)
             {
-                Outdated = [];
+                PendingTombstones = [];
                 TImage before = Image;
                 Image = decision.Image;
                 OnImageChanged(before);

@@ -121,7 +121,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// Stores a member's next state. If the heartbeat used the previous epoch, the client has missed a response. It may miss the next
     /// response, too, so that epoch stays valid.
     /// </summary>
-    protected TMember Advance(TMember member, TMember next, int? usedEpoch)
+    protected TMember AdvanceMember(TMember member, TMember next, int? usedEpoch)
     {
         if (usedEpoch == member.PreviousEpoch) next = next with { PreviousEpoch = member.PreviousEpoch };
         PutMember(next);

@@ -14,7 +14,7 @@ internal static class Downgrade
     {
         ConsumerGroup image = consumers.Image;
         ClassicSubgroup subgroup = new(image);
-        ClassicMembership classic = consumers.Group.Become(new ClassicMembership(consumers.Group, table)
+        ClassicMembership classic = consumers.Group.ChangeMembership(new ClassicMembership(consumers.Group, table)
         {
             Generation = image.Epoch,
             ProtocolType = ConsumerSubscription.ProtocolType,
@@ -39,7 +39,7 @@ internal static class Downgrade
 
         // Persisted is the record that the coordinator appends again before the old part of the log is deleted. It is set before the write,
         // so that the group also survives if the write fails. The log then still has the group as a consumer group.
-        classic.Persisted = GroupRecords.Metadata(classic, assignments: null).Value;
-        classic.Write(assignments: null, _ => { });
+        classic.CommittedMetadata = GroupRecords.Metadata(classic, assignments: null).Value;
+        classic.AppendMetadata(assignments: null, _ => { });
     }
 }

@@ -44,7 +44,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
             Topics = NameList.From(classic.Heartbeat.SubscribedTopicNames!),
             Classic = classic.Client,
         };
-        error = table.Limits.Memory.Refuse(group, joiningMember.Bytes - bytesBefore, out refusal);
+        error = table.Limits.Memory.CheckRoom(group, joiningMember.Bytes - bytesBefore, out refusal);
         if (error != KafkaError.None) Refuse(error, refusal);
         else if (join.NeedsId)
             table.Reply(join.Call.Token, GroupResponses.JoinError(join.MakeId(newId()), join.Call.Version, KafkaError.MemberIdRequired));
@@ -59,7 +59,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
     }
 
     /// <summary>Heartbeat and LeaveGroup.</summary>
-    public void Ask(GroupCall call, IRequestMessage request, ConsumerMembership group)
+    public void HeartbeatOrLeave(GroupCall call, IRequestMessage request, ConsumerMembership group)
     {
         KafkaError error = CheckAvailable(out string? refusal);
         if (error == KafkaError.None) group.Take(new GroupInput(call, request));
@@ -74,7 +74,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
         if (error == KafkaError.None && request.GenerationId != member!.Epoch) error = KafkaError.IllegalGeneration;
 
         // The upgrade to a consumer group is not written yet. The log still has the classic group, maybe with newer assignments.
-        if (error == KafkaError.None && group.Outdated.Count > 0) error = KafkaError.RebalanceInProgress;
+        if (error == KafkaError.None && group.PendingTombstones.Count > 0) error = KafkaError.RebalanceInProgress;
         if (error != KafkaError.None)
         {
             table.Reply(call.Token, new SyncGroupResponse { ErrorCode = (short)error });

@@ -12,7 +12,7 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
     /// <param name="classic">The group.</param>
     /// <param name="joining">The new member's first heartbeat.</param>
     /// <param name="refusal">Why the group must stay as it is.</param>
-    public ConsumerMembership? Run(ClassicMembership classic, ConsumerGroupHeartbeatRequest joining, out string? refusal)
+    public ConsumerMembership? TryUpgrade(ClassicMembership classic, ConsumerGroupHeartbeatRequest joining, out string? refusal)
     {
         refusal = Refusal(classic, joining);
         if (refusal is not null) return null;
@@ -24,7 +24,7 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
 
         foreach (GroupMember member in classic.Members.Values)
             rebalances.FailWaitingRequests(classic, member, KafkaError.RebalanceInProgress);
-        ConsumerMembership consumers = classic.Group.Become(new ConsumerMembership(classic.Group, table));
+        ConsumerMembership consumers = classic.Group.ChangeMembership(new ConsumerMembership(classic.Group, table));
         consumers.Load(image);
         consumers.Resume();
         return consumers;

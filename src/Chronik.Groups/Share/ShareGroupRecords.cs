@@ -26,7 +26,7 @@ internal sealed class ShareGroupRecords()
     {
         if (before.Initializing.Equals(after.Initializing) && before.Initialized.Equals(after.Initialized)) yield break;
         PartitionSet fromStart = PartitionSet.From(after.Initializing.Where(partition => partition.Epoch == ShareGroup.FromStart));
-        yield return key.With(new ShareGroupStatePartitionMetadataValue
+        yield return key.ToRecord(new ShareGroupStatePartitionMetadataValue
         {
             InitializingTopics = Write(after.Initializing, after.ComparedWith),
             InitializedTopics = Write(after.Initialized.Union(fromStart), after.ComparedWith),
@@ -34,8 +34,8 @@ internal sealed class ShareGroupRecords()
     }
 
     protected override CoordinatorRecord Write(GroupRecordKey key, ShareGroup group) => key.Type == GroupType
-        ? key.With(new ShareGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
-        : key.With(new ShareGroupTargetAssignmentMetadataValue
+        ? key.ToRecord(new ShareGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
+        : key.ToRecord(new ShareGroupTargetAssignmentMetadataValue
         {
             AssignmentEpoch = group.AssignmentEpoch,
             AssignmentTimestamp = group.AssignedAtMs,
@@ -75,9 +75,9 @@ internal sealed class ShareGroupRecords()
 
     protected override CoordinatorRecord Write(GroupRecordKey key, ShareGroupMember member) => key.Type switch
     {
-        MemberType => key.With(DetailsOf(member)),
-        TargetType => key.With(TargetOf(member)),
-        _ => key.With(CurrentOf(member)),
+        MemberType => key.ToRecord(DetailsOf(member)),
+        TargetType => key.ToRecord(TargetOf(member)),
+        _ => key.ToRecord(CurrentOf(member)),
     };
 
     protected override ShareGroupMember Read(ShareGroupMember member, short type, ReadOnlyMemory<byte> bytes) => type switch

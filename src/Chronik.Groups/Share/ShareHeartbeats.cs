@@ -12,7 +12,7 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
     {
         string? problem = ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request);
         if (problem is not null) Refuse(call, request, KafkaError.InvalidRequest, problem);
-        else Take(call, request, request.GroupId, request.MemberEpoch);
+        else HandleHeartbeat(call, request, request.GroupId, request.MemberEpoch);
     }
 
     public void Describe(GroupCall call, ShareGroupDescribeRequest request) =>
@@ -56,7 +56,7 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
     {
         if (group.Membership is ShareMembership membership) return membership;
         bool joinsNewGroup = group.IsUnused && request.MemberEpoch == 0;
-        return joinsNewGroup ? group.Become(new ShareMembership(group, Table)) : null;
+        return joinsNewGroup ? group.ChangeMembership(new ShareMembership(group, Table)) : null;
     }
 
     protected override long BytesNeeded(Membership membership, GroupCall call, ShareGroupHeartbeatRequest request)

@@ -23,7 +23,7 @@ internal sealed class ShareLeaderRequests(GroupTable table)
         table.Effects.Orders.Add(new ShareOrder(_lastId, groupId, kind, partitions));
     }
 
-    public void Answered(long id, IReadOnlyList<ShareAnswer> answers)
+    public void OnAnswered(long id, IReadOnlyList<ShareAnswer> answers)
     {
         if (_waiting.Remove(id, out Action<IReadOnlyList<ShareAnswer>>? answered)) answered(answers);
     }

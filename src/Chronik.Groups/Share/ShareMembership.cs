@@ -58,7 +58,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     public void SendAdminRequest(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
     {
         _hasAdminRequest = true;
-        Table.Shares.Send(Id, kind, places, answers =>
+        Table.ShareRequests.Send(Id, kind, places, answers =>
         {
             _hasAdminRequest = false;
             answered(answers);
@@ -122,7 +122,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
             _ => SharePlace.Latest,
         };
         SharePlace[] places = [.. requested.Select(StartOf)];
-        Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers => OnLeadersAnswered(requested, answers));
+        Table.ShareRequests.Send(Id, ShareOrderKind.Begin, places, answers => OnLeadersAnswered(requested, answers));
 
         // In a share group, a partition's Epoch holds only the flag FromStart.
         SharePlace StartOf(GrantedPartition partition) =>

@@ -134,7 +134,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         if (!Image.IsAtTarget(member))
         {
             ShareGroupMember next = member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch };
-            member = Advance(member, next, heartbeat.MemberEpoch);
+            member = AdvanceMember(member, next, heartbeat.MemberEpoch);
         }
 
         return new GroupAnswer(new ShareGroupHeartbeatResponse

@@ -26,7 +26,7 @@ internal static class StreamsEndpoints
         return (int)(checksum & int.MaxValue) | 1; // Positive and never 0, because 0 means unknown.
     }
 
-    public static List<StreamsGroupHeartbeatResponse.EndpointToPartitions> Of(StreamsGroup group, ITopicCatalogue topics)
+    public static List<StreamsGroupHeartbeatResponse.EndpointToPartitions> PartitionsByEndpoint(StreamsGroup group, ITopicCatalogue topics)
     {
         if (group.Topology is not { } topology) return [];
         return

@@ -16,7 +16,7 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
         if (problem is not null) Refuse(call, request, KafkaError.InvalidRequest, problem);
         else if (request.Topology is { } topology && Validate(topology) is { } wrong)
             Refuse(call, request, KafkaError.StreamsInvalidTopology, wrong);
-        else Take(call, request, request.GroupId, request.MemberEpoch);
+        else HandleHeartbeat(call, request, request.GroupId, request.MemberEpoch);
     }
 
     private static string? Validate(StreamsGroupHeartbeatRequest request) => request switch
@@ -58,7 +58,7 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     protected override IImageMembership? MembershipOf(Group group, StreamsGroupHeartbeatRequest request, ref string? refusal) =>
         group.Membership is ClassicMembership { IsEmpty: true } && request.MemberEpoch == 0
-            ? group.Become(new StreamsMembership(group, Table))
+            ? group.ChangeMembership(new StreamsMembership(group, Table))
             : group.Membership as StreamsMembership;
 
     protected override long BytesNeeded(Membership membership, GroupCall call, StreamsGroupHeartbeatRequest request)

@@ -39,7 +39,7 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     protected override void OnImageChanged(StreamsGroup before)
     {
         base.OnImageChanged(before);
-        if (!ReferenceEquals(before.Topology, Image.Topology)) Charge(BytesOf(Image.Topology) - BytesOf(before.Topology));
+        if (!ReferenceEquals(before.Topology, Image.Topology)) ChargeMemory(BytesOf(Image.Topology) - BytesOf(before.Topology));
     }
 
     /// <summary>

@@ -30,10 +30,10 @@ internal sealed class StreamsRecords()
     }
 
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, StreamsGroup before, StreamsGroup after) =>
-        after.Topology is { } topology && !ReferenceEquals(before.Topology, topology) ? [key.With(topology)] : [];
+        after.Topology is { } topology && !ReferenceEquals(before.Topology, topology) ? [key.ToRecord(topology)] : [];
 
     protected override CoordinatorRecord Write(GroupRecordKey key, StreamsGroup group) => key.Type == GroupType
-        ? key.With(new StreamsGroupMetadataValue
+        ? key.ToRecord(new StreamsGroupMetadataValue
         {
             Epoch = group.Epoch,
             MetadataHash = group.TopicsHash,
@@ -41,7 +41,7 @@ internal sealed class StreamsRecords()
             // The hash is 0 while no tasks can be assigned. The topology then counts as not validated (-1).
             ValidatedTopologyEpoch = group.TopicsHash == 0 ? -1 : group.Topology?.Epoch ?? -1,
         })
-        : key.With(new StreamsGroupTargetAssignmentMetadataValue
+        : key.ToRecord(new StreamsGroupTargetAssignmentMetadataValue
         {
             AssignmentEpoch = group.AssignmentEpoch,
             AssignmentTimestamp = group.AssignedAtMs,
@@ -77,9 +77,9 @@ internal sealed class StreamsRecords()
 
     protected override CoordinatorRecord Write(GroupRecordKey key, StreamsMember member) => key.Type switch
     {
-        MemberType => key.With(DetailsOf(member)),
-        TargetType => key.With(TargetOf(member)),
-        _ => key.With(CurrentOf(member)),
+        MemberType => key.ToRecord(DetailsOf(member)),
+        TargetType => key.ToRecord(TargetOf(member)),
+        _ => key.ToRecord(CurrentOf(member)),
     };
 
     protected override StreamsMember Read(StreamsMember member, short type, ReadOnlyMemory<byte> bytes) => type switch

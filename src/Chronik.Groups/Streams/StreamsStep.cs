@@ -178,7 +178,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
             StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
             StreamsMember next = reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat));
-            Advance(member, next, heartbeat.MemberEpoch);
+            AdvanceMember(member, next, heartbeat.MemberEpoch);
         }
 
         if (Image.EndpointsEpoch == 0 || !ReferenceEquals(Image.Members, Before.Members))
@@ -209,12 +209,12 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             MemberEpoch = member.Epoch,
             HeartbeatIntervalMs = lacksTopics ? config.Streams.HeartbeatIntervalMs : HeartbeatIntervalMs(waits: !member.IsReconciled),
             Status = [.. StatusOf(member)],
-            ActiveTasks = includesTasks ? TaskMessages.ForMember(member.Assigned.Active) : null,
-            StandbyTasks = includesTasks ? TaskMessages.ForMember(member.Assigned.Standby) : null,
+            ActiveTasks = includesTasks ? TaskMessages.ToTaskIds(member.Assigned.Active) : null,
+            StandbyTasks = includesTasks ? TaskMessages.ToTaskIds(member.Assigned.Standby) : null,
             WarmupTasks = includesTasks ? [] : null,
             EndpointInformationEpoch = Image.EndpointsEpoch,
             PartitionsByUserEndpoint =
-                Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.Of(Image, Topics),
+                Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.PartitionsByEndpoint(Image, Topics),
         });
     }
 

@@ -29,7 +29,7 @@ internal static class TaskMessages
         return read;
     }
 
-    public static List<StreamsGroupHeartbeatResponse.TaskIds> ForMember(IEnumerable<StreamsTask> tasks) =>
+    public static List<StreamsGroupHeartbeatResponse.TaskIds> ToTaskIds(IEnumerable<StreamsTask> tasks) =>
         BySubtopology(tasks, (part, numbers) => new StreamsGroupHeartbeatResponse.TaskIds { SubtopologyId = part, Partitions = numbers });
 
     /// <summary>The topology as the log keeps it, ordered by subtopology.</summary>

@@ -8,7 +8,7 @@ namespace Chronik.Hosting;
 internal sealed class ClientHealth
 {
     /// <summary>Retries that last longer than this count as a failure. A leader election takes less time.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan RetryGracePeriod = TimeSpan.FromSeconds(5);
 
     // Failures expire: an application that is not ready gets no requests, so no write could prove that it works again.
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
@@ -17,15 +17,15 @@ internal sealed class ClientHealth
     private volatile Problem? _readProblem;
 
     /// <param name="partition">Null for the whole topic.</param>
-    public void WriteFailed(string topic, int? partition, string problem) => _writeProblems[(topic, partition)] = new(problem);
+    public void OnWriteFailed(string topic, int? partition, string problem) => _writeProblems[(topic, partition)] = new(problem);
 
-    public void Written(string topic, int partition)
+    public void OnWritten(string topic, int partition)
     {
         _writeProblems.TryRemove((topic, partition), out _);
         _writeProblems.TryRemove((topic, null), out _);
     }
 
-    public void ReadFailed(string problem) => _readProblem = new(problem);
+    public void OnReadFailed(string problem) => _readProblem = new(problem);
 
     /// <param name="topic">Null for any.</param>
     public string? WhyWritesFail(string? topic = null)

@@ -47,7 +47,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
         using KafkaCluster connections = new(Dialer, IActorCluster.AnswerTimeout, stop);
         try
         {
-            await connections.BrokersAsync().ConfigureAwait(false);
+            await connections.BrokerIdsAsync().ConfigureAwait(false);
             return Health.FindProblem() ?? HealthCheckResult.Healthy();
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)

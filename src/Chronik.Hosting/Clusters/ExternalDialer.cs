@@ -39,7 +39,7 @@ internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptio
     {
         BrokerSocket socket = new(options.ClientId)
         {
-            Secure = options.Tls ? SecureAsync : null,
+            StartTls = options.Tls ? SecureAsync : null,
             Login = options.User is null ? null : new(options.SaslMechanism, options.User, options.Password!),
         };
         (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IActorCluster.AnswerTimeout, stop).ConfigureAwait(false);

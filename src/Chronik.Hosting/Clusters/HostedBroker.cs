@@ -85,7 +85,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
         if (Find(system) is not { } broker) return HealthCheckResult.Unhealthy("the broker has not started");
         return broker._host.WhyNotReady is { } problem
             ? HealthCheckResult.Unhealthy(problem)
-            : broker.Health.FindProblem() ?? HealthCheckResult.Healthy(broker._host.Remark);
+            : broker.Health.FindProblem() ?? HealthCheckResult.Healthy(broker._host.ServingProblemText);
     }
 
     public Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name) => Task.FromResult(FindTopic(name));
@@ -97,7 +97,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
         return new TopicInfo(name, topic.Partitions.Length)
         {
             Id = topic.Id,
-            HasScheduleTarget = topic.Configs.GetValueOrDefault(Scheduling.Target) is { Length: > 0 },
+            HasScheduleTarget = topic.Configs.GetValueOrDefault(Scheduling.TargetConfigKey) is { Length: > 0 },
             MaxMessageBytes = TopicConfigs.Parse(metadata, topic, Node.Id, Node.Settings).MaxMessageBytes,
         };
     }

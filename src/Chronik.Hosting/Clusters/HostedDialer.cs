@@ -30,7 +30,7 @@ internal sealed class HostedDialer(ChronikHost host) : IDialer
 
         BrokerSocket socket = new(ClientId)
         {
-            Secure = host.InterBrokerTls is { } tls ? tls.SecureAsync : null,
+            StartTls = host.InterBrokerTls is { } tls ? tls.SecureAsync : null,
             Login = host.InterBrokerLogin,
         };
         (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IActorCluster.AnswerTimeout, stop).ConfigureAwait(false);

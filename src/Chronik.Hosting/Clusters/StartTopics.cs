@@ -19,7 +19,7 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
         using KafkaCluster cluster = new(dialer, Timeout, stop) { RetriesFromStart = true };
 
         // Topics with schedule.target come last (false sorts before true), because their target topic must exist first.
-        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(Scheduling.Target)))
+        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(Scheduling.TargetConfigKey)))
         {
             try
             {
@@ -61,7 +61,7 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
             IReadOnlyList<SettingRow> actual = await TopicSettings.ReadAsync(cluster, topic);
             foreach ((string name, string value) in SettingsOf(topic))
             {
-                if (actual.Any(row => row.Name == name && row.Value == Amounts.Plain(name, value))) continue;
+                if (actual.Any(row => row.Name == name && row.Value == Amounts.ToBrokerValue(name, value))) continue;
                 warn($"{topic} exists without {name}={value}. TopicSettings only apply to new topics: use `chronik topic config`");
             }
         }

@@ -23,14 +23,14 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     public bool IsEmpty => _batch.Count + _requeued.Count + _waiting.Count == 0;
 
     /// <summary>True if retries have lasted for longer than an election.</summary>
-    public bool IsStuck => _failingSince is { } since && Stopwatch.GetElapsedTime(since) > ClientHealth.Patience;
+    public bool IsStuck => _failingSince is { } since && Stopwatch.GetElapsedTime(since) > ClientHealth.RetryGracePeriod;
 
     public IEnumerable<PendingRecord<T>> All => _batch.Concat(_requeued).Concat(_waiting);
 
     public void Add(PendingRecord<T> record) => _waiting.Enqueue(record);
 
     /// <summary>Moves records into the producer's batch.</summary>
-    public void Fill(IdempotentProducer producer)
+    public void FillBatch(IdempotentProducer producer)
     {
         while (_batch.Count < _batchRecordsMax && (_requeued.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
         {
@@ -40,12 +40,12 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     }
 
     /// <summary>Takes the result of sending the batch. Unless the producer retries, confirms, requeues or fails each record.</summary>
-    public void Settle(BatchResult result)
+    public void OnBatchResult(BatchResult result)
     {
         if (result.Outcome == BatchOutcome.Retrying)
         {
             _failingSince ??= Stopwatch.GetTimestamp();
-            if (IsStuck) health.WriteFailed(topic, partition, ProblemOf(result));
+            if (IsStuck) health.OnWriteFailed(topic, partition, ProblemOf(result));
             return;
         }
 
@@ -60,7 +60,7 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     private void Confirm(long offset)
     {
         _requeuedMayBeWritten = false;
-        health.Written(topic, partition);
+        health.OnWritten(topic, partition);
         for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(new Produced(partition, offset < 0 ? -1 : offset + i));
         _batchRecordsMax = Math.Min(RecordsMax, 2 * _batchRecordsMax);
     }
@@ -94,7 +94,7 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     private void Fail(List<PendingRecord<T>> records, BatchResult result)
     {
         string problem = ProblemOf(result);
-        if (!result.IsAboutRecords) health.WriteFailed(topic, partition, problem);
+        if (!result.IsAboutRecords) health.OnWriteFailed(topic, partition, problem);
         if (result.MayBeWritten || result.WasSentBefore) problem += "; the record may be written or not";
         Exception reason = result.Outcome == BatchOutcome.Refused ? new InvalidOperationException(problem) : new TimeoutException(problem);
         foreach (PendingRecord<T> record in records) record.Fail(reason, result.Error == KafkaError.None ? null : $"{result.Error}");

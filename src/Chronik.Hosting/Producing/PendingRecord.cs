@@ -57,14 +57,14 @@ internal abstract class PendingRecord<T>(IProduce<T> request) : INoSerialization
     public void Confirm(Produced written)
     {
         Traces.SetPosition(_span, written.Partition, written.Offset);
-        Traces.End(_span);
+        Traces.EndSpan(_span);
         Answer(written);
     }
 
     /// <param name="errorType">The name of the broker's error, for the span; null if there is none.</param>
     public void Fail(Exception reason, string? errorType = null)
     {
-        Traces.End(_span, errorType is null ? SpanError.Of(reason) : new SpanError(errorType, reason.Message));
+        Traces.EndSpan(_span, errorType is null ? SpanError.Of(reason) : new SpanError(errorType, reason.Message));
         Answer(new Status.Failure(reason));
     }
 

@@ -190,7 +190,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         producer.Update(topic);
         AssignPartitions(topic);
         if (_partitions.Count == 0) return;
-        foreach (PartitionQueue<T> partition in _partitions.Values) partition.Fill(producer);
+        foreach (PartitionQueue<T> partition in _partitions.Values) partition.FillBatch(producer);
         if (producer.NextSend is { Ticks: > 0 } delay)
         {
             Timers.StartSingleTimer(nameof(BackoffOver), BackoffOver.Instance, delay);
@@ -230,7 +230,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private void Settle(BatchResult result)
     {
         PartitionQueue<T> partition = _partitions[result.Partition];
-        partition.Settle(result);
+        partition.OnBatchResult(result);
         if (partition.IsEmpty) _partitions.Remove(result.Partition);
 
         // The broker that supplies the metadata may be cut off and name an old leader, so another broker is asked. Leaders is null for a
@@ -240,7 +240,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     private void ReportAndFailAll(Exception reason)
     {
-        _cluster.Health.WriteFailed(_topic, partition: null, reason.Message);
+        _cluster.Health.OnWriteFailed(_topic, partition: null, reason.Message);
         FailAll(reason);
     }
 

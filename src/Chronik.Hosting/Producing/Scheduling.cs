@@ -8,7 +8,7 @@ namespace Chronik.Hosting;
 /// <summary>Makes the headers of scheduled records, and reads the topic settings that a producer needs.</summary>
 internal static class Scheduling
 {
-    public const string Target = "schedule.target";
+    public const string TargetConfigKey = "schedule.target";
 
     /// <summary>The record's own headers, and those that its properties ask for.</summary>
     public static IReadOnlyList<RecordHeader> HeadersOf<T>(IProduce<T> record)
@@ -40,7 +40,7 @@ internal static class Scheduling
             {
                 MaxMessageBytes = int.TryParse(limit, CultureInfo.InvariantCulture, out int bytes) ? bytes : null,
                 Compression = settings.FirstOrDefault(row => row.Name == "compression.type")?.Value,
-                HasScheduleTarget = settings.Any(row => row is { Name: Target, Value.Length: > 0 }),
+                HasScheduleTarget = settings.Any(row => row is { Name: TargetConfigKey, Value.Length: > 0 }),
             };
         }
         catch (ClientException e) when (e.Error != KafkaError.None)
@@ -50,8 +50,8 @@ internal static class Scheduling
     }
 
     public static InvalidOperationException RefusalOf(TopicInfo topic) => new(topic.HasScheduleTarget is null
-        ? $"{topic.Name}: the setting {Target} cannot be read. Scheduled records need the permission DescribeConfigs on the topic."
-        : $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.");
+        ? $"{topic.Name}: the setting {TargetConfigKey} cannot be read. Scheduled records need the permission DescribeConfigs on the topic."
+        : $"{topic.Name} has no setting {TargetConfigKey}, so the record would be delivered at once. Write to a topic that has it.");
 
     private static bool IsScheduleHeader(string header) =>
         header is ScheduleHeaders.DeliverAt or ScheduleHeaders.Id or ScheduleHeaders.Cancel or SpentMark.Name;

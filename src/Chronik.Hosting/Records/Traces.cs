@@ -55,7 +55,7 @@ internal sealed class Traces(string servers, string topic, string? group = null)
 
     public static void SetTombstone(Activity? span) => span?.SetTag("messaging.kafka.message.tombstone", true);
 
-    public static void End(Activity? span, SpanError? error = null)
+    public static void EndSpan(Activity? span, SpanError? error = null)
     {
         if (span is null or { IsStopped: true }) return;
         if (error is not null) span.SetStatus(ActivityStatusCode.Error, error.Text).SetTag("error.type", error.Type);

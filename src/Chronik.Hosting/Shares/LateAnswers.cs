@@ -24,7 +24,7 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
         _jobs = jobs;
         Receive<Akka.Event.DeadLetter>(letter =>
         {
-            if (subscription.Equals(letter.Recipient)) jobs.Answer(letter.Message);
+            if (subscription.Equals(letter.Recipient)) jobs.TryApplyAnswer(letter.Message);
             if (jobs.IsEmpty) Context.Stop(Self);
         });
         Receive<SuspectTimedOut>(_ =>

@@ -18,7 +18,7 @@ internal sealed class ParkedMembers
     public async Task<bool> ParkAsync(ActorPath parent, QueueMember member)
     {
         Entry entry = new(parent, member);
-        member.Jobs.Rest(); // Acquires no more records until an actor asks for a job.
+        member.Jobs.PauseAcquiring(); // Acquires no more records until an actor asks for a job.
         lock (_entries) _entries.Add(entry);
         Deadline end = Deadline.In(MaxWaitWithJobs);
         do await Task.Delay(PollInterval).ConfigureAwait(false);

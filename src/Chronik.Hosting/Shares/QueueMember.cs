@@ -48,7 +48,7 @@ internal sealed class QueueMember
             Problems.Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
 
         // PostponedFor is the sum of the job's pauses so far. Using it as the next pause gives an exponential backoff.
-        if (givesUp) Jobs.End(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release);
+        if (givesUp) Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release);
         else _ = Jobs.PostponeAsync(job, TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks)));
     }
 

@@ -78,7 +78,7 @@ internal sealed class QueueService<T>(
         limit.CancelAfter(share.MaxLockTime);
         ReadMessage read = await _messages.ReadAsync(job.Record, job.DeliveryCount);
         if (read.Failure is { } failure) member.RetryUnreadable(job, failure);
-        else member.Jobs.End(job, await HandleAsync((Received<T>)read.Message, read.Span, limit.Token));
+        else member.Jobs.FinishJob(job, await HandleAsync((Received<T>)read.Message, read.Span, limit.Token));
     }
 
     private async Task<JobAnswer> HandleAsync(Received<T> record, Activity? span, CancellationToken limit)
@@ -87,12 +87,12 @@ internal sealed class QueueService<T>(
         try
         {
             await using (AsyncServiceScope scope = services.CreateAsyncScope()) await handler(record, scope.ServiceProvider, limit);
-            Traces.End(span);
+            Traces.EndSpan(span);
             return JobAnswer.Accept;
         }
         catch (Exception e)
         {
-            Traces.End(span, SpanError.Of(e));
+            Traces.EndSpan(span, SpanError.Of(e));
             bool hasTimedOut = limit.IsCancellationRequested && !_abort.IsCancellationRequested;
             string when = hasTimedOut ? $" after MaxLockTime = {share.MaxLockTime}" : "";
             _log.LogWarning(

@@ -28,7 +28,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
         ReadProblems problems =
-            ReadProblems.In(Context.System, Context.GetLogger(), options.Topic, options.Group, failed => parent.Tell(failed, self));
+            ReadProblems.ForActorSystem(Context.System, Context.GetLogger(), options.Topic, options.Group, failed => parent.Tell(failed, self));
         _messages = new MessageReader(Context.System, options.Topic, options.Group, messages);
         _member = _subscriptions.Parked.TryTake(parent.Path, options) ?? new(IActorCluster.Of(Context.System).Dialer, options, problems);
         _member.Problems = problems;
@@ -37,7 +37,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         Receive<object>(message => message is Ack or RetryRecord or RejectRecord, answer =>
         {
             // An unknown answer may be for a job from before a restart. LateAnswers has those jobs, and listens to Akka's dead letters.
-            if (!_unanswered.Answer(answer)) Context.System.EventStream.Publish(new Akka.Event.DeadLetter(answer, Sender, Self));
+            if (!_unanswered.TryApplyAnswer(answer)) Context.System.EventStream.Publish(new Akka.Event.DeadLetter(answer, Sender, Self));
             StopIfDrained();
         });
         Receive<QueueChanged>(next => next.Incarnation == _incarnation, _ => TakeNext());

@@ -19,7 +19,7 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
     }
 
     /// <summary>Returns false if the message is no answer to one of these jobs.</summary>
-    public bool Answer(object message) => message switch
+    public bool TryApplyAnswer(object message) => message switch
     {
         Ack ack => End((ack.Partition, ack.Offset), JobAnswer.Accept, error: null),
         RetryRecord retry => End((retry.Partition, retry.Offset), JobAnswer.Release, SpanError.Retried),
@@ -36,8 +36,8 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
     private bool End((int, long) position, JobAnswer answer, SpanError? error)
     {
         if (!_jobs.Remove(position, out (Job Job, Activity? Span) ended)) return false;
-        Traces.End(ended.Span, error);
-        queue.End(ended.Job, answer);
+        Traces.EndSpan(ended.Span, error);
+        queue.FinishJob(ended.Job, answer);
         return true;
     }
 }

@@ -39,7 +39,7 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             _messages = new MessageReader(system, topic, group, messages);
             _runInStage = GetAsyncCallback<Action>(action => action());
             _cluster = IActorCluster.Of(system);
-            ReadProblems problems = ReadProblems.In(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
+            ReadProblems problems = ReadProblems.ForActorSystem(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
             _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight, problems);
             _consumer.Start(_cluster.Subscriptions.NextSourcePath());
 
@@ -60,8 +60,8 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         {
             foreach (Delivery oldest in _consumer.Deliveries.FindOldest())
             {
-                oldest.Seconds++;
-                if (oldest.Seconds != GroupConsumer.AckWarningSeconds) continue;
+                oldest.BlockingSeconds++;
+                if (oldest.BlockingSeconds != GroupConsumer.AckWarningSeconds) continue;
                 Log.Warning(
                     "{0}-{1}: a stream has had the record at offset {2} for a minute. Without its Ack, it stops at maxInFlight = {3}",
                     _settings.Topic, oldest.Record.Partition, oldest.Record.Offset, _settings.MaxInFlight);

@@ -45,13 +45,13 @@ internal sealed class Deliveries(int maxInFlight)
         AssignedPartition partition = delivery.Partition;
         lock (_lock)
         {
-            Traces.End(delivery.Span);
+            Traces.EndSpan(delivery.Span);
             delivery.IsAcknowledged = true;
             bool wasFull = _inFlight == maxInFlight;
             while (partition.InFlight.TryPeek(out Delivery? oldest) && oldest.IsAcknowledged)
             {
                 partition.InFlight.Dequeue();
-                partition.Done = oldest.Record.Offset + 1;
+                partition.DoneOffset = oldest.Record.Offset + 1;
                 _inFlight--;
             }
 
@@ -106,7 +106,7 @@ internal sealed class Deliveries(int maxInFlight)
             {
                 _partitions.TryAdd(number, new AssignedPartition(Math.Max(0, offset)));
                 AssignedPartition assigned = _partitions[number];
-                if (assigned.Committed != AssignedPartition.OfOldTopic) assigned.Committed = Math.Max(0, offset);
+                if (assigned.CommittedOffset != AssignedPartition.OfOldTopic) assigned.CommittedOffset = Math.Max(0, offset);
             }
         }
     }
@@ -122,7 +122,7 @@ internal sealed class Deliveries(int maxInFlight)
             _topicId = topicId;
             Close();
             foreach (int number in assigned)
-                _partitions[number] = new AssignedPartition(0) { Committed = AssignedPartition.OfOldTopic };
+                _partitions[number] = new AssignedPartition(0) { CommittedOffset = AssignedPartition.OfOldTopic };
         }
     }
 
@@ -140,7 +140,7 @@ internal sealed class Deliveries(int maxInFlight)
         lock (_lock)
         {
             if (!IsFetchNeeded) return (_generation, []);
-            return (_generation, _partitions.ToDictionary(entry => entry.Key, entry => entry.Value.Fetched));
+            return (_generation, _partitions.ToDictionary(entry => entry.Key, entry => entry.Value.FetchedOffset));
         }
     }
 
@@ -151,7 +151,7 @@ internal sealed class Deliveries(int maxInFlight)
         {
             if (generation != _generation) return;
             _topicId = topicId;
-            foreach ((int number, long offset) in next) _partitions[number].Fetched = offset;
+            foreach ((int number, long offset) in next) _partitions[number].FetchedOffset = offset;
             if (page.Count == 0) return;
             _pages.Enqueue(page);
             _changed.Set();
@@ -166,7 +166,7 @@ internal sealed class Deliveries(int maxInFlight)
             List<UncommittedOffset> uncommitted = [];
             foreach ((int number, AssignedPartition partition) in _partitions)
             {
-                if (partition.Done != partition.Committed) uncommitted.Add(new(number, partition, partition.Done));
+                if (partition.DoneOffset != partition.CommittedOffset) uncommitted.Add(new(number, partition, partition.DoneOffset));
             }
 
             return uncommitted;
@@ -184,7 +184,7 @@ internal sealed class Deliveries(int maxInFlight)
 
         AssignedPartition partition = _partitions[record.Partition];
         Delivery delivery = new(this, partition, record);
-        partition.Taken = record.Offset + 1;
+        partition.TakenOffset = record.Offset + 1;
         partition.InFlight.Enqueue(delivery);
         _inFlight++;
         return delivery;
@@ -199,12 +199,12 @@ internal sealed class Deliveries(int maxInFlight)
             partition.IsRevoked = true;
             while (partition.InFlight.TryDequeue(out Delivery? delivery))
             {
-                Traces.End(delivery.Span, cause);
+                Traces.EndSpan(delivery.Span, cause);
                 _inFlight--;
             }
         }
 
-        foreach (AssignedPartition partition in _partitions.Values) partition.Fetched = partition.Taken;
+        foreach (AssignedPartition partition in _partitions.Values) partition.FetchedOffset = partition.TakenOffset;
         _generation++;
         _pages.Clear();
         _needsFetch.Set();

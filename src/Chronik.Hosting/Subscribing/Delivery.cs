@@ -16,7 +16,7 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
     public bool IsAcknowledged { get; set; }
 
     /// <summary>How long the record has held up the commits of its partition.</summary>
-    public int Seconds { get; set; }
+    public int BlockingSeconds { get; set; }
 
     public void Acknowledge() => owner.Acknowledge(this);
 }
@@ -29,16 +29,16 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
 /// <param name="committed">The group's offset.</param>
 internal sealed class AssignedPartition(long committed)
 {
-    /// <summary>A sentinel for <see cref="Committed"/>: the group's offset may belong to a deleted topic with this name.</summary>
+    /// <summary>A sentinel for <see cref="CommittedOffset"/>: the group's offset may belong to a deleted topic with this name.</summary>
     public const long OfOldTopic = -1;
 
-    public long Fetched { get; set; } = committed;
+    public long FetchedOffset { get; set; } = committed;
 
-    public long Taken { get; set; } = committed;
+    public long TakenOffset { get; set; } = committed;
 
-    public long Done { get; set; } = committed;
+    public long DoneOffset { get; set; } = committed;
 
-    public long Committed { get; set; } = committed;
+    public long CommittedOffset { get; set; } = committed;
 
     public bool IsRevoked { get; set; }
 
@@ -51,9 +51,9 @@ internal sealed class AssignedPartition(long committed)
     /// </summary>
     public bool IsReplacedBy(long groupOffset)
     {
-        if (Committed == OfOldTopic) return false;
-        if (groupOffset < 0) return Committed > 0;
+        if (CommittedOffset == OfOldTopic) return false;
+        if (groupOffset < 0) return CommittedOffset > 0;
         // Committed may exceed Taken after the positions started again. That known offset is not another member's progress.
-        return groupOffset > Taken && groupOffset != Committed;
+        return groupOffset > TakenOffset && groupOffset != CommittedOffset;
     }
 }

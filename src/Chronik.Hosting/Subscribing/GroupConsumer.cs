@@ -100,7 +100,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
         try
         {
             if (!await member.CommitAsync([.. done.Select(entry => KeyValuePair.Create(entry.Number, entry.Done))])) return false;
-            foreach ((_, AssignedPartition partition, long offset) in done) partition.Committed = offset;
+            foreach ((_, AssignedPartition partition, long offset) in done) partition.CommittedOffset = offset;
         }
         catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition)
         {
@@ -114,7 +114,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     private async Task FetchAsync(CancellationToken stop)
     {
         using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, stop);
-        Fetcher fetcher = new(connections, topic, ClientHealth.Patience);
+        Fetcher fetcher = new(connections, topic, ClientHealth.RetryGracePeriod);
         while (!stop.IsCancellationRequested)
         {
             try

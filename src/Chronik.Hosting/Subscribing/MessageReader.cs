@@ -30,7 +30,7 @@ internal sealed class MessageReader(string topic, MessageFactory messages, Recor
         }
         catch (Exception e)
         {
-            Traces.End(span, SpanError.Of(e));
+            Traces.EndSpan(span, SpanError.Of(e));
             return new ReadMessage(new Unreadable(topic, record.Partition, record.Offset, record.Value, e.Message), span, e);
         }
     }

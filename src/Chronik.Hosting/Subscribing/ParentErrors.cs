@@ -21,7 +21,7 @@ internal sealed class ParentErrors(ActorSystem system, IActorRef parent) : Minim
     public void StopListening() => system.EventStream.Unsubscribe(this);
 
     /// <summary>The last exception since the call before; null if none was logged.</summary>
-    public Exception? Take() => Interlocked.Exchange(ref _last, null);
+    public Exception? TakeLastException() => Interlocked.Exchange(ref _last, null);
 
     protected override void TellInternal(object message, IActorRef sender)
     {

@@ -38,7 +38,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _maxAttempts = attempts;
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
-        ReadProblems problems = ReadProblems.In(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
+        ReadProblems problems = ReadProblems.ForActorSystem(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
         _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight: 1, problems);
         _messages = new MessageReader(Context.System, topic, group, messages);
         Receive<Ack>(ack =>
@@ -86,7 +86,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         if (_deadLetterTopic is not null) _parentErrors.StopListening();
-        if (_awaitsAck) Failures.Add(_group, _topic, Record, _parentErrors.Take());
+        if (_awaitsAck) Failures.Add(_group, _topic, Record, _parentErrors.TakeLastException());
         _cluster.Subscriptions.RemoveAfter(this, _consumer.StopAsync(drainTimeout: TimeSpan.Zero));
     }
 
@@ -129,7 +129,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _current!.Span = read.Span;
         if (_current.Partition.IsRevoked)
         {
-            Traces.End(read.Span, SpanError.Revoked);
+            Traces.EndSpan(read.Span, SpanError.Revoked);
             FinishRecord();
             return;
         }
@@ -139,7 +139,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _awaitsAck = !isDeadLetter;
         if (_awaitsAck)
         {
-            _parentErrors.Take(); // Discards any earlier exception, which is not about this record.
+            _parentErrors.TakeLastException(); // Discards any earlier exception, which is not about this record.
             Context.Parent.Tell(read.Message);
             return;
         }
@@ -147,7 +147,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         string reason = read.Failure?.Message ?? $"{Context.Parent.Path} failed {_maxAttempts} times with it";
         _log.Warning(
             "{0}-{1}: the record at offset {2} goes to {3}: {4}", _topic, Record.Partition, Record.Offset, _deadLetterTopic, reason);
-        Traces.End(read.Span, SpanError.Rejected with { Text = reason });
+        Traces.EndSpan(read.Span, SpanError.Rejected with { Text = reason });
         Exception? thrown = read.Failure ?? Failures.CauseOf(_group, _topic, Record);
         _errorHeader = thrown is null ? reason : $"{thrown.GetType().Name}: {thrown.Message}";
         WriteDeadLetter();
@@ -174,8 +174,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     private void WarnOfMissingAck()
     {
         if (!_awaitsAck) return;
-        _current!.Seconds++;
-        if (_current.Seconds != GroupConsumer.AckWarningSeconds) return;
+        _current!.BlockingSeconds++;
+        if (_current.BlockingSeconds != GroupConsumer.AckWarningSeconds) return;
         _log.Warning(
             "{0}-{1}: {2} has had the record at offset {3} for a minute. The next one comes when it answers with the record's Ack",
             _topic, Record.Partition, Context.Parent.Path, Record.Offset);

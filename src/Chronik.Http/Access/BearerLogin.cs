@@ -8,7 +8,7 @@ namespace Chronik.Http;
 internal static class BearerLogin
 {
     /// <summary>Why the token is refused; null if a listener takes it. Sets the request's <see cref="HttpCaller"/>.</summary>
-    public static async Task<HttpRefusal?> RefusalAsync(
+    public static async Task<HttpRefusal?> AuthenticateAsync(
         HttpContext context, GatewayServices services, Client client, ISaslExchange[] logins, string token)
     {
         // The client's first message of OAUTHBEARER (RFC 7628). Each listener's login gets it, and one success is enough.
@@ -21,13 +21,13 @@ internal static class BearerLogin
             return null;
         }
 
-        services.Logins.Failed(client, $"HTTP: {steps[0].Failure}");
+        services.LoginLog.Failed(client, $"HTTP: {steps[0].Failure}");
         await Task.Delay(HttpLogins.FailureDelay).ConfigureAwait(false);
-        return Ask(context);
+        return Challenge(context);
     }
 
     /// <summary>Sets the response header that asks for a Bearer token, and returns the refusal that goes with it.</summary>
-    public static HttpRefusal Ask(HttpContext context)
+    public static HttpRefusal Challenge(HttpContext context)
     {
         context.Response.Headers.WWWAuthenticate = "Bearer realm=\"chronik\"";
         return new HttpRefusal(StatusCodes.Status401Unauthorized, "log in with a valid Bearer token");

@@ -18,10 +18,10 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     /// <summary>
     /// True for an IP address or a known name of this node. Requests for records, and a browser's changes, need such a host.
     /// </summary>
-    public bool Has(string host) => IPAddress.TryParse(host, out _) || _names.Contains(host.TrimEnd('.'));
+    public bool IsKnownHost(string host) => IPAddress.TryParse(host, out _) || _names.Contains(host.TrimEnd('.'));
 
     /// <summary>The refusal of a host name.</summary>
-    public static string Unknown(string host) =>
+    public static string UnknownHostMessage(string host) =>
         $"{host} is not known as a name of this node: use its IP address, or add the name to chronik.http-hosts";
 
     /// <summary>Why a request is not answered; null when it is.</summary>
@@ -29,12 +29,12 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     /// A name without a dot is accepted: it comes from the local network's DNS, so it cannot belong to a foreign page. A request without a
     /// host name is accepted too: old health probes may omit the name, but browsers never do.
     /// </remarks>
-    public async ValueTask<string?> RefusalAsync(HttpRequest request)
+    public async ValueTask<string?> FindRefusalAsync(HttpRequest request)
     {
         string host = request.Host.Host;
-        if (Has(host) || !host.Contains('.', StringComparison.Ordinal)) return null;
+        if (IsKnownHost(host) || !host.Contains('.', StringComparison.Ordinal)) return null;
         if (host.TrimEnd('.').Equals(await _fullName.Value.ConfigureAwait(false), StringComparison.OrdinalIgnoreCase)) return null;
-        string refusal = Unknown(host);
+        string refusal = UnknownHostMessage(host);
         if (!Interlocked.Exchange(ref _hasLogged, true))
         {
             string client = $"{request.HttpContext.Connection.RemoteIpAddress}";
@@ -50,7 +50,7 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
     /// </remarks>
     public string? CrossSiteReason(HttpRequest request)
     {
-        if (HasSiteHeader(request) && !Has(request.Host.Host))
+        if (HasSiteHeader(request) && !IsKnownHost(request.Host.Host))
         {
             return $"a browser asked for {request.Host.Host}, which is not known as a name of this node: "
                 + "use its IP address, or add the name to chronik.http-hosts";

@@ -4,25 +4,25 @@ namespace Chronik.Http;
 internal sealed class HttpGuard(HostNames names, HttpLogins logins)
 {
     /// <summary>Why a request is not served; null if it is.</summary>
-    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, RouteAccess access)
+    public async ValueTask<HttpRefusal?> FindRefusalAsync(HttpContext context, RouteAccess access)
     {
         HttpRequest request = context.Request;
         HttpAudience audience = access.Audience;
         if (audience == HttpAudience.Unstated) return HttpRefusal.Forbidden("this route does not state who may use it");
         if (audience == HttpAudience.Probes) return null;
-        if (await names.RefusalAsync(request).ConfigureAwait(false) is { } unknown) return HttpRefusal.Forbidden(unknown);
+        if (await names.FindRefusalAsync(request).ConfigureAwait(false) is { } unknown) return HttpRefusal.Forbidden(unknown);
 
         // The check above also accepts names that are only probably this node's, such as any name without a dot. Routes for Kafka clients
         // need a known name. The schema registry demands one only from browsers, because programs may use a container's name.
         string host = request.Host.Host;
         bool needsKnownName = access.IsRegistry ? HostNames.IsBrowser(request) : audience == HttpAudience.KafkaClients;
-        if (needsKnownName && !names.Has(host)) return HttpRefusal.Forbidden(HostNames.Unknown(host));
+        if (needsKnownName && !names.IsKnownHost(host)) return HttpRefusal.Forbidden(HostNames.UnknownHostMessage(host));
 
         bool checksBeforeLogin = access.CrossSite == CrossSiteCheck.Strict && !IsLinkOrOwnRead(request);
         if (checksBeforeLogin && CrossSiteRefusal(request, access) is { } crossSite) return crossSite;
 
         bool needsLogin = audience != HttpAudience.Anybody;
-        if (needsLogin && await logins.RefusalAsync(context, access).ConfigureAwait(false) is { } refusal) return refusal;
+        if (needsLogin && await logins.AuthorizeAsync(context, access).ConfigureAwait(false) is { } refusal) return refusal;
 
         bool checksAfterLogin = access.CrossSite == CrossSiteCheck.Commands && !HttpMethods.IsGet(request.Method);
         return checksAfterLogin ? CrossSiteRefusal(request, access) : null;

@@ -41,17 +41,17 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     private string NeedsTls => $"a password could be read on its way: set {policy.TlsSetting}";
 
     /// <summary>The node is ready: it knows users and ACLs.</summary>
-    public void Begin(GatewayServices services) => _services = services;
+    public void OnNodeReady(GatewayServices services) => _services = services;
 
     /// <summary>True if a request changes nothing.</summary>
-    public static bool Reads(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+    public static bool IsReadOnly(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
 
     /// <summary>The caller's address, as rules name it.</summary>
     public static string HostOf(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } address ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
     /// <summary>Why a request is not served; null if it is. Sets the request's <see cref="HttpCaller"/>.</summary>
-    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, RouteAccess route)
+    public async ValueTask<HttpRefusal?> AuthorizeAsync(HttpContext context, RouteAccess route)
     {
         HttpAudience audience = route.Audience;
         bool checksAcls = _mode == AccessMode.On;
@@ -59,7 +59,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         // Unless ACLs are enforced, a route for operators refuses nobody. The caller is then identified only for the audit log, which
         // records commands and, in the mode Log, the requests that would be refused.
         bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
-        if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
+        if (isForAnybody && _mode == AccessMode.Off && IsReadOnly(context.Request)) return null;
         bool needsReadyNode = checksAcls || audience == HttpAudience.KafkaClients;
         if (_services is not { } services) return needsReadyNode ? HttpRefusal.Starting : null;
 
@@ -72,7 +72,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 
         ISaslExchange[] bearerLogins = isPrivate && route.IsRegistry ? [.. policy.BearerLogins(origin)] : [];
         if (bearerLogins.Length > 0 && TokenOf(context.Request, "Bearer") is { } bearer)
-            return await BearerLogin.RefusalAsync(context, services, client, bearerLogins, bearer).ConfigureAwait(false);
+            return await BearerLogin.AuthenticateAsync(context, services, client, bearerLogins, bearer).ConfigureAwait(false);
 
         // Where this node has no use for passwords, a password in the request is meant for a proxy, and is ignored.
         bool hasUsers = policy.TakesPasswords || checksAcls || (isForAnybody && _mode == AccessMode.Log);
@@ -94,7 +94,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         if (servesOperators) return RefuseOperator(context, services, caller, origin);
         // No Kafka port would serve this caller. Ask for a password or a token if one could change that.
         bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
-        if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Ask(context);
+        if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Challenge(context);
         return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
     }
 
@@ -109,7 +109,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
             ? login.Parameter
             : null;
 
-    private static AclOperation OperationOf(HttpRequest request) => Reads(request) ? AclOperation.Describe : AclOperation.Alter;
+    private static AclOperation OperationOf(HttpRequest request) => IsReadOnly(request) ? AclOperation.Describe : AclOperation.Alter;
 
     private static HttpRefusal AskForLogin(HttpContext context)
     {
@@ -126,7 +126,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         bool isAnonymous = client.Principal == Principal.Anonymous;
 
         // A browser always tries without a login first. That refusal is not worth a line in the audit log.
-        bool isAudited = !(isAnonymous && _mode == AccessMode.On && Reads(context.Request));
+        bool isAudited = !(isAnonymous && _mode == AccessMode.On && IsReadOnly(context.Request));
 
         // User:* and allow.everyone.if.no.acl.found cover only callers whom a Kafka port admits. Any other caller is unknown, unless it is
         // a super user or the deciding ACL names it.
@@ -166,14 +166,14 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         SaslStep step = await Task.Run(() => CheckPassword(services, token)).ConfigureAwait(false);
         if (step.Identity is not { } identity)
         {
-            services.Logins.Failed(client, $"HTTP: {step.Failure}");
+            services.LoginLog.Failed(client, $"HTTP: {step.Failure}");
             await Task.Delay(FailureDelay).ConfigureAwait(false);
             return null;
         }
 
         if (_cache.Count >= CacheMax) _cache.Clear();
         _cache[key] = new CachedLogin(identity.Principal, users, now + (long)CacheTime.TotalMilliseconds);
-        services.Logins.Succeeded(client with { Principal = identity.Principal }, "HTTP");
+        services.LoginLog.Succeeded(client with { Principal = identity.Principal }, "HTTP");
         return identity.Principal;
     }
 

@@ -45,7 +45,7 @@ internal sealed class RouteTable
         RouteMatch match = await branch.Matcher.MatchAsync(family.Normalize(request.Path.Value ?? "")).ConfigureAwait(false);
         HttpRoute[] ofPath = [.. match.Routes.Where(candidate => candidate.Condition is null || candidate.Condition(request.Path))];
         HttpRoute? route = Array.Find(ofPath, candidate => candidate.Method == request.Method || candidate.Method == HttpRoute.AnyMethod);
-        if (await _guard.RefusalAsync(context, route?.Access ?? family.AccessWithoutRoute).ConfigureAwait(false) is { } refusal)
+        if (await _guard.FindRefusalAsync(context, route?.Access ?? family.AccessWithoutRoute).ConfigureAwait(false) is { } refusal)
         {
             await family.RefuseAsync(context, refusal).ConfigureAwait(false);
             return;

@@ -21,7 +21,7 @@ internal sealed class ActorImport(
         ReplayPage firstPage = await source.ReplayAsync(actor.Id, from: 1, count: 1);
         long highest = Math.Max(firstPage.Highest, newest?.Metadata.SequenceNr ?? 0);
         if (actor.HighestInTarget > highest)
-            throw actor.Diverged($"has reached number {actor.HighestInTarget} in the target, but {highest} in the source");
+            throw actor.DivergenceError($"has reached number {actor.HighestInTarget} in the target, but {highest} in the source");
         bool hasOtherFirstEvent = firstPage.Events.FirstOrDefault()?.SequenceNr != actor.FirstRead;
         actor.IsBehind = hasOtherFirstEvent || await HasNewEventsAsync(actor, firstPage.Highest);
         if (actor.IsBehind) return;
@@ -29,14 +29,14 @@ internal sealed class ActorImport(
         ActorIndex index = await store.Indexes.ReadAsync(actor.Id);
         // The source has deleted all events before the first one that it delivered. If it delivered none, all are deleted.
         long deletedTo = actor.FirstRead is { } first ? first - 1 : highest;
-        if (index.DeletedTo > deletedTo) throw actor.Diverged($"has deleted its events up to {index.DeletedTo} only in the target");
+        if (index.DeletedTo > deletedTo) throw actor.DivergenceError($"has deleted its events up to {index.DeletedTo} only in the target");
         // Raise the target's highest sequence number to the source's, with records that hold no events.
         await using ImportWriter writer = new(store.Events, cancel);
         await writer.SkipToAsync(actor, highest);
         await writer.FlushAsync();
         if (source.HasSnapshots) await CopySnapshotsAsync(actor, newest, index.Snapshots);
         if (index.DeletedTo < deletedTo) await target.DeleteEventsAsync(actor.Id, deletedTo);
-        if (await store.Reader.HighestAsync(actor.Id) != highest) throw actor.Diverged("has written to the target during the import");
+        if (await store.Reader.ReadHighestNumberAsync(actor.Id) != highest) throw actor.DivergenceError("has written to the target during the import");
     }
 
     private async Task<bool> HasNewEventsAsync(ImportedActor actor, long highestInSource)
@@ -50,7 +50,7 @@ internal sealed class ActorImport(
     private async Task CopySnapshotsAsync(ImportedActor actor, SelectedSnapshot? snapshot, SnapshotEntry[] inTarget)
     {
         if (inTarget.MaxBy(entry => entry.SequenceNr)?.Timestamp > snapshot?.Metadata.Timestamp)
-            throw actor.Diverged("has a newer snapshot in the target");
+            throw actor.DivergenceError("has a newer snapshot in the target");
 
         // A snapshot store cannot list its snapshots. So each load asks for the newest one below the number that was just copied.
         HashSet<long> copiedNumbers = [];

@@ -44,7 +44,7 @@ public static class ChronikImport
         JournalTopic topic = StoreOf(system, target).Events;
         RecordSelector<EventOffsets> select = (in record) => OffsetsOf(topic.Name, record);
         long low = 0;
-        long high = await topic.EndAsync();
+        long high = await topic.ReadEndOffsetAsync();
         while (low < high)
         {
             long middle = low + (high - low) / 2;
@@ -56,18 +56,18 @@ public static class ChronikImport
         return Offset.Sequence(low);
     }
 
-    internal static string JournalOf(string target) => $"akka.persistence.journal.{target}";
+    internal static string JournalPathOf(string target) => $"akka.persistence.journal.{target}";
 
-    private static JournalStore StoreOf(ActorSystem system, string target) => system.Settings.Config.HasPath(JournalOf(target))
-        ? JournalStore.Of(system, JournalSettings.At(system, JournalOf(target)))
+    private static JournalStore StoreOf(ActorSystem system, string target) => system.Settings.Config.HasPath(JournalPathOf(target))
+        ? JournalStore.Of(system, JournalSettings.ReadAtPath(system, JournalPathOf(target)))
         : throw new ConfigurationException($"The actor system has no Chronik journal with the Identifier {target}.");
 
     private static EventOffsets? OffsetsOf(string topic, in RecordView record)
     {
         // Only events have the Serializer header, and only imported events have the Ticks header.
-        if (JournalHeaders.Text(record, JournalHeaders.Serializer) is null) return null;
+        if (JournalHeaders.FindText(record, JournalHeaders.Serializer) is null) return null;
         long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
-        return inSource is null && JournalHeaders.Text(record, JournalHeaders.Ticks) is not null
+        return inSource is null && JournalHeaders.FindText(record, JournalHeaders.Ticks) is not null
             ? throw new ChronikJournalException($"{topic} was imported from a source without Sequence offsets. Rebuild the projection.")
             : new EventOffsets(record.Offset.Value, inSource);
     }

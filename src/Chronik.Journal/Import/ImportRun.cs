@@ -28,7 +28,7 @@ internal sealed class ImportRun(
         string snapshotStoreId = $"akka.persistence.snapshot-store.{options.Target}";
         PluginClient sourcePlugin = new(system, options.Journal, options.SnapshotStore, options.Timeout, cancel);
         PluginClient targetPlugin = new(
-            system, ChronikImport.JournalOf(options.Target), sourcePlugin.HasSnapshots ? snapshotStoreId : null, options.Timeout, cancel);
+            system, ChronikImport.JournalPathOf(options.Target), sourcePlugin.HasSnapshots ? snapshotStoreId : null, options.Timeout, cancel);
         ImportSource source = new(system, sourcePlugin, options, cancel);
         source.RequireStoredForm();
 
@@ -86,7 +86,7 @@ internal sealed class ImportRun(
                 && (imported.SequenceNr, imported.Ticks) != actor.LastOfEarlierRuns)
             {
                 // The target has used this number already, for an event with another time or for no event at all.
-                throw actor.Diverged($"has another event {imported.SequenceNr}");
+                throw actor.DivergenceError($"has another event {imported.SequenceNr}");
             }
 
             if (imported.Tags.Length > 0) tagged++;
@@ -134,12 +134,12 @@ internal sealed class ImportRun(
         }
 
         // An actor that is behind has changed in the source during this run. It may have deleted events while they were read.
-        if (digest != actor.SourceDigest && !actor.IsBehind) throw actor.Diverged("has events with other contents, times or tags");
+        if (digest != actor.SourceDigest && !actor.IsBehind) throw actor.DivergenceError("has events with other contents, times or tags");
     }
 
     private async Task ScanTargetAsync(ImportStep step, Action<ImportedActor, TargetRecord> handle)
     {
-        long end = await store.Events.EndAsync().WaitAsync(cancel);
+        long end = await store.Events.ReadEndOffsetAsync().WaitAsync(cancel);
         Report(step, done: 0, end);
         await foreach (TargetRecord record in store.Events.ScanAsync(0, isLive: false, Read, cancel: cancel))
         {
@@ -156,8 +156,8 @@ internal sealed class ImportRun(
         StoredEvent stored = StoredEvent.Read(store.Events.Name, record);
         if (ImportedEvent.Of(stored) is not { } imported) return new(offset, id, stored.SequenceNr, Event: null);
         // Only imported events have the Ticks header.
-        if (JournalHeaders.Text(record, JournalHeaders.Ticks) is null)
-            throw new ImportedActor(id).Diverged($"has written event {imported.SequenceNr} to {store.Events.Name} itself");
+        if (JournalHeaders.FindText(record, JournalHeaders.Ticks) is null)
+            throw new ImportedActor(id).DivergenceError($"has written event {imported.SequenceNr} to {store.Events.Name} itself");
         long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
         return new(offset, id, imported.SequenceNr, imported with { SourceOffset = inSource });
     }

@@ -34,7 +34,7 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
     {
         if (actor.HighestInTarget == 0 && number > 0)
         {
-            await AddAsync(StoredEvent.MarkOf(actor.Id, number));
+            await AddAsync(StoredEvent.DeletionMarkOf(actor.Id, number));
             actor.HighestInTarget = number;
         }
 

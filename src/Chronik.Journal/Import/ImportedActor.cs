@@ -28,6 +28,6 @@ internal sealed class ImportedActor(string id)
     /// <summary>True if the actor has written or deleted events in the source during this run, so that another run is needed.</summary>
     public bool IsBehind { get; set; }
 
-    public ChronikJournalException Diverged(string difference) =>
+    public ChronikJournalException DivergenceError(string difference) =>
         new($"The target is not a copy of the source: {id} {difference}. Import into a journal with a new name.");
 }

@@ -146,7 +146,7 @@ public static class Balancer
         more = true;
         while (more) more = steps.PreferLeaderInDataCenter() || steps.SpreadLeaders();
 
-        return new BalancerPlan(model.Moves(), model.Stuck());
+        return new BalancerPlan(model.Moves(), model.FindStuckReplicas());
     }
 
     /// <summary>

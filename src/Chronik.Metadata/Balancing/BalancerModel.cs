@@ -91,13 +91,13 @@ internal sealed class BalancerModel
     public IReadOnlyList<BalancerMove> Moves() =>
     [
         .. Partitions
-            .Where(partition => partition.Reason is not null && !partition.Replicas.AsSpan().SequenceEqual(partition.Before))
+            .Where(partition => partition.Reason is not null && !partition.Replicas.AsSpan().SequenceEqual(partition.OriginalReplicas))
             .Select(partition => new BalancerMove(
-                _topics[partition.Topic], partition.Index, Ids(partition.Before), Ids(LeaderCenterFirst(partition)), partition.Reason!)),
+                _topics[partition.Topic], partition.Index, Ids(partition.OriginalReplicas), Ids(LeaderCenterFirst(partition)), partition.Reason!)),
     ];
 
     /// <summary>Returns the replicas that are still on draining brokers.</summary>
-    public IReadOnlyList<StuckReplica> Stuck() =>
+    public IReadOnlyList<StuckReplica> FindStuckReplicas() =>
     [
         .. Partitions.Where(partition => !partition.IsMoving).SelectMany(partition => partition.Replicas
             .Where(broker => Brokers[broker].IsDraining)
@@ -128,7 +128,7 @@ internal sealed class BalancerModel
     }
 
     /// <summary>Makes a broker the preferred leader, by moving its replica to the front.</summary>
-    public void Prefer(BalancerPartition partition, int broker, string reason)
+    public void SetPreferredLeader(BalancerPartition partition, int broker, string reason)
     {
         CountLeader(partition, -1);
         int index = Array.IndexOf(partition.Replicas, broker);

@@ -9,7 +9,7 @@ internal sealed class BalancerPartition(int topic, int index, int[] replicas, bo
 
     public int Index { get; } = index;
 
-    public int[] Before { get; } = [.. replicas];
+    public int[] OriginalReplicas { get; } = [.. replicas];
 
     public int[] Replicas { get; set; } = replicas;
 
@@ -48,7 +48,7 @@ internal sealed class BalancerBroker(int index, NodeId id, int rack, int center)
     public required bool IsDead { get; init; }
 
     /// <summary>True if the broker may get replicas, and give some to others.</summary>
-    public bool IsOpen => !IsDraining && !IsDead;
+    public bool AcceptsReplicas => !IsDraining && !IsDead;
 
     public HashSet<BalancerPartition> Partitions { get; } = [];
 

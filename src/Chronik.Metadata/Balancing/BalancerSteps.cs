@@ -74,7 +74,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             if (penalty == 0) continue;
             (int From, BalancerBroker To, long SpreadPenalty)? best = null;
             // Try the last replicas first, so that the leader stays if possible.
-            foreach (int from in partition.Replicas.Where(replica => model.Brokers[replica].IsOpen).Reverse())
+            foreach (int from in partition.Replicas.Where(replica => model.Brokers[replica].AcceptsReplicas).Reverse())
             {
                 if (BestTarget(partition, from) is not { } to) continue;
                 long after = model.SpreadPenalty(partition, from, to.Index);
@@ -95,7 +95,7 @@ internal sealed class BalancerSteps(BalancerModel model)
     /// </summary>
     public bool SpreadReplicas()
     {
-        BalancerBroker[] open = [.. model.Brokers.Where(broker => broker.IsOpen)];
+        BalancerBroker[] open = [.. model.Brokers.Where(broker => broker.AcceptsReplicas)];
         int tolerance = BalancerModel.Tolerance(model.Partitions.Sum(partition => partition.Replicas.Length), open.Length);
         IEnumerable<(BalancerBroker, BalancerBroker)> pairs =
             from source in open
@@ -141,10 +141,10 @@ internal sealed class BalancerSteps(BalancerModel model)
         {
             BalancerBroker leader = model.Brokers[partition.Replicas[0]];
             if (partition.IsFixed || !leader.IsDraining) continue;
-            BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica]).Where(broker => broker.IsOpen)
+            BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica]).Where(broker => broker.AcceptsReplicas)
                 .OrderBy(broker => broker.Center != partition.LeaderCenter).ThenBy(broker => broker.Leaders).ThenBy(broker => broker.Index)
                 .FirstOrDefault();
-            if (other is not null) model.Prefer(partition, other.Index, $"broker {leader.Id} drains");
+            if (other is not null) model.SetPreferredLeader(partition, other.Index, $"broker {leader.Id} drains");
         }
     }
 
@@ -157,10 +157,10 @@ internal sealed class BalancerSteps(BalancerModel model)
             if (partition.IsFixed || partition.LeaderCenter < 0) continue;
             if (model.Brokers[partition.Replicas[0]].Center == partition.LeaderCenter) continue;
             BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica])
-                .Where(broker => broker.IsOpen && broker.Center == partition.LeaderCenter)
+                .Where(broker => broker.AcceptsReplicas && broker.Center == partition.LeaderCenter)
                 .OrderBy(broker => broker.Leaders).ThenBy(broker => broker.Index).FirstOrDefault();
             if (other is null) continue;
-            model.Prefer(partition, other.Index, "data centre");
+            model.SetPreferredLeader(partition, other.Index, "data centre");
             return true;
         }
 
@@ -173,13 +173,13 @@ internal sealed class BalancerSteps(BalancerModel model)
     /// </summary>
     public bool SpreadLeaders()
     {
-        BalancerBroker[] open = [.. model.Brokers.Where(broker => broker.IsOpen)];
+        BalancerBroker[] open = [.. model.Brokers.Where(broker => broker.AcceptsReplicas)];
         foreach (BalancerBroker source in open.OrderByDescending(broker => broker.Leaders).ThenBy(broker => broker.Index))
         {
             if (PathFrom(source) is not { } path) continue;
 
             // Start at the end of the path, so that no broker on it has one more leader for a while.
-            for (int i = path.Count - 2; i >= 0; i--) model.Prefer(PartitionToTransfer(path[i], path[i + 1]), path[i + 1], "leaders");
+            for (int i = path.Count - 2; i >= 0; i--) model.SetPreferredLeader(PartitionToTransfer(path[i], path[i + 1]), path[i + 1], "leaders");
             return true;
         }
 
@@ -190,14 +190,14 @@ internal sealed class BalancerSteps(BalancerModel model)
     {
         foreach (BalancerPartition partition in model.Partitions)
         {
-            if (partition.IsFixed || !model.Brokers[partition.Replicas[0]].IsOpen) continue;
+            if (partition.IsFixed || !model.Brokers[partition.Replicas[0]].AcceptsReplicas) continue;
             int from = partition.Replicas[0];
             int[] leaders = model.TopicLeaders[partition.Topic];
             foreach (int to in partition.Replicas)
             {
-                if (!model.Brokers[to].IsOpen || !model.MayPrefer(partition, to)) continue;
+                if (!model.Brokers[to].AcceptsReplicas || !model.MayPrefer(partition, to)) continue;
                 if (model.Brokers[from].Leaders <= model.Brokers[to].Leaders || leaders[from] - leaders[to] < 2) continue;
-                model.Prefer(partition, to, "leaders");
+                model.SetPreferredLeader(partition, to, "leaders");
                 return true;
             }
         }
@@ -218,7 +218,7 @@ internal sealed class BalancerSteps(BalancerModel model)
         {
             foreach (BalancerBroker next in model.Brokers)
             {
-                if (previous[next.Index] >= 0 || !next.IsOpen || model.TransferableLeaders[index][next.Index] == 0) continue;
+                if (previous[next.Index] >= 0 || !next.AcceptsReplicas || model.TransferableLeaders[index][next.Index] == 0) continue;
                 previous[next.Index] = index;
                 queue.Enqueue(next.Index);
                 if (source.Leaders - next.Leaders >= 2 && next.Leaders < (best?.Leaders ?? int.MaxValue)) best = next;
@@ -240,7 +240,7 @@ internal sealed class BalancerSteps(BalancerModel model)
         .First();
 
     private IEnumerable<BalancerBroker> PossibleTargets(BalancerPartition partition) =>
-        model.Brokers.Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
+        model.Brokers.Where(broker => broker.AcceptsReplicas && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
 
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
     private BalancerBroker? BestTarget(BalancerPartition partition, int from) => PossibleTargets(partition)

@@ -60,7 +60,7 @@ internal static class Placement
             IEnumerable<NodeId> followers = RotatedFollowers(chosen, chosen.IndexOf(leader), i)
                 .OrderBy(node => node.IsOutsideLeaderCenter)
                 .Select(node => node.Id);
-            partitions.Add(On(image, [leader.Id, .. followers]));
+            partitions.Add(PartitionOn(image, [leader.Id, .. followers]));
         }
 
         return partitions.MoveToImmutable();
@@ -70,7 +70,7 @@ internal static class Placement
     /// Chooses which replicas stay when a partition gets fewer: first those that are reachable and in sync, then those on brokers that do
     /// not drain, then those in other data centres and racks. They keep their order.
     /// </summary>
-    public static ImmutableArray<NodeId> Keep(MetadataImage image, PartitionImage partition, int factor, Func<BrokerImage, bool> isAway)
+    public static ImmutableArray<NodeId> ChooseKeptReplicas(MetadataImage image, PartitionImage partition, int factor, Func<BrokerImage, bool> isAway)
     {
         List<NodeId> kept = [];
         while (kept.Count < factor) kept.Add(partition.Target.Except(kept).MinBy(Rank));
@@ -88,7 +88,7 @@ internal static class Placement
     }
 
     /// <summary>A partition on these brokers, with their current data directories.</summary>
-    public static PartitionImage On(MetadataImage image, ImmutableArray<NodeId> replicas) =>
+    public static PartitionImage PartitionOn(MetadataImage image, ImmutableArray<NodeId> replicas) =>
         new(replicas, [.. replicas.Select(replica => image.Brokers.GetValueOrDefault(replica)?.Directory ?? Guid.Empty)]);
 
     /// <summary>The broker's data centre, or a unique name if it has none.</summary>

@@ -50,12 +50,12 @@ internal static class BrokerCommands
     public static ItemResult Drain(Draft draft, DrainBroker drain)
     {
         MetadataImage image = draft.Image;
-        if (draft.Requires(FeatureLevel.Operable, "Draining a broker") is { } refusal) return refusal.ToResult();
+        if (draft.RefuseBelowLevel(FeatureLevel.Operable, "Draining a broker") is { } refusal) return refusal.ToResult();
         if (!image.Brokers.TryGetValue(drain.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {drain.Id}.");
         bool leaves = drain.IsDraining && (drain.ThenRemove || broker.IsLeaving); // A plain drain request does not cancel a removal.
         bool isStandby = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
-        if (isStandby && draft.Requires(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
+        if (isStandby && draft.RefuseBelowLevel(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
         if (broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == isStandby)
             return new ItemResult(KafkaError.None, null);
         if (drain.IsDraining)
@@ -73,7 +73,7 @@ internal static class BrokerCommands
 
     public static ItemResult Unregister(Draft draft, UnregisterBroker unregister)
     {
-        if (draft.Requires(FeatureLevel.Operable, "Removing a broker") is { } refusal) return refusal.ToResult();
+        if (draft.RefuseBelowLevel(FeatureLevel.Operable, "Removing a broker") is { } refusal) return refusal.ToResult();
         if (!draft.Image.Brokers.TryGetValue(unregister.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {unregister.Id}.");
         if (broker.IsLive)

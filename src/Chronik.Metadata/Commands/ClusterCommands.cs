@@ -36,7 +36,7 @@ internal static class ClusterCommands
         if (change.Level > current) draft.Add(new LevelChanged(change.Level));
         OperatorNotes notes = new();
         // From this level on, a scheduled record's id applies to the whole topic. Existing schedules keep their ids per partition.
-        if (current < FeatureLevel.Recoverable) OldSchedules.KeepIds(draft, draft.Image.Topics.Values, notes);
+        if (current < FeatureLevel.Recoverable) OldSchedules.KeepIdScope(draft, draft.Image.Topics.Values, notes);
         return new ItemResult(KafkaError.None, notes.Text);
 
         ItemResult Invalid(string reason) => new(

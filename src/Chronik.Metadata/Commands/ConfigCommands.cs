@@ -34,10 +34,10 @@ internal static class ConfigCommands
     /// <summary>Why the cluster cannot compact logs yet; null if it can, or if the value does not ask for it.</summary>
     public static string? RefuseCompaction(Draft draft, string topic, string name, string value) =>
         TopicConfigs.Compacts(name, value) && !TopicNames.IsInternal(topic)
-            ? draft.Requires(FeatureLevel.Compacting, "To compact logs")?.Message : null;
+            ? draft.RefuseBelowLevel(FeatureLevel.Compacting, "To compact logs")?.Message : null;
 
     /// <summary>Why a known config cannot be set while older brokers, which would ignore it, may be in the cluster.</summary>
-    public static string? RefuseLevel(Draft draft, ConfigKey key) => draft.Requires(key.Since, key.Name)?.Message;
+    public static string? RefuseLevel(Draft draft, ConfigKey key) => draft.RefuseBelowLevel(key.Since, key.Name)?.Message;
 
     /// <summary>Why a topic cannot have its leaders in this data centre; null if it can, or if the value does not ask for it.</summary>
     public static string? RefuseDataCenter(Draft draft, string name, string value)
@@ -79,7 +79,7 @@ internal static class ConfigCommands
         }
 
         if (resource.Kind == ConfigResourceKind.Topic)
-            refusal = TopicRules.Judge(new TopicChange(draft, TopicChangeKind.Configure, resource.Name, after));
+            refusal = TopicRules.FindRefusal(new TopicChange(draft, TopicChangeKind.Configure, resource.Name, after));
         if (refusal is not null) return Refused(refusal.Error, refusal.Message);
         if (before.IsEmpty && !after.IsEmpty && RefuseOneMore(draft.Image, resource) is { } full)
             return Refused(KafkaError.PolicyViolation, full);
@@ -179,9 +179,9 @@ internal static class ConfigCommands
             case ConfigResourceKind.Group or ConfigResourceKind.ClientMetrics when resource.Name.Length > NameMax:
                 return new(KafkaError.InvalidRequest, $"The name has {resource.Name.Length} characters; at most {NameMax} are allowed.");
             case ConfigResourceKind.Group:
-                return draft.Requires(FeatureLevel.Secured, "A group with configs");
+                return draft.RefuseBelowLevel(FeatureLevel.Secured, "A group with configs");
             case ConfigResourceKind.ClientMetrics:
-                return draft.Requires(FeatureLevel.Secured, "A subscription to client metrics");
+                return draft.RefuseBelowLevel(FeatureLevel.Secured, "A subscription to client metrics");
             default:
                 return new(
                     KafkaError.InvalidRequest,
@@ -210,8 +210,8 @@ internal static class ConfigCommands
     {
         ConfigResourceKind.Topic => TopicConfigs.Refusal(name, value),
         ConfigResourceKind.Group =>
-            GroupConfigs.Refusal(draft.Image, draft.Context, name, value) ?? DeadLetterConfigs.RefuseTarget(draft, name, value),
-        ConfigResourceKind.ClientMetrics => ClientMetricsConfigs.Refusal(name, value),
+            GroupConfigs.WhyNotValid(draft.Image, draft.Context, name, value) ?? DeadLetterConfigs.RefuseTarget(draft, name, value),
+        ConfigResourceKind.ClientMetrics => ClientMetricsConfigs.WhyNotValid(name, value),
         _ => RefuseBrokerValue(name, value) ?? RemoteConfigs.RefuseCopyAll(draft, name, value),
     };
 
@@ -221,7 +221,7 @@ internal static class ConfigCommands
         if (key is null && UnusedKafkaKeys.Has(name)) return $"{name} is a setting of Kafka that has no effect here. Leave it out.";
         if (key is null)
             return $"Unknown broker config name: {name}{Nearest.Question(name, BrokerConfigs.Keys.Select(known => known.Name))}";
-        return key.IsDynamic ? ConfigValues.Refusal(key, value) : $"Cannot update these configs dynamically: {name}";
+        return key.IsDynamic ? ConfigValues.WhyNotValid(key, value) : $"Cannot update these configs dynamically: {name}";
     }
 
     private static ConfigKey? FindKey(ConfigResource resource, string name) => resource.Kind switch

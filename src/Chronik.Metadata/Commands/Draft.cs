@@ -23,7 +23,7 @@ internal sealed class Draft(MetadataImage image, DecisionContext context)
 
     /// <summary>Returns null if the cluster has the given level, otherwise a refusal.</summary>
     /// <param name="what">The feature that needs the level, as the start of a sentence.</param>
-    public Refusal? Requires(int level, string what) => Image.Level >= level
+    public Refusal? RefuseBelowLevel(int level, string what) => Image.Level >= level
         ? null
         : new Refusal(KafkaError.UnsupportedVersion, $"{what} needs {FeatureLevel.HowToReach(level, Image.Level)}");
 }

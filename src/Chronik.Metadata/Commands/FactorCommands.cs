@@ -47,7 +47,7 @@ internal static class FactorCommands
 
     private static Refusal? Refuse(Draft draft, ChangeReplicationFactor change)
     {
-        if (draft.Requires(FeatureLevel.Recoverable, "Changing the replication factor") is { } tooLow) return tooLow;
+        if (draft.RefuseBelowLevel(FeatureLevel.Recoverable, "Changing the replication factor") is { } tooLow) return tooLow;
         if (change.Topic is { } name && !draft.Image.Topics.ContainsKey(name))
             return new(KafkaError.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
         int brokers = ReplicationFactors.UsableBrokers(draft.Image);
@@ -75,7 +75,7 @@ internal static class FactorCommands
         for (int i = 0; i < topic.Partitions.Length; i++)
         {
             if (topic.Partitions[i].Target.Length <= factor) continue;
-            Reassignment move = new(topic.Name, i, Placement.Keep(draft.Image, topic.Partitions[i], factor, draft.IsAway));
+            Reassignment move = new(topic.Name, i, Placement.ChooseKeptReplicas(draft.Image, topic.Partitions[i], factor, draft.IsAway));
             ItemResult result = ReassignmentCommands.Move(draft, topic, move, allowFactorChange: true);
             if (result.Error != KafkaError.None) return new ItemResult(result.Error, $"{topic.Name}-{i}: {result.Message}");
         }

@@ -52,7 +52,7 @@ internal static class NewPartitions
                 return new(KafkaError.InvalidReplicaAssignment, $"Partition {assignment.Partition}: {reason}");
         }
 
-        partitions = [.. assignments.Select(assignment => Placement.On(draft.Image, [.. assignment.Replicas]))];
+        partitions = [.. assignments.Select(assignment => Placement.PartitionOn(draft.Image, [.. assignment.Replicas]))];
         return null;
     }
 
@@ -111,7 +111,7 @@ internal static class NewPartitions
                 return new(KafkaError.InvalidReplicaAssignment, $"Partition {topic.Partitions.Length + i}: {reason}");
         }
 
-        partitions = [.. assignments.Select(replicas => Placement.On(draft.Image, [.. replicas]))];
+        partitions = [.. assignments.Select(replicas => Placement.PartitionOn(draft.Image, [.. replicas]))];
         return null;
     }
 

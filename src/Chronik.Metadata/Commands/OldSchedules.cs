@@ -11,7 +11,7 @@ internal static class OldSchedules
         + $"{ScheduleConfigs.IdScope}=topic' at level 6 or higher";
 
     /// <summary>Use the draft that adds the topic or raises the level, so that no producer sees the default scope in between.</summary>
-    public static void KeepIds(Draft draft, IEnumerable<TopicImage> topics, OperatorNotes notes)
+    public static void KeepIdScope(Draft draft, IEnumerable<TopicImage> topics, OperatorNotes notes)
     {
         if (draft.Image.Level < FeatureLevel.Recoverable) return;
         foreach (TopicImage topic in topics.Where(LacksScope).OrderBy(topic => topic.Name, StringComparer.Ordinal))

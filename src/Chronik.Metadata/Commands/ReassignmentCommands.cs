@@ -14,7 +14,7 @@ internal static class ReassignmentCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterReassignments alter)
     {
-        Refusal? refusal = draft.Requires(FeatureLevel.Operable, "To move partitions");
+        Refusal? refusal = draft.RefuseBelowLevel(FeatureLevel.Operable, "To move partitions");
         HashSet<(string, int)> duplicates = Duplicates.Of(alter.Items.Select(item => (item.Topic, item.Partition)));
         foreach (Reassignment item in alter.Items)
         {

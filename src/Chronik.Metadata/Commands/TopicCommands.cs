@@ -78,7 +78,7 @@ internal static class TopicCommands
         }
 
         int partitionCount = Math.Max(topic.PartitionCount, topic.Assignments.Count);
-        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = partitionCount });
+        refusal = TopicRules.FindRefusal(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = partitionCount });
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
 
         ImmutableArray<PartitionImage> partitions = [];
@@ -120,7 +120,7 @@ internal static class TopicCommands
         if (TopicNames.Refusal(name) is { } reason) return new(KafkaError.InvalidTopicException, reason);
         if (name == TopicNames.ClusterMetadata) return new(KafkaError.InvalidRequest, $"Creation of internal topic {name} is prohibited.");
         if (image.Topics.ContainsKey(name)) return new(KafkaError.TopicAlreadyExists, $"Topic '{name}' already exists.");
-        if (MetadataImage.ShapeOf(name) is { } shape && image.NamesByShape.TryGetValue(shape, out string? other))
+        if (MetadataImage.CollisionKeyOf(name) is { } shape && image.NamesByShape.TryGetValue(shape, out string? other))
         {
             string message = $"Topic '{name}' collides with existing topic '{other}': '.' and '_' count as the same character.";
             return new(KafkaError.InvalidTopicException, message);
@@ -172,7 +172,7 @@ internal static class TopicCommands
 
         int count = more.TotalCount - current;
         TopicChange change = new(draft, TopicChangeKind.AddPartitions, topic.Name, topic.Configs) { AddedPartitions = count };
-        if (TopicRules.Judge(change) is { } broken) return Refused(topic.Name, broken.Error, broken.Message, topic.Id);
+        if (TopicRules.FindRefusal(change) is { } broken) return Refused(topic.Name, broken.Error, broken.Message, topic.Id);
         ImmutableArray<PartitionImage> partitions = [];
         Refusal? refusal = more.Assignments is null
             ? NewPartitions.Choose(draft, count, topic.ReplicationFactor, topic.Configs, out partitions)

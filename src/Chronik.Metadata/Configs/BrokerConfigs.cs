@@ -109,7 +109,7 @@ public static class BrokerConfigs
             synonyms.Add(new ConfigSynonym(name, common, ConfigSource.DynamicDefaultBroker));
         if (settings.Find(name) is { } set) synonyms.Add(new ConfigSynonym(name, set, ConfigSource.StaticBroker));
         string keyWithDefault = name;
-        if (CoarserUnits.Of.TryGetValue(name, out CoarserUnits.CoarserKey[]? coarser))
+        if (CoarserUnits.ByFinestKey.TryGetValue(name, out CoarserUnits.CoarserKey[]? coarser))
         {
             if (synonyms.Count == 0) return synonyms;
             foreach (CoarserUnits.CoarserKey key in coarser)

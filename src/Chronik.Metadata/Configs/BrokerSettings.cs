@@ -17,7 +17,7 @@ public sealed class BrokerSettings
         foreach ((string name, string value) in configs)
         {
             ConfigKey key = BrokerConfigs.Find(name) ?? throw new ArgumentException($"{name} is not a broker config", nameof(configs));
-            if (ConfigValues.Refusal(key, value) is { } refusal) throw new ArgumentException(refusal, nameof(configs));
+            if (ConfigValues.WhyNotValid(key, value) is { } refusal) throw new ArgumentException(refusal, nameof(configs));
             _configs[name] = ConfigValues.Canonical(key, value);
         }
     }

@@ -28,7 +28,7 @@ public sealed record ClientMatch(string Property, Regex Pattern)
     /// <exception cref="FormatException">Names the item that is wrong, and the reason.</exception>
     public static IReadOnlyList<ClientMatch> Parse(string list) => [.. ConfigValues.List(list).Select(ParseOne)];
 
-    internal static string? Refusal(string list)
+    internal static string? WhyNotValid(string list)
     {
         try
         {

@@ -34,7 +34,7 @@ public static class ClientMetricsConfigs
             Name = Match,
             Type = ConfigType.List,
             Default = "",
-            Check = value => CheckLength(value) ?? ClientMatch.Refusal(value),
+            Check = value => CheckLength(value) ?? ClientMatch.WhyNotValid(value),
             Doc = "Which clients send them, such as client_id=app-.*,client_software_name=.*java.*; all conditions must hold. Empty: all.",
         },
         new ConfigKey
@@ -69,8 +69,8 @@ public static class ClientMetricsConfigs
     }
 
     /// <summary>Why a subscription's config cannot have this value, naming both; null if it can.</summary>
-    internal static string? Refusal(string name, string value) => Find(name) is { } key
-        ? ConfigValues.Refusal(key, value)
+    internal static string? WhyNotValid(string name, string value) => Find(name) is { } key
+        ? ConfigValues.WhyNotValid(key, value)
         : $"Unknown client metrics configuration: {name}{Nearest.Question(name, ByName.Keys)}";
 
     private static string? CheckLength(string value) =>

@@ -15,7 +15,7 @@ internal static class CoarserUnits
     private const string RollHours = "log.roll.hours";
 
     /// <summary>Maps the key with the finest unit to the coarser ones, finer ones first.</summary>
-    public static readonly Dictionary<string, CoarserKey[]> Of = new(StringComparer.Ordinal)
+    public static readonly Dictionary<string, CoarserKey[]> ByFinestKey = new(StringComparer.Ordinal)
     {
         ["log.retention.ms"] = [new(RetentionMinutes, 60_000), new(RetentionHours, 3_600_000)],
         [RetentionMinutes] = [new(RetentionHours, 60)],
@@ -24,15 +24,15 @@ internal static class CoarserUnits
 
     public static ConfigKey[] Keys =>
     [
-        Own(RetentionHours, ConfigType.Int, "168", CheckRetention, "As log.retention.ms, in hours, where that and minutes are not set."),
-        Own(RetentionMinutes, ConfigType.Int, "10080", CheckRetention, "As log.retention.ms, in minutes, where that is not set."),
-        Own(RollHours, ConfigType.Int, "168", Range(1), "As log.roll.ms, in hours, where that is not set."),
+        ReadOnlyKey(RetentionHours, ConfigType.Int, "168", CheckRetention, "As log.retention.ms, in hours, where that and minutes are not set."),
+        ReadOnlyKey(RetentionMinutes, ConfigType.Int, "10080", CheckRetention, "As log.retention.ms, in minutes, where that is not set."),
+        ReadOnlyKey(RollHours, ConfigType.Int, "168", Range(1), "As log.roll.ms, in hours, where that is not set."),
     ];
 
     /// <summary>The value of a duration that the broker's configuration sets in a coarser unit; null if it does not.</summary>
     public static string? Find(BrokerSettings settings, string key)
     {
-        foreach (CoarserKey coarser in Of.GetValueOrDefault(key, []))
+        foreach (CoarserKey coarser in ByFinestKey.GetValueOrDefault(key, []))
         {
             if (settings.Find(coarser.Name) is not { } value) continue;
             long number = Long(value);

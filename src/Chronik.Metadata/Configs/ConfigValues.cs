@@ -10,7 +10,7 @@ internal static class ConfigValues
         key.Type == ConfigType.Boolean ? value.Trim().ToLowerInvariant() : value.Trim();
 
     /// <summary>Why a config cannot have this value, naming both; null if it can.</summary>
-    public static string? Refusal(ConfigKey key, string value)
+    public static string? WhyNotValid(ConfigKey key, string value)
     {
         string canonical = Canonical(key, value);
         bool fits = key.Type switch

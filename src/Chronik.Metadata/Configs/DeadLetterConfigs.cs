@@ -44,7 +44,7 @@ internal static class DeadLetterConfigs
     public static string? RefuseTarget(Draft draft, string name, string value)
     {
         if (name != Topic || value.Length == 0) return null;
-        string? problem = DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForLetters(value));
+        string? problem = DeliveryTargets.RefuseName(DeliveryTargets.Of(draft).ForDeadLetters(value));
         return problem is null ? null : $"Invalid value for configuration {Topic}: {problem}.";
     }
 

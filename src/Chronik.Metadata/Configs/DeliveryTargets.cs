@@ -66,7 +66,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         return new DeliveryTarget(name, topic.Partitions.Length, TopicConfigs.Parse(image, topic, node, settings), null);
     }
 
-    public DeliveryTarget ForLetters(string name)
+    public DeliveryTarget ForDeadLetters(string name)
     {
         string prefix = BrokerConfigs.Value(image, node, settings, DeadLetterConfigs.Prefix);
         if (!name.StartsWith(prefix, StringComparison.Ordinal))

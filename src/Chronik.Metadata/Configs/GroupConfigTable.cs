@@ -95,7 +95,7 @@ internal static class GroupConfigTable
 
         ConfigKey? Limit((string Name, int Value)? limit, string what) => limit is null
             ? null
-            : BrokerConfigTable.Own(limit.Value.Name, ConfigType.Int, $"{limit.Value.Value}", Range(lowest), what);
+            : BrokerConfigTable.ReadOnlyKey(limit.Value.Name, ConfigType.Int, $"{limit.Value.Value}", Range(lowest), what);
     }
 
     private static Entry Other(string name, ConfigType type, string defaultValue, Func<string, string?> check, string doc) =>

@@ -105,11 +105,11 @@ public static class GroupConfigs
     }
 
     /// <summary>Why a group's config cannot have this value, naming both; null if it can.</summary>
-    internal static string? Refusal(MetadataImage image, DecisionContext context, string name, string value)
+    internal static string? WhyNotValid(MetadataImage image, DecisionContext context, string name, string value)
     {
         if (Find(name) is not { } key)
             return $"Unknown group config name: {name}{Nearest.Question(name, Keys.Select(known => known.Name))}";
-        if (ConfigValues.Refusal(key, value) is { } refusal) return refusal;
+        if (ConfigValues.WhyNotValid(key, value) is { } refusal) return refusal;
         if (name == DeadLetterConfigs.Author) return null; // The table does not list it.
         (string? minKey, string? maxKey) = GroupConfigTable.LimitsOf(name);
         if (minKey is not null && ConfigValues.Int(value) < Limit(minKey)) return Outside("least", minKey);

@@ -37,7 +37,7 @@ internal static class RemoteConfigs
     /// The values that <see cref="TopicRules"/> validates. A topic without remote configs of its own counts as not remote, so that the
     /// brokers' default (<see cref="CopyAll"/>) never makes it invalid.
     /// </summary>
-    public static Func<string, string> JudgedValues(TopicChange change)
+    public static Func<string, string> ValuesToValidate(TopicChange change)
     {
         bool hasRemoteConfigs = Array.Exists([RemoteStorageEnable, LocalRetentionMs, LocalRetentionBytes], change.Configs.ContainsKey);
         if (hasRemoteConfigs) return change.Value;
@@ -65,7 +65,7 @@ internal static class RemoteConfigs
 
     public static string? RefuseCompaction(TopicChange change) =>
         IsTrue(change.Configs, RemoteStorageEnable) && Compacts(CleanupPolicy, change.Value(CleanupPolicy))
-            ? change.Draft.Requires(FeatureLevel.Recoverable, "A compacted topic with remote.storage.enable=true")?.Message
+            ? change.Draft.RefuseBelowLevel(FeatureLevel.Recoverable, "A compacted topic with remote.storage.enable=true")?.Message
             : null;
 
     public static string? RefuseCopyAll(Draft draft, string name, string value)
@@ -73,7 +73,7 @@ internal static class RemoteConfigs
         if (name != CopyAll) return null;
         return ConfigValues.Boolean(value) && !draft.Context.Settings.HasObjectStore
             ? NoStoreFor(CopyAll)
-            : draft.Requires(FeatureLevel.Recoverable, CopyAll)?.Message;
+            : draft.RefuseBelowLevel(FeatureLevel.Recoverable, CopyAll)?.Message;
     }
 
     public static string? RefuseShorterLocalRetention(Func<string, string> value)
@@ -95,7 +95,7 @@ internal static class RemoteConfigs
     {
         if (!IsTrue(change.Configs, RemoteStorageEnable)) return null;
         return change.Draft.Context.Settings.HasObjectStore
-            ? change.Draft.Requires(FeatureLevel.RemoteStorage, "To copy records to an object store")?.Message
+            ? change.Draft.RefuseBelowLevel(FeatureLevel.RemoteStorage, "To copy records to an object store")?.Message
             : NoStoreFor(RemoteStorageEnable);
     }
 

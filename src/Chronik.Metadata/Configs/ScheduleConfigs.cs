@@ -108,7 +108,7 @@ internal static class ScheduleConfigs
     public static string? RefuseNewerTime(TopicChange change)
     {
         int level = change.Draft.Image.Level;
-        string? part = DeliveryTime.NewerPart(Encoding.UTF8.GetBytes(change.Configs.GetValueOrDefault(ResumeAt, "")));
+        string? part = DeliveryTime.FindNewerSyntax(Encoding.UTF8.GetBytes(change.Configs.GetValueOrDefault(ResumeAt, "")));
         if (part is null || level >= FeatureLevel.Recoverable) return null;
         return $"In {ResumeAt}, {part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
     }

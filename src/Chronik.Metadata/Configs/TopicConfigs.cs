@@ -144,13 +144,13 @@ public static class TopicConfigs
     /// <summary>Why a topic's config cannot have this value, naming both; null if it can.</summary>
     public static string? Refusal(string name, string value) =>
         Find(name) is { } key
-            ? ConfigValues.Refusal(key, value)
+            ? ConfigValues.WhyNotValid(key, value)
             : $"Unknown topic config name: {name}{Nearest.Question(name, Table.Select(known => known.Name))}";
 
     /// <summary>Why valid values contradict each other; null if they do not.</summary>
     /// <param name="value">Returns the new effective value of a config.</param>
     public static string? Conflict(Func<string, string> value) =>
-        TopicRules.OfValues.Select(rule => rule.Check(value)).FirstOrDefault(reason => reason is not null);
+        TopicRules.ValueRules.Select(rule => rule.Check(value)).FirstOrDefault(reason => reason is not null);
 
     internal static string? RefuseCompactionLags(Func<string, string> value)
     {

@@ -19,7 +19,7 @@ internal static class TopicRules
     private const TopicChangeKind SetConfigs = Create | Configure;
 
     /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>
-    public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> OfValues =
+    public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> ValueRules =
     [
         ("min.compaction.lag.ms must not exceed max.compaction.lag.ms.", TopicConfigs.RefuseCompactionLags),
         ("With remote.storage.enable, a topic with compaction, key.index or schedule.target cannot have a shorter local retention.",
@@ -34,7 +34,7 @@ internal static class TopicRules
             ScheduleConfigs.RefuseTarget),
         new(Configure, "schedule.target and schedule.delay.ms cannot change.",
             change => ScheduleConfigs.RefuseChange(change.Before.Configs, change.Configs)),
-        .. OfValues.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(RemoteConfigs.JudgedValues(change)))),
+        .. ValueRules.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(RemoteConfigs.ValuesToValidate(change)))),
         new(SetConfigs, "Below level 6, a topic with remote.storage.enable cannot be compacted.",
             RemoteConfigs.RefuseCompaction),
         new(SetConfigs, "chronik.schema.validation=payload needs the validation of keys or values.",
@@ -56,7 +56,7 @@ internal static class TopicRules
         new(SetConfigs, "key.erase.ms, key.index.header and key.required.headers need key.index=versions.",
             change => KeyIndexConfigs.RefuseWithoutVersions(change.Configs)),
         new(SetConfigs, "A compacted topic cannot have key.index.header.",
-            change => KeyIndexConfigs.RefuseCompactedHeaderIndex(RemoteConfigs.JudgedValues(change))),
+            change => KeyIndexConfigs.RefuseCompactedHeaderIndex(RemoteConfigs.ValuesToValidate(change))),
         new(Configure, "key.erase.ms can be changed, but not removed.",
             KeyIndexConfigs.RefuseEndOfErasure),
         new(Create, "The registry's topic _schemas has one partition, cleanup.policy=compact, durability=fsync, and no key.index=versions.",
@@ -74,7 +74,7 @@ internal static class TopicRules
     ];
 
     /// <summary>Null if the change keeps all rules.</summary>
-    public static Refusal? Judge(TopicChange change)
+    public static Refusal? FindRefusal(TopicChange change)
     {
         foreach (TopicRule rule in All)
             if (rule.Kinds.HasFlag(change.Kind) && rule.Check(change) is { } reason) return new Refusal(rule.Error, reason);

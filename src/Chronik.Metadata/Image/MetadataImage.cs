@@ -157,7 +157,7 @@ public sealed class MetadataImage : ITopicCatalogue
     };
 
     /// <summary>The topic's name with '_' in place of '.'; null if it contains neither.</summary>
-    internal static string? ShapeOf(string name) => name.AsSpan().ContainsAny('.', '_') ? name.Replace('.', '_') : null;
+    internal static string? CollisionKeyOf(string name) => name.AsSpan().ContainsAny('.', '_') ? name.Replace('.', '_') : null;
 
     private MetadataImage()
     {
@@ -223,7 +223,7 @@ public sealed class MetadataImage : ITopicCatalogue
             TopicsById = TopicsById.Add(topic.Id, topic),
             ReplicaCounts = ReplicaCountsWith(topic.Partitions, by: 1),
             PreferredCounts = PreferredCountsWith(topic.Partitions, by: 1),
-            NamesByShape = ShapeOf(topic.Name) is { } shape ? NamesByShape.Add(shape, topic.Name) : NamesByShape,
+            NamesByShape = CollisionKeyOf(topic.Name) is { } shape ? NamesByShape.Add(shape, topic.Name) : NamesByShape,
         };
     }
 
@@ -251,7 +251,7 @@ public sealed class MetadataImage : ITopicCatalogue
             TopicsById = TopicsById.Remove(topic.Id),
             ReplicaCounts = ReplicaCountsWith(topic.Partitions, by: -1),
             PreferredCounts = PreferredCountsWith(topic.Partitions, by: -1),
-            NamesByShape = ShapeOf(topic.Name) is { } shape ? NamesByShape.Remove(shape) : NamesByShape,
+            NamesByShape = CollisionKeyOf(topic.Name) is { } shape ? NamesByShape.Remove(shape) : NamesByShape,
         };
     }
 

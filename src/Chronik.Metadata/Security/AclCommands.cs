@@ -10,7 +10,7 @@ internal static class AclCommands
 
     public static IEnumerable<ItemResult> Create(Draft draft, CreateAcls create)
     {
-        Refusal? refusalOfAll = draft.Requires(FeatureLevel.Secured, "An access control list");
+        Refusal? refusalOfAll = draft.RefuseBelowLevel(FeatureLevel.Secured, "An access control list");
         if (create.Rules.Count > ChangesMax)
             refusalOfAll ??= new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.");
         foreach (AclRule rule in create.Rules)
@@ -23,7 +23,7 @@ internal static class AclCommands
 
     public static IEnumerable<ItemResult> Delete(Draft draft, DeleteAcls delete)
     {
-        Refusal? refusalOfAll = draft.Requires(FeatureLevel.Secured, "An access control list");
+        Refusal? refusalOfAll = draft.RefuseBelowLevel(FeatureLevel.Secured, "An access control list");
         int deleted = 0;
         foreach (AclFilter filter in delete.Filters)
         {
@@ -52,9 +52,9 @@ internal static class AclCommands
     /// <summary>Refuses a network that is malformed, or that older brokers would ignore: such a rule would protect nothing.</summary>
     private static string? RefuseNetwork(Draft draft, AclRule rule)
     {
-        if (!AclNetwork.IsMeant(rule.Host)) return null;
+        if (!AclNetwork.LooksLikeNetwork(rule.Host)) return null;
         return AclNetwork.IsValid(rule.Host)
-            ? draft.Requires(FeatureLevel.Recoverable, "An ACL for a network")?.Message
+            ? draft.RefuseBelowLevel(FeatureLevel.Recoverable, "An ACL for a network")?.Message
             : $"The host {rule.Host} is no network. Write one as 10.0.0.0/8 or 2001:db8::/32.";
     }
 

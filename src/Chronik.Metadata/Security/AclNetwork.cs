@@ -19,15 +19,15 @@ internal sealed record AclNetwork(UInt128 Address, int Prefix)
     private bool IsV4 => Prefix >= V6Bits - V4Bits && Address >> V4Bits == ushort.MaxValue;
 
     /// <summary>True if a host is written as a network, rightly or not.</summary>
-    public static bool IsMeant(string host) => host.Contains('/');
+    public static bool LooksLikeNetwork(string host) => host.Contains('/');
 
-    public static bool IsValid(string host) => IsMeant(host) && Parse(host) is not null;
+    public static bool IsValid(string host) => LooksLikeNetwork(host) && Parse(host) is not null;
 
     /// <summary>Whether a rule's host includes an address, or all of a network. An IPv6 network includes no IPv4 address.</summary>
     public static bool Covers(string ruleHost, string host)
     {
         if (ruleHost == AclRule.AnyName || ruleHost == host) return true;
-        if (!IsMeant(ruleHost)) return false;
+        if (!LooksLikeNetwork(ruleHost)) return false;
         if (Parsed.GetValue(ruleHost, Parse) is not { } outer) return false;
         if (Parsed.GetValue(host, Parse) is not { } inner) return false;
         int commonBits = (int)UInt128.LeadingZeroCount(outer.Address ^ inner.Address);

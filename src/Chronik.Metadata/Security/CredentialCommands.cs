@@ -7,7 +7,7 @@ internal static class CredentialCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterCredentials alter)
     {
-        Refusal? tooLow = draft.Requires(FeatureLevel.Secured, "A user with a password");
+        Refusal? tooLow = draft.RefuseBelowLevel(FeatureLevel.Secured, "A user with a password");
         foreach (IGrouping<string, CredentialChange> changes in alter.Changes.GroupBy(change => change.User.Name, StringComparer.Ordinal))
         {
             CredentialChange change = changes.First();

@@ -11,7 +11,7 @@ internal static class QuotaCommands
 
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterQuotas alter)
     {
-        Refusal? tooLow = draft.Requires(FeatureLevel.Secured, "A quota");
+        Refusal? tooLow = draft.RefuseBelowLevel(FeatureLevel.Secured, "A quota");
         HashSet<QuotaEntity> seen = [];
         foreach (QuotaAlteration entry in alter.Entries)
         {

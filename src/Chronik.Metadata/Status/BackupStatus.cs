@@ -52,7 +52,7 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     internal static int CountPartitions(MetadataImage image) => 1 + image.Topics.Values.Sum(topic => topic.Partitions.Length);
 
     /// <summary>Sums up the answers of the nodes; null if none has a store.</summary>
-    internal static BackupStatus? Of(IEnumerable<BackupStatus?> answers, MetadataImage image, IEnumerable<TopicImage> uncopied)
+    internal static BackupStatus? Aggregate(IEnumerable<BackupStatus?> answers, MetadataImage image, IEnumerable<TopicImage> uncopied)
     {
         List<BackupStatus> nodes = [.. answers.OfType<BackupStatus>()];
         if (nodes.Count == 0) return null;

@@ -12,7 +12,7 @@ internal sealed record TopicRisk(string Topic, string Loss, string Reason, strin
 internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
 {
     /// <summary>The replicas that a partition needs to have a leader, and to accept writes with acks=all.</summary>
-    public static int Needed(int replicas, int minInSync) => Math.Max(Majority(replicas), Math.Min(minInSync, replicas));
+    public static int RequiredReplicas(int replicas, int minInSync) => Math.Max(Majority(replicas), Math.Min(minInSync, replicas));
 
     /// <summary>The risks, sorted by topic. Empty for a single broker, whose operator knows that nothing works without it.</summary>
     public List<TopicRisk> All()
@@ -23,7 +23,7 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
         List<TopicRisk> risks = [];
         foreach (TopicImage topic in image.Topics.Values)
         {
-            TopicRisk? risk = OfNode(topic);
+            TopicRisk? risk = FindNodeLossRisk(topic);
             if (hasRacks) risk ??= OfRack(topic);
             if (risk is not null) risks.Add(risk);
         }
@@ -32,11 +32,11 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
     }
 
     /// <summary>Null if each partition of the topic works without any one node.</summary>
-    public TopicRisk? OfNode(TopicImage topic)
+    public TopicRisk? FindNodeLossRisk(TopicImage topic)
     {
         int replicas = topic.Partitions.Min(partition => partition.Origin.Length);
         int minInSync = MinInSync(topic);
-        if (replicas > Needed(replicas, minInSync)) return null;
+        if (replicas > RequiredReplicas(replicas, minInSync)) return null;
         string reason = replicas switch
         {
             1 => "it has 1 replica",
@@ -59,7 +59,7 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
         {
             int replicas = topic.Partitions[i].Origin.Length;
             IGrouping<string, NodeId> fullest = topic.Partitions[i].Origin.GroupBy(RackOf).MaxBy(rack => rack.Count())!;
-            if (replicas - fullest.Count() >= Needed(replicas, minInSync)) continue;
+            if (replicas - fullest.Count() >= RequiredReplicas(replicas, minInSync)) continue;
             string? rack = image.Brokers.GetValueOrDefault(fullest.First())?.Place;
             string reason = $"partition {i} has {fullest.Count()} of its {replicas} replicas in rack {rack}";
             int racks = image.Brokers.Values.Where(broker => !broker.IsDraining).DistinctBy(broker => RackOf(broker.Id)).Count();

@@ -16,6 +16,6 @@ internal static class HttpPortRequest
     public static DescribeConfigsRequest For(string key) =>
         new() { Resources = [new() { ResourceType = BrokerResource, ResourceName = "", ConfigurationKeys = [key] }] };
 
-    public static bool Is(DescribeConfigsRequest request, string key = Key) =>
+    public static bool Matches(DescribeConfigsRequest request, string key = Key) =>
         request.Resources is [{ ResourceType: BrokerResource, ResourceName: "", ConfigurationKeys: [var asked] }] && asked == key;
 }

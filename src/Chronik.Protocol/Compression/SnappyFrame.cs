@@ -64,7 +64,7 @@ internal sealed unsafe class SnappyFrame : PullStream
         int claimed = Snappy.GetUncompressedLength(block);
         if (claimed > (long)block.Length * LargestRatio) throw new InvalidDataException($"a snappy block claims {claimed} bytes");
         if (claimed > RecordLimits.BlockBytes)
-            ProtocolException.Throw(RecordLimits.Exceeded("a snappy block", claimed, RecordLimits.BlockBytes));
+            ProtocolException.Throw(RecordLimits.DescribeExcess("a snappy block", claimed, RecordLimits.BlockBytes));
         if (claimed > _block.Length)
         {
             Decompressor.Return(_block);

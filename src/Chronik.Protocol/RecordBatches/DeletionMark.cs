@@ -29,12 +29,12 @@ internal static class DeletionMark
     }
 
     /// <summary>True if the record has the header, or a misspelling of its name.</summary>
-    public static bool IsMeant(in RecordView record)
+    public static bool HasHeaderOrMisspelling(in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
             if (Math.Abs(header.Key.Length - Name.Length) > 1) continue; // Spares chronik.version the slow comparison.
-            if (Ascii.Equals(header.Key, Name) || NearMiss.Of(header.Key, Name)) return true;
+            if (Ascii.Equals(header.Key, Name) || NearMiss.IsMisspelling(header.Key, Name)) return true;
         }
 
         return false;

@@ -9,7 +9,7 @@ internal static class NearMiss
     private const int LettersMin = 13;
 
     /// <summary>True if a name differs from the right one only by case, separators, and one wrong, missing or swapped letter.</summary>
-    public static bool Of(ReadOnlySpan<byte> name, string right)
+    public static bool IsMisspelling(ReadOnlySpan<byte> name, string right)
     {
         if (name.Length is < LettersMin or > LettersMax || Ascii.Equals(name, right)) return false;
         Span<byte> buffer = stackalloc byte[LettersMax];

@@ -102,7 +102,7 @@ public sealed class RecordBatchFilter
     {
         target.Write(_records.WrittenSpan);
         _records.ResetWrittenCount();
-        if (_batch.WrittenCount > maxBytes) ProtocolException.Throw(RecordLimits.Exceeded("a batch", _batch.WrittenCount, maxBytes));
+        if (_batch.WrittenCount > maxBytes) ProtocolException.Throw(RecordLimits.DescribeExcess("a batch", _batch.WrittenCount, maxBytes));
     }
 
     private ReadOnlySpan<byte> ClearTransactionFlagAndRenewCrc()

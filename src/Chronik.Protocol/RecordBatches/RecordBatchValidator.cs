@@ -167,7 +167,7 @@ public static class RecordBatchValidator
 
             if (record.BytesBesideValue > RecordLimits.RecordBytes)
             {
-                message = RecordLimits.Exceeded($"key and headers of record {index}", record.BytesBesideValue, RecordLimits.RecordBytes);
+                message = RecordLimits.DescribeExcess($"key and headers of record {index}", record.BytesBesideValue, RecordLimits.RecordBytes);
                 return KafkaError.InvalidRecord;
             }
 

@@ -12,7 +12,7 @@ internal static class RecordLimits
     /// <summary>For a block of Snappy, which cannot be expanded in pieces.</summary>
     public static readonly int BlockBytes = 4 * RecordBytes;
 
-    public static string Exceeded(string subject, long bytes, int limit) =>
+    public static string DescribeExcess(string subject, long bytes, int limit) =>
         $"{subject} would expand to {bytes} bytes, and this process expands at most {limit} at once. That limit grows with its memory "
         + "(DOTNET_GCHeapHardLimit, or the container's limit)";
 }

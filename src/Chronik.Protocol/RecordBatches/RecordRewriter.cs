@@ -5,7 +5,7 @@ namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>
 /// Encodes records again with other headers, for <see cref="RecordBatchBuilder.AddEncoded"/>. For each record, call a Begin method, add
-/// headers, and call <see cref="End"/>, which returns the record's range in the buffer that all records share.
+/// headers, and call <see cref="EndRecord"/>, which returns the record's range in the buffer that all records share.
 /// </summary>
 internal sealed class RecordRewriter(int capacity = 256)
 {
@@ -20,7 +20,7 @@ internal sealed class RecordRewriter(int capacity = 256)
     public static bool HasKey(ReadOnlySpan<byte> encoded) => encoded[0] != 1;
 
     /// <summary>Begins a record with the same key and value, and without headers.</summary>
-    public void Begin(in RecordView record)
+    public void BeginRecord(in RecordView record)
     {
         Put(_records, record.Key, record.IsKeyNull);
         Put(_records, record.Value, record.IsValueNull);
@@ -28,9 +28,9 @@ internal sealed class RecordRewriter(int capacity = 256)
 
     /// <summary>Begins a record with the same key, value and headers.</summary>
     /// <param name="dropped">Headers whose names have this prefix are left out.</param>
-    public void Begin(in RecordView record, string dropped)
+    public void BeginRecord(in RecordView record, string dropped)
     {
-        Begin(record);
+        BeginRecord(record);
         foreach (RecordHeaderView header in record.Headers)
         {
             bool isDropped = header.Key.Length >= dropped.Length && Ascii.Equals(header.Key[..dropped.Length], dropped);
@@ -39,7 +39,7 @@ internal sealed class RecordRewriter(int capacity = 256)
     }
 
     /// <summary>Begins a record without key and value.</summary>
-    public void BeginEmpty()
+    public void BeginEmptyRecord()
     {
         Put(_records, [], isNull: true);
         Put(_records, [], isNull: true);
@@ -70,7 +70,7 @@ internal sealed class RecordRewriter(int capacity = 256)
         _headerCount++;
     }
 
-    public Range End()
+    public Range EndRecord()
     {
         RecordBatchBuilder.PutVarlong(_records, _headerCount);
         _records.Write(_headers.WrittenSpan);

@@ -70,7 +70,7 @@ public ref struct RecordSequence : IDisposable
 
     private ReadOnlySpan<byte> TakeBounded(string subject, int bytes) => bytes <= _maxRecordBytes
         ? _walker.Take(bytes)
-        : throw new ProtocolException(RecordLimits.Exceeded(subject, bytes, _maxRecordBytes));
+        : throw new ProtocolException(RecordLimits.DescribeExcess(subject, bytes, _maxRecordBytes));
 
     private readonly long TimestampOf(long delta) => _batch.IsLogAppendTime ? _batch.MaxTimestamp : _batch.BaseTimestamp + delta;
 }

@@ -52,7 +52,7 @@ public readonly ref struct RecordView
     /// </summary>
     internal bool IsValueSkipped => _value.Length < ValueBytes;
 
-    internal string WhySkipped => RecordLimits.Exceeded("the compressed record", Bytes, RecordLimits.RecordBytes);
+    internal string WhySkipped => RecordLimits.DescribeExcess("the compressed record", Bytes, RecordLimits.RecordBytes);
 
     /// <summary>About the record's size without compression.</summary>
     internal int Bytes => Key.Length + ValueBytes + _headers.Length + sizeof(long);

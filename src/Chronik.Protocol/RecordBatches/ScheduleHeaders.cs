@@ -43,7 +43,7 @@ internal ref struct ScheduleHeaders
     public string? Flaw { get; private set; }
 
     /// <summary>The part of the headers that a leader below level 6 would not understand; null for none.</summary>
-    public readonly string? NewerPart => _mark is not null ? $"the header {SpentMark.Name}" : DeliveryTime.NewerPart(_time);
+    public readonly string? NewerPart => _mark is not null ? $"the header {SpentMark.Name}" : DeliveryTime.FindNewerSyntax(_time);
 
     public static ScheduleHeaders Read(in RecordView record)
     {
@@ -80,7 +80,7 @@ internal ref struct ScheduleHeaders
         {
             if (IndexOf(header.Key) >= 0) continue;
             for (int i = 0; i < Names.Length; i++)
-                if ((_present & (1 << i)) == 0 && NearMiss.Of(header.Key, Names[i]))
+                if ((_present & (1 << i)) == 0 && NearMiss.IsMisspelling(header.Key, Names[i]))
                     return $"a header looks like {Names[i]}, but must be spelt exactly so";
         }
 

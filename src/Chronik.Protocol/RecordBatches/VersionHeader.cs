@@ -28,7 +28,7 @@ internal static class VersionHeader
     public static bool IsMisspelt(in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)
-            if (NearMiss.Of(header.Key, Name)) return true;
+            if (NearMiss.IsMisspelling(header.Key, Name)) return true;
         return false;
     }
 }

@@ -56,7 +56,7 @@ internal sealed class AppendQueue(
     }
 
     /// <summary>Called after each step: proposes the waiting appends once the change of leadership is over.</summary>
-    public void StopWaiting()
+    public void ResumeIfReady()
     {
         if (!_keepsWaiting || leadership.MustWait) return;
         _keepsWaiting = false;

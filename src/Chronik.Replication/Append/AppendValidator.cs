@@ -78,8 +78,8 @@ internal sealed class AppendValidator(
             }
         }
 
-        BatchRefusal? invalid = request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Schedule);
-        invalid ??= Versions?.Take(request, proposal.NextOffset); // Last, because it records the versions of an accepted batch.
+        BatchRefusal? invalid = request.ValidationRefusal ?? ScheduleRules.FindRefusal(group, batch, deliveries.Schedule);
+        invalid ??= Versions?.AcceptOrRefuse(request, proposal.NextOffset); // Last, because it records the versions of an accepted batch.
         if (invalid is null) AssignOffset(request, proposal, batch.RecordCount, producer);
         else RefuseInvalid(request, proposal, producer, invalid);
     }
@@ -161,7 +161,7 @@ internal sealed class AppendValidator(
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         // The sender could not confirm the batch's transaction or schemas, and has left the refusal to this replica.
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
-        if (Versions?.Delay(proposal.NextOffset) is { } whyNotYet) return (KafkaError.NotEnoughReplicas, whyNotYet);
+        if (Versions?.WhyMustWait(proposal.NextOffset) is { } whyNotYet) return (KafkaError.NotEnoughReplicas, whyNotYet);
         if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } tooFewInSync) return (KafkaError.NotEnoughReplicas, tooFewInSync);
         if (!HasRoomFor(request)) return (KafkaError.KafkaStorageError, NoRoom);
         if (machine.Shortage is { } why) return (KafkaError.KafkaStorageError, $"earlier writes must finish first: {why}");
@@ -229,7 +229,7 @@ internal sealed class AppendValidator(
             _core.LastIndex + proposal.Entries.Count, request, original.BaseOffset, appendTime, proposal.TakenAt, IsDuplicate: true);
         bool isAcksOneSatisfied = request.Acks == RequiredAcks.Leader && duplicate.Index <= purgatory.WrittenIndex;
         bool isReplicatedEnough =
-            request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
+            request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.LastIndexOnMinInSync() >= _core.AppliedIndex);
         bool isApplied = original.BaseOffset != KafkaOffset.Unknown && original.BaseOffset < machine.AppliedNext;
         if (isAcksOneSatisfied || (isReplicatedEnough && isApplied)) purgatory.Answer(duplicate);
         else purgatory.Add(duplicate);

@@ -58,7 +58,7 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     internal KafkaOffset? ExpectedOffset { get; init; }
 
     /// <summary>Why the sender's checks refuse the batch. The repetition of an appended batch still gets its first answer.</summary>
-    internal BatchRefusal? Invalid { get; init; }
+    internal BatchRefusal? ValidationRefusal { get; init; }
 
     /// <summary>True if the producer may read the topic, so that a refusal may name a key's version.</summary>
     internal bool MayRead { get; init; }
@@ -90,7 +90,7 @@ internal sealed record BatchRefusal(KafkaError Error, string Message, int? BadRe
     /// </summary>
     public static readonly BatchRefusal WithoutLease = new(KafkaError.NotEnoughReplicas, "this node may no longer lead the partition");
 
-    public static BatchRefusal Of(int record, string reason, KafkaError error = KafkaError.InvalidRecord) =>
+    public static BatchRefusal ForRecord(int record, string reason, KafkaError error = KafkaError.InvalidRecord) =>
         new(error, $"record {record} of the batch is refused: {reason}", record);
 }
 

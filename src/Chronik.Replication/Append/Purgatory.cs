@@ -48,7 +48,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
         if (_committing.Count == 0) return;
         bool inSync = followers.HasEnoughInSync;
         LogIndex through = group.Has(ReplicaFault.AnswerBeforeCommit) ? _core.DurableIndex : _core.AppliedIndex;
-        LogIndex held = group.Has(ReplicaFault.AnswerBeforeCommit) ? through : followers.HeldInSync();
+        LogIndex held = group.Has(ReplicaFault.AnswerBeforeCommit) ? through : followers.LastIndexOnMinInSync();
         while (_committing.TryPeek(out PendingAppend append) && append.Index <= through)
         {
             if (inSync && append.Index > held && append.Request.Acks == RequiredAcks.All) return;

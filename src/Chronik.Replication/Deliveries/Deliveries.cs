@@ -19,7 +19,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
         get
         {
             KafkaOffset first = Schedule?.Oldest ?? machine.Log.NextOffset;
-            foreach (string groupId in machine.Shares.WithDead)
+            foreach (string groupId in machine.Shares.GroupsWithDeadRecords)
             {
                 KafkaOffset firstDead = machine.Shares.Groups[groupId].FirstDead!.Value;
                 if (firstDead < first) first = firstDead;
@@ -29,7 +29,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
         }
     }
 
-    public ShareDelivery BeginShares()
+    public ShareDelivery GetOrCreateShares()
     {
         if (Shares is not null) return Shares;
         Shares = new ShareDelivery(group, machine, leadership, lease, replica);
@@ -43,7 +43,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
         Shares?.AfterStep();
         if (Senders is not null && Senders.Term != leadership.Term) EndSenders();
         if (Senders is null && leadership.IsServing && DeliverySenders.AreNeeded(group, machine))
-            Senders = new DeliverySenders(group, machine, BeginShares, replica.ReportDamage, replica);
+            Senders = new DeliverySenders(group, machine, GetOrCreateShares, replica.ReportDamage, replica);
         Senders?.AfterStep();
     }
 

@@ -88,7 +88,7 @@ internal sealed class DeliverySender(GroupContext group, IStepper raft, string n
         }
     }
 
-    public void Sent(Delivery delivery, KafkaError error, string? message)
+    public void OnDeliverySent(Delivery delivery, KafkaError error, string? message)
     {
         if (!ReferenceEquals(delivery, _open) || _stage != Stage.Sending) return;
         _error = error;

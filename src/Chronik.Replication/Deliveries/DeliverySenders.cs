@@ -36,7 +36,7 @@ internal sealed class DeliverySenders(
     private (KafkaOffset, KafkaOffset) Log => (machine.LogStartOffset, machine.Log.NextOffset);
 
     public static bool AreNeeded(GroupContext group, StateMachine machine) =>
-        group.Config.Schedule is not null || !machine.Shares.WithDead.IsEmpty || !machine.Deliveries.Open.IsEmpty;
+        group.Config.Schedule is not null || !machine.Shares.GroupsWithDeadRecords.IsEmpty || !machine.Deliveries.Open.IsEmpty;
 
     /// <summary>Called after each step.</summary>
     public void AfterStep()
@@ -81,9 +81,9 @@ internal sealed class DeliverySenders(
         if (newDamage is not null) reportDamage(newDamage);
     }
 
-    public void Sent(Delivery delivery, KafkaError error, string? message)
+    public void OnDeliverySent(Delivery delivery, KafkaError error, string? message)
     {
-        foreach (DeliverySender sender in _senders.Values) sender.Sent(delivery, error, message);
+        foreach (DeliverySender sender in _senders.Values) sender.OnDeliverySent(delivery, error, message);
         RunSoon();
     }
 
@@ -132,7 +132,7 @@ internal sealed class DeliverySenders(
     /// <summary>Returns the time until a sender must run again; null if none needs a timer.</summary>
     private TimeSpan? RunSenders()
     {
-        foreach (string name in machine.Shares.WithDead.Concat(machine.Deliveries.Open.Keys)) EnsureSender(name);
+        foreach (string name in machine.Shares.GroupsWithDeadRecords.Concat(machine.Deliveries.Open.Keys)) EnsureSender(name);
         if (Schedule is not null) EnsureSender(DeliveryChange.Schedule);
         if (Schedule?.ReadMore() == true) RunSoon();
         TimeSpan? nextRunIn = null;

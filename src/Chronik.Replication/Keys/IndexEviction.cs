@@ -13,7 +13,7 @@ internal sealed class IndexEviction(GroupContext group)
     /// Clears a newly evicted index, or readmits it if the pause is over and there is room. Returns why the index is still evicted; null if
     /// it is not.
     /// </summary>
-    public string? Check(KeyIndex index)
+    public string? ReadmitOrExplain(KeyIndex index)
     {
         if (!index.IsEvicted) return null;
         KeyMemory memory = group.Node.KeyMemory;

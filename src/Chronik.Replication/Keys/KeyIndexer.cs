@@ -94,7 +94,7 @@ internal sealed class KeyIndexer(
         if (Index is not { } index || _isScheduled || machine.IsAhead) return;
         KafkaOffset stable = Scanner.End;
         if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) return; // Writes wait for the keys, so those come first.
-        string? problem = _eviction.Check(index);
+        string? problem = _eviction.ReadmitOrExplain(index);
         ClearOrSkipDeleted(index);
         problem ??= MissingRecords();
         if (problem is null && index.End < stable) problem = Read(index);
@@ -157,7 +157,7 @@ internal sealed class KeyIndexer(
             _retryPause = Pause;
             if (!_isStopped) Scanner.Step(index.End); // Calls Add for each batch, which may set _isStopped.
             if (!_isStopped) return null;
-            return _eviction.Check(index) ?? group.Node.KeyMemory.Shortage;
+            return _eviction.ReadmitOrExplain(index) ?? group.Node.KeyMemory.Shortage;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {

@@ -33,7 +33,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     /// versions can be validated now.
     /// </summary>
     /// <param name="next">The offset of the next batch.</param>
-    public string? Delay(KafkaOffset next)
+    public string? WhyMustWait(KafkaOffset next)
     {
         if (_validated.Term != group.Core.Term)
         {
@@ -48,7 +48,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     }
 
     /// <summary>Notes the versions of a batch that gets the offset <paramref name="next"/>, unless it is refused.</summary>
-    public BatchRefusal? Take(BatchAppend request, KafkaOffset next)
+    public BatchRefusal? AcceptOrRefuse(BatchAppend request, KafkaOffset next)
     {
         RecordBatchView batch = new(request.Batch.Span);
         if (batch.IsControl) return null;
@@ -94,7 +94,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         foreach (RecordView record in batch.BoundedRecords())
         {
             long version = VersionHeader.Read(record);
-            if (VersionedRecords.Flaw(group, record, version, request.Acks) is { } flaw) return BatchRefusal.Of(recordIndex, flaw);
+            if (VersionedRecords.WhyInvalid(group, record, version, request.Acks) is { } flaw) return BatchRefusal.ForRecord(recordIndex, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
             KeyState? known = StateOf(key);
             KeyState current = known ?? default;
@@ -104,7 +104,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
             bool needsMemory = mark is null ? !deletesKey : current.DeletedTo == 0;
             string? obstacle = needsMemory ? Shortage(bytes, isNewKey: known is null, isMark: mark is not null) : null;
             obstacle ??= mark is { } to ? ConflictOfMark(to, known, request.MayRead) : Conflict(version, current.Version, request.MayRead);
-            if (obstacle is not null) return BatchRefusal.Of(recordIndex, obstacle, KafkaError.PolicyViolation);
+            if (obstacle is not null) return BatchRefusal.ForRecord(recordIndex, obstacle, KafkaError.PolicyViolation);
             bool changesKey = version != VersionHeader.Missing || mark is not null || known is null;
             if (changesKey) _ofBatch[key] = new Proposed(next + recordIndex, current.After(version, record.IsValueNull, mark));
             recordIndex++;

@@ -8,13 +8,13 @@ namespace Chronik.Replication;
 internal static class VersionedRecords
 {
     /// <summary>Why the record is refused; null if it is well formed.</summary>
-    public static string? Flaw(GroupContext group, in RecordView record, long version, RequiredAcks acks)
+    public static string? WhyInvalid(GroupContext group, in RecordView record, long version, RequiredAcks acks)
     {
         if (record.IsKeyNull) return "a topic with key.index=versions needs a key";
         int home = Partitioner.PartitionOf(record.Key, group.Config.VersionedPartitions);
         if (home != group.Name.Partition) return $"its key belongs in partition {home}. With librdkafka, set partitioner=murmur2_random";
         bool isEvent = version != VersionHeader.Missing && !record.IsValueNull; // A record with a version and a value is no mark.
-        if (!isEvent && DeletionMark.IsMeant(record) && group.Node.Level() >= FeatureLevel.DeletionMarks)
+        if (!isEvent && DeletionMark.HasHeaderOrMisspelling(record) && group.Node.Level() >= FeatureLevel.DeletionMarks)
             return FlawOfMark(group.Config, record, acks);
         return FlawOfVersion(group.Config, record, version, acks) ?? MissingHeader(record, group.Config.RequiredHeaders);
     }

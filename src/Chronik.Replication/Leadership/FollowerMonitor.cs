@@ -53,11 +53,11 @@ internal sealed class FollowerMonitor
         _isr.Begin([.. voters.Where(node => node == _group.Self || recorded.Contains(node))]);
     }
 
-    /// <summary>Counts a tick; true when it is time to call <see cref="Check"/>.</summary>
+    /// <summary>Counts a tick; true when it is time to call <see cref="UpdateInSync"/>.</summary>
     public bool Tick() => ++_ticks % _ticksPerCheck == 0;
 
     /// <summary>Updates the in-sync replicas; true if they have changed.</summary>
-    public bool Check()
+    public bool UpdateInSync()
     {
         ImmutableArray<NodeId> voters = _core.Membership.Voters;
         List<FollowerMatch> matches = new(voters.Length);
@@ -74,7 +74,7 @@ internal sealed class FollowerMonitor
     /// The last entry that at least <c>MinInSync</c> voters hold. A committed entry may be on fewer voters, for example if the group was
     /// smaller at its commit.
     /// </summary>
-    public LogIndex HeldInSync()
+    public LogIndex LastIndexOnMinInSync()
     {
         int wanted = MinInSync;
         if (wanted <= 1) return _core.AppliedIndex;

@@ -40,7 +40,7 @@ internal sealed class LeadershipChanges(
 
     public void CheckFollowers()
     {
-        if (!leadership.IsServing || !followers.Check()) return;
+        if (!leadership.IsServing || !followers.UpdateInSync()) return;
         view.Publish();
         group.Effects.InSyncChanged(_core.Term.ToLeaderEpoch(), followers.InSync);
         purgatory.AnswerCommitted();

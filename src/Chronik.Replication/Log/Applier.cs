@@ -58,7 +58,7 @@ internal sealed class Applier(
         group.Effects.Schedule(ReplicaTask.RetryWrites, ShortagePause);
     }
 
-    public void Retry() => _isRetryDue = true;
+    public void MarkRetryDue() => _isRetryDue = true;
 
     /// <summary>With 0 records, only local records were deleted; the object store still has them.</summary>
     public void LogStartAdvanced(LogIndex index, long records, long bytes)

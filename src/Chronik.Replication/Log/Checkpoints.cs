@@ -39,7 +39,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         _index = core.AppliedIndex;
         // Only a checkpoint that covers all entries may free the purged segments.
         if (_index == core.LastIndex) machine.Log.Removed.ReleasePurged();
-        Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.Describe(core));
+        Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.SerializeState(core));
     }
 
     public void Want() => _isWanted = true;
@@ -57,7 +57,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         });
 
     /// <summary>Called when the checkpoint is durable, or when the disk had no space for it.</summary>
-    public void Ended(bool isShort)
+    public void OnCheckpointEnded(bool isShort)
     {
         IsInProgress = false;
         if (isShort) _isWanted = true;
@@ -65,7 +65,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     }
 
     /// <summary>Counts received bytes of a snapshot. Now and then a checkpoint saves them, so that they survive this process.</summary>
-    public void Received(int bytes)
+    public void CountSnapshotBytes(int bytes)
     {
         _receivedBytes += bytes;
         if (_receivedBytes >= group.Node.Storage.CheckpointBytes && group.Node.Level() >= FeatureLevel.ResumableSnapshots) Start();

@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 internal sealed class Compaction(GroupContext group, StateMachine machine, ViewPublisher view, Checkpoints checkpoints)
 {
     /// <summary>The limits for a pass that begins now; null if the log must not be compacted.</summary>
-    public CleaningTerms? MayCompact()
+    public CleaningTerms? FindCleaningTerms()
     {
         TopicConfig config = group.Config;
         bool isWanted = group is { IsConfigured: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
@@ -45,7 +45,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
         checkpoints.Start();
     }
 
-    public void Ended(CleaningResult result)
+    public void OnPassEnded(CleaningResult result)
     {
         machine.Log.Compaction.End(result);
         machine.ForgetAborted();

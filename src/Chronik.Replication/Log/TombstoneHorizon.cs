@@ -24,7 +24,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
     private long _snapshotsAtRequest; // Snapshots begun before the request.
 
     /// <summary>Asks the members if this one leads and is compacted further than the last result.</summary>
-    public void Ask()
+    public void QueryMembers()
     {
         RaftCore core = group.Core;
         if (!leadership.IsServing || group.Node.Level() < FeatureLevel.Compacting) return;
@@ -33,7 +33,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
         _askedMembers = core.Membership;
         _answers.Clear();
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;
-        _snapshotsAtRequest = sending.Begun;
+        _snapshotsAtRequest = sending.StartedCount;
         _round = Math.Max(_round, core.Term.Value << 32) + 1; // With the term in the upper half, no two leaders share a number.
         Broadcast(SnapshotPart.CleanedOffsetRequest, _round);
         TryAdvance();
@@ -62,7 +62,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
     private void TryAdvance()
     {
         Membership members = group.Core.Membership;
-        bool hasSentSnapshot = sending.IsSending || sending.Begun != _snapshotsAtRequest;
+        bool hasSentSnapshot = sending.IsSending || sending.StartedCount != _snapshotsAtRequest;
         if (!leadership.IsServing || !members.Equals(_askedMembers) || hasSentSnapshot)
         {
             _askedMembers = null;

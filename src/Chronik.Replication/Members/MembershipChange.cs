@@ -18,7 +18,7 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
     private long _claimedAt;
     private long _reportedAt;
 
-    public void Want(TargetMembers wanted)
+    public void SetTarget(TargetMembers wanted)
     {
         bool isUnchanged = _wanted is not null && _wanted.Move == wanted.Move
             && _wanted.Voters.SequenceEqual(wanted.Voters) && _wanted.Learners.SequenceEqual(wanted.Learners);

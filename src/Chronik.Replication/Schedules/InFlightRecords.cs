@@ -70,9 +70,9 @@ internal sealed class InFlightRecords(Delivery delivery, KeyHash hash, long read
         {
             if (!Index.Offsets.Contains(SourceOffsetOf(outgoing))) continue;
             if (outgoing.IsValueSkipped) return open; // The value is too large to decompress here, so the batch cannot be rebuilt.
-            rewriter.Begin(outgoing);
+            rewriter.BeginRecord(outgoing);
             foreach (RecordHeaderView header in outgoing.Headers) rewriter.AddHeader(header);
-            rest.AddEncoded(batch.MaxTimestamp, rewriter[rewriter.End()]);
+            rest.AddEncoded(batch.MaxTimestamp, rewriter[rewriter.EndRecord()]);
         }
 
         return open with { Batch = rest.Build() };

@@ -48,14 +48,14 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
 
     public Range Rewrite(in RecordView record, RecordRewriter rewriter)
     {
-        rewriter.Begin(record);
+        rewriter.BeginRecord(record);
         ScheduleHeaders.Copy(record, rewriter, marksSpent);
         rewriter.AddHeader(ScheduleHeaders.Source, _sourceHeaderPrefix, record.Offset.Value);
-        return rewriter.End();
+        return rewriter.EndRecord();
     }
 
     /// <summary>Frees the delivered runs, and reads one batch before its time. True if it has read one.</summary>
-    public bool Prepare(long nowMs)
+    public bool TryReadAhead(long nowMs)
     {
         _readBytes = 0;
         Free(waiting.Next(1) is [var first] ? first : null);

@@ -107,7 +107,7 @@ internal sealed class ScheduleReader
     }
 
     /// <summary>Takes the next records out for their delivery. Returns the cursor to store with it.</summary>
-    public ScheduleCursor Take(List<WaitingRecord> records, Delivery delivery)
+    public ScheduleCursor TakeForDelivery(List<WaitingRecord> records, Delivery delivery)
     {
         foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
         InFlight = new InFlightRecords(delivery, _hash, _readTo.Value);

@@ -28,7 +28,7 @@ internal static class ScheduleRules
         return true;
     }
 
-    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, Schedule? current)
+    public static BatchRefusal? FindRefusal(GroupContext group, in RecordBatchView batch, Schedule? current)
     {
         if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
@@ -47,19 +47,19 @@ internal static class ScheduleRules
             if (expandedBytesLeft < 0)
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
-            if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(recordIndex, flaw);
+            if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.ForRecord(recordIndex, flaw);
             if (level < FeatureLevel.ExtendedSchedules && headers.NewerPart is { } part)
-                return BatchRefusal.Of(recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
+                return BatchRefusal.ForRecord(recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
             if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;
             if (headers.IsCancellation) continue;
-            if (record.IsValueSkipped) return BatchRefusal.Of(recordIndex, record.WhySkipped);
+            if (record.IsValueSkipped) return BatchRefusal.ForRecord(recordIndex, record.WhySkipped);
             memory += WaitingRecords.RecordBytes + (headers.OwnId.IsEmpty ? 0 : WaitingIds.RecordBytes);
             if (headers.AtMs > latestMs)
-                return BatchRefusal.Of(recordIndex, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
+                return BatchRefusal.ForRecord(recordIndex, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
-                return BatchRefusal.Of(recordIndex, $"{schedule.Target} is compacted, and needs a key");
+                return BatchRefusal.ForRecord(recordIndex, $"{schedule.Target} is compacted, and needs a key");
             if (record.Bytes + addedBytes > limit.Bytes)
-                return BatchRefusal.Of(recordIndex, $"its copy has {record.Bytes + addedBytes} bytes, but {limit}");
+                return BatchRefusal.ForRecord(recordIndex, $"its copy has {record.Bytes + addedBytes} bytes, but {limit}");
         }
 
         return memory == 0 ? null : Shortage(group, current, memory);

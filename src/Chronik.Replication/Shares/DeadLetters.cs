@@ -68,7 +68,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(range => range.First.Value) : [];
         RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
         {
-            letters.Begin(record, dropped: DeadLetterHeaders.Prefix);
+            letters.BeginRecord(record, dropped: DeadLetterHeaders.Prefix);
             letters.AddHeader(DeadLetterHeaders.Copied, "true");
             return FinishLetter(letters, toCopy[record.Offset.Value], remark: null);
         });
@@ -84,7 +84,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
                 remark = $"The record is too large to be copied: {batch.Limit}.";
             }
 
-            letters.BeginEmpty();
+            letters.BeginEmptyRecord();
             letters.AddHeader(DeadLetterHeaders.TopicId, _topicId);
             if (!batch.TryAdd(letters[FinishLetter(letters, record, remark)], picker.Compression)) return;
         }
@@ -100,6 +100,6 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         letter.AddHeader(DeadLetterHeaders.DeliveryCount, "", record.Deliveries);
         letter.AddHeader(DeadLetterHeaders.Message, cause);
         if (remark is not null) letter.AddHeader(DeadLetterHeaders.Remark, remark);
-        return letter.End();
+        return letter.EndRecord();
     }
 }

@@ -131,7 +131,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
         foreach (GroupDelivery records in _groups.Values)
         {
-            if (machine.Shares.WithDead.Contains(records.GroupId)) ForgetDeleted(records);
+            if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ForgetDeleted(records);
             Offer(records);
         }
     }
@@ -303,7 +303,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
         records.SearchAgain();
-        if (machine.Shares.WithDead.Contains(records.GroupId)) ProposeSoon(records); // Deleted dead records would hold up retention.
+        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ProposeSoon(records); // Deleted dead records would hold up retention.
     }
 
     private void ProposeSoon(GroupDelivery? changed = null)

@@ -16,14 +16,14 @@ public sealed class ShareStates
     private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead)
     {
         Groups = groups;
-        WithDead = withDead;
+        GroupsWithDeadRecords = withDead;
     }
 
     /// <summary>By the group's id.</summary>
     public ImmutableSortedDictionary<string, ShareState> Groups { get; }
 
     /// <summary>The ids of the groups that have dead records.</summary>
-    internal ImmutableSortedSet<string> WithDead { get; }
+    internal ImmutableSortedSet<string> GroupsWithDeadRecords { get; }
 
     public ShareState? Find(string groupId) => Groups.GetValueOrDefault(groupId);
 
@@ -31,7 +31,7 @@ public sealed class ShareStates
     internal ShareStates With(ShareChange change) => change.Kind switch
     {
         ShareChangeKind.Start => With(change.GroupId, new ShareState(change.Epoch, change.Start, [])),
-        ShareChangeKind.Delete => new(Groups.Remove(change.GroupId), WithDead.Remove(change.GroupId)),
+        ShareChangeKind.Delete => new(Groups.Remove(change.GroupId), GroupsWithDeadRecords.Remove(change.GroupId)),
         _ => Updated(change),
     };
 
@@ -43,7 +43,7 @@ public sealed class ShareStates
     }
 
     private ShareStates With(string groupId, ShareState state) =>
-        new(Groups.SetItem(groupId, state), state.FirstDead is null ? WithDead.Remove(groupId) : WithDead.Add(groupId));
+        new(Groups.SetItem(groupId, state), state.FirstDead is null ? GroupsWithDeadRecords.Remove(groupId) : GroupsWithDeadRecords.Add(groupId));
 
     internal void WriteTo(BinaryWriter writer)
     {

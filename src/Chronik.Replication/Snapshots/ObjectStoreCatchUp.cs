@@ -34,7 +34,7 @@ internal sealed class ObjectStoreCatchUp(
     /// <summary>
     /// Called at each timeout of the receiver, which it counts while an object is awaited. False if the store has taken too long.
     /// </summary>
-    public bool Waits()
+    public bool TryKeepWaiting()
     {
         if (!_isWaiting) return true;
         _timeouts++;
@@ -42,7 +42,7 @@ internal sealed class ObjectStoreCatchUp(
     }
 
     /// <summary>Takes the requested object. True if appending has waited for this object, so that the caller must continue it.</summary>
-    public bool Take(StoredBatches stored)
+    public bool OnObjectRead(StoredBatches stored)
     {
         _timeouts = 0;
         _receivedObjects++;

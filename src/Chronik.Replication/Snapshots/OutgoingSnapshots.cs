@@ -19,7 +19,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
     public bool IsSending => _sending.Count > 0;
 
     /// <summary>How many snapshots this replica has begun to send. Here, a transfer is the sending of one snapshot.</summary>
-    public long Begun => _transfers;
+    public long StartedCount => _transfers;
 
     public void Start(List<NodeId> peers)
     {
@@ -58,7 +58,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
         ISnapshotTransfer sender = _sending[wanted.To].Sender;
         if (!machine.IsAhead || group.Node.Nodes.LevelWith(wanted.To) >= FeatureLevel.ResumableSnapshots)
         {
-            sender.Tell(new SnapshotEnd(Point(), machine.Describe(group.Core)));
+            sender.Tell(new SnapshotEnd(Point(), machine.SerializeState(group.Core)));
             return;
         }
 

@@ -79,7 +79,7 @@ internal sealed class SnapshotInstallation(
             }
 
             receiving.Receiver.Tell(new SnapshotAppended(machine.Log.NextOffset));
-            checkpoints.Received(message.Payload.Length);
+            checkpoints.CountSnapshotBytes(message.Payload.Length);
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
@@ -228,7 +228,7 @@ internal sealed class SnapshotInstallation(
         receiving.Install = new SnapshotEnd(point, state);
         checkpoints.IsInstalling = true;
         raft.Step(RaftInput.Installing(point.Index, point.Term));
-        receiving.AwaitedWrite = writes.Latest;
+        receiving.AwaitedWrite = writes.LatestWrite;
         MakeDurable();
         return null;
     }
@@ -251,7 +251,7 @@ internal sealed class SnapshotInstallation(
     }
 
     /// <summary>Called when the snapshot is durable, or when the disk had no space for it.</summary>
-    public void MadeDurable(bool isShort)
+    public void OnCheckpointEnded(bool isShort)
     {
         IncomingSnapshot receiving = _receiving!;
         checkpoints.IsWritingSnapshot = false;

@@ -56,7 +56,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
     public override void Start()
     {
-        _progress = _node.Snapshots.Receive(_source.Name, _source.From);
+        _progress = _node.Snapshots.RegisterIncoming(_source.Name, _source.From);
         Ask();
     }
 
@@ -89,7 +89,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 else if (UsesOldProtocol) Ask();
                 else Acknowledge();
                 break;
-            case StoredBatches stored when _storeCatchUp?.Take(stored) == true:
+            case StoredBatches stored when _storeCatchUp?.OnObjectRead(stored) == true:
                 ContinueFromStore();
                 break;
             case SnapshotRejected rejected:
@@ -118,7 +118,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case SnapshotTask.CheckTimeout when _isThrottled:
                 ResetTimeout(); // This side holds the sender back.
                 break;
-            case SnapshotTask.CheckTimeout when _storeCatchUp?.Waits() == true:
+            case SnapshotTask.CheckTimeout when _storeCatchUp?.TryKeepWaiting() == true:
                 ResetTimeout(); // The sender was told to wait.
                 break;
             case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts:
@@ -274,7 +274,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// <summary>True if this broker has received more than its limit allows. Then it schedules the next try.</summary>
     private bool PostponeIfThrottled()
     {
-        TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero; // Takes no bytes; only asks how long to wait.
+        TimeSpan wait = _effects.Throttle?.TakeOrGetDelay(0) ?? TimeSpan.Zero; // Takes no bytes; only asks how long to wait.
         _isThrottled = wait > TimeSpan.Zero;
         if (_isThrottled) _effects.Schedule(SnapshotTask.Continue, wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return _isThrottled;

@@ -65,7 +65,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             if (_inFlight.Count == 0) return true;
             if (UsesOldProtocol) return false;
-            long window = _node.Snapshots.ShareOf(_request.To) + _estimator.Bytes;
+            long window = _node.Snapshots.WindowShareOf(_request.To) + _estimator.Bytes;
             return _bytesInFlight + _node.SnapshotChunkBytes <= window;
         }
     }
@@ -74,7 +74,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _request.Log.NextOffset;
 
     /// <summary>Queues the transfer, because a node sends only a few at once. <c>HasTurn</c> is called when this one may begin.</summary>
-    public override void Start() => _progress = _node.Snapshots.Send(_request.Name, _request.To, _effects.HasTurn);
+    public override void Start() => _progress = _node.Snapshots.RegisterOutgoing(_request.Name, _request.To, _effects.HasTurn);
 
     public override void Take(ISnapshotInput input) => RunOrAbort(() =>
     {
@@ -316,8 +316,8 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     {
         // Taking 0 bytes only asks for the throttle's delay. The throttle is charged once the node's limit has allowed the message, too.
         TokenBucket? throttle = _effects.Throttle;
-        TimeSpan wait = throttle?.Take(0) ?? TimeSpan.Zero;
-        if (wait == TimeSpan.Zero) wait = _node.Snapshots.Rate.Take(message.Payload.Length);
+        TimeSpan wait = throttle?.TakeOrGetDelay(0) ?? TimeSpan.Zero;
+        if (wait == TimeSpan.Zero) wait = _node.Snapshots.RateLimiter.TakeOrGetDelay(message.Payload.Length);
         if (wait == TimeSpan.Zero)
         {
             throttle?.Charge(message.Payload.Length);

@@ -30,7 +30,7 @@ internal sealed class SnapshotTransfers : IDisposable
         _maxSending = limits.SnapshotsAtOnce;
         _windowBytes = limits.SnapshotWindow;
         Time = time;
-        Rate = new TokenBucket(limits.SnapshotRate, time);
+        RateLimiter = new TokenBucket(limits.SnapshotRate, time);
         _endedTransfers = new CounterFamily(
             _meter, "chronik.snapshot.transfers", "{transfer}", "Snapshots sent and received that have ended, by outcome: done, cut-off.",
             "direction", "outcome");
@@ -61,12 +61,12 @@ internal sealed class SnapshotTransfers : IDisposable
     }
 
     /// <summary>The limit for all senders of the node together.</summary>
-    public TokenBucket Rate { get; }
+    public TokenBucket RateLimiter { get; }
 
     public TimeProvider Time { get; }
 
     /// <summary>A transfer's share of <see cref="PartitionLimits.SnapshotWindow"/>. A single chunk is always allowed.</summary>
-    public int ShareOf(NodeId peer)
+    public int WindowShareOf(NodeId peer)
     {
         lock (_lock) return _windowBytes / Math.Max(1, _sending.Count(other => other.Peer == peer));
     }
@@ -83,7 +83,7 @@ internal sealed class SnapshotTransfers : IDisposable
     /// Registers a transfer to another node. Calls <paramref name="turn"/> when its turn comes, at once or later, on any thread; the call
     /// must only notify the sender, and not block. Dispose the result to end the transfer, whether or not its turn has come.
     /// </summary>
-    public SnapshotProgress Send(TopicPartition partition, NodeId to, Action turn)
+    public SnapshotProgress RegisterOutgoing(TopicPartition partition, NodeId to, Action turn)
     {
         SnapshotProgress progress = new(this, partition, to, turn);
         lock (_lock) _all.Add(progress);
@@ -95,7 +95,7 @@ internal sealed class SnapshotTransfers : IDisposable
     /// Registers a transfer from another node, which has waited for its turn there. Transfers to this node need no limit of their own: each
     /// peer sends only a few at once, and the window limits the data that waits here to be written to disk.
     /// </summary>
-    public SnapshotProgress Receive(TopicPartition partition, NodeId from)
+    public SnapshotProgress RegisterIncoming(TopicPartition partition, NodeId from)
     {
         SnapshotProgress progress = new(this, partition, from, turn: null);
         lock (_lock) _all.Add(progress);

@@ -21,7 +21,7 @@ internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
     }
 
     /// <summary>Takes bytes and returns zero, or takes none and returns how long to wait before the next try.</summary>
-    public TimeSpan Take(int bytes)
+    public TimeSpan TakeOrGetDelay(int bytes)
     {
         lock (_lock)
         {

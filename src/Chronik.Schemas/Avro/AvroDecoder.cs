@@ -141,7 +141,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
                 if (isMap) OutputWithRoomFor(key.Length)?.WritePropertyName(key);
                 ReadValue(type.Items, depth + 1);
                 if (!_reader.HasFailed) continue;
-                _path = key.IsEmpty ? $"[{index}]{_path}" : $".{AvroText.Show(Encoding.UTF8.GetString(key))}{_path}";
+                _path = key.IsEmpty ? $"[{index}]{_path}" : $".{AvroText.Excerpt(Encoding.UTF8.GetString(key))}{_path}";
                 return;
             }
 

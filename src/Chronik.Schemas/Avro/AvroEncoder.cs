@@ -35,7 +35,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
     }
 
     private static Mismatch WrongValue(AvroType type, JsonElement value) =>
-        new(0, () => $": Expected {AvroScalars.Expected(type)}, but found {AvroText.Show(value)}.");
+        new(0, () => $": Expected {AvroScalars.DescribeExpected(type)}, but found {AvroText.Excerpt(value)}.");
 
     private Mismatch? Write(AvroType type, JsonElement value, int depth)
     {
@@ -173,7 +173,7 @@ internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
     /// <param name="Describe">Gives the path and the problem. Most mismatches in unions are never shown.</param>
     private sealed record Mismatch(int Progress, Func<string> Describe)
     {
-        public Mismatch At(string name, int progress = 1) => new(Progress + progress, () => $".{AvroText.Show(name)}{Describe()}");
+        public Mismatch At(string name, int progress = 1) => new(Progress + progress, () => $".{AvroText.Excerpt(name)}{Describe()}");
 
         public Mismatch At(int index) => new(Progress + 1, () => $"[{index}]{Describe()}");
     }

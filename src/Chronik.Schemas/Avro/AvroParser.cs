@@ -27,7 +27,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
             JsonValueKind.String => Find(json.GetString()!, space),
             JsonValueKind.Array => ParseUnion(json, space, depth),
             JsonValueKind.Object => ParseObject(AvroText.Properties(json), space, depth),
-            _ => throw Invalid($"A type must be a name in quotes, an object or an array, not {AvroText.Show(json)}."),
+            _ => throw Invalid($"A type must be a name in quotes, an object or an array, not {AvroText.Excerpt(json)}."),
         };
     }
 
@@ -59,7 +59,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
 
     private AvroType Find(string name, string space) =>
         AvroType.Primitives.GetValueOrDefault(name) ?? FindNamed(Qualify(name, space)) ?? FindNamed(name)
-        ?? throw Invalid($"The type \"{AvroText.Show(name)}\" is unknown. Define it before its first use, or add a reference to it.");
+        ?? throw Invalid($"The type \"{AvroText.Excerpt(name)}\" is unknown. Define it before its first use, or add a reference to it.");
 
     private AvroType? FindNamed(string fullName) => referenced.GetValueOrDefault(fullName) ?? _defined.GetValueOrDefault(fullName);
 
@@ -163,7 +163,7 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
         }
 
         if (defaultSymbol is null || seen.Contains(defaultSymbol)) return symbols;
-        throw Invalid($"The default \"{AvroText.Show(defaultSymbol)}\" is not a symbol of the enum.");
+        throw Invalid($"The default \"{AvroText.Excerpt(defaultSymbol)}\" is not a symbol of the enum.");
     }
 
     private int ParseSize(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt32(out int size) && size >= 0
@@ -174,13 +174,13 @@ internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> reference
     {
         CheckLength(name);
         if (name != "" && !char.IsDigit(name[0]) && name.All(each => char.IsLetterOrDigit(each) || each == '_')) return;
-        throw Invalid($"The name \"{AvroText.Show(name)}\" is invalid. Use letters, digits and _, and do not start with a digit.");
+        throw Invalid($"The name \"{AvroText.Excerpt(name)}\" is invalid. Use letters, digits and _, and do not start with a digit.");
     }
 
     private void CheckLength(string name)
     {
         if (name.Length <= NameLengthMax) return;
-        throw Invalid($"The name \"{AvroText.Show(name)}\" exceeds the limit of {NameLengthMax} characters.");
+        throw Invalid($"The name \"{AvroText.Excerpt(name)}\" exceeds the limit of {NameLengthMax} characters.");
     }
 
     private JsonElement Take(Members json, string key) =>

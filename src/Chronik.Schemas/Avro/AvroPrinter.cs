@@ -17,7 +17,7 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
     private bool UnifiesNumbers { get; init; }
 
     /// <summary>A text that does not depend on references, on the order of properties, or on the spelling of numbers.</summary>
-    public static string Meaning(AvroType type) => new AvroPrinter(_ => true, isSorted: true) { UnifiesNumbers = true }.Print(type);
+    public static string PrintNormalized(AvroType type) => new AvroPrinter(_ => true, isSorted: true) { UnifiesNumbers = true }.Print(type);
 
     /// <summary>A text that two definitions of one name share if they mean the same.</summary>
     public static string Outline(AvroType type) => new AvroPrinter(each => each == type, isSorted: true, hasDocs: false).Print(type);

@@ -48,7 +48,7 @@ internal static class AvroScalars
         }
     }
 
-    public static string Expected(AvroType type) => type switch
+    public static string DescribeExpected(AvroType type) => type switch
     {
         { Time: AvroTime time } => $"text like \"{time.Example}\", or a whole number",
         { Decimal: (int precision, int scale) } => $"a number with at most {precision - scale} digits before the point and {scale} after",

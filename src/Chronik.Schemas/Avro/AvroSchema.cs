@@ -58,7 +58,7 @@ internal sealed class AvroSchema : ParsedSchema
             from record in _defined.OfType<AvroRecord>()
             from field in record.Fields.Values
             where field.Default is not null && !defaults.IsUsable(field)
-            select $"{record.Name}.{field.Name}: The default, {AvroText.Show(field.Default!.Value)}, is no {field.Type}.";
+            select $"{record.Name}.{field.Name}: The default, {AvroText.Excerpt(field.Default!.Value)}, is no {field.Type}.";
     }
 
     public override IReadOnlyList<Incompatibility> ProblemsReading(ParsedSchema writer, Comparison comparison) => writer is AvroSchema other
@@ -81,7 +81,7 @@ internal sealed class AvroSchema : ParsedSchema
     }
 
     private static AvroSchema AsAvro(ResolvedReference reference) => reference.Schema as AvroSchema
-        ?? throw new SchemaException($"The reference \"{AvroText.Show(reference.Name)}\" is not an Avro schema.");
+        ?? throw new SchemaException($"The reference \"{AvroText.Excerpt(reference.Name)}\" is not an Avro schema.");
 
     private static Dictionary<string, AvroType> TypesOf(AvroSchema[] references)
     {
@@ -107,7 +107,7 @@ internal sealed class AvroSchema : ParsedSchema
     {
         try
         {
-            return AvroPrinter.Meaning(_root);
+            return AvroPrinter.PrintNormalized(_root);
         }
         catch (SchemaException)
         {

@@ -65,21 +65,21 @@ internal static class AvroText
 
     public static string TooDeep(string subject) => $"{subject} is nested deeper than the limit of {SchemaLimits.Depth} levels.";
 
-    public static string Show(string text)
+    public static string Excerpt(string text)
     {
         if (text.Length <= ShownCharacters) return text;
         return text[..(char.IsLowSurrogate(text[ShownCharacters]) ? ShownCharacters - 1 : ShownCharacters)] + "…";
     }
 
-    public static string Show(JsonElement value) => value.ValueKind switch
+    public static string Excerpt(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Object => "an object",
         JsonValueKind.Array => "an array",
-        _ => Show(value.GetRawText()),
+        _ => Excerpt(value.GetRawText()),
     };
 
     public static string List(IReadOnlyCollection<string> names) =>
-        string.Join(", ", names.Take(ShownNames).Select(Show)) + (names.Count > ShownNames ? ", …" : "");
+        string.Join(", ", names.Take(ShownNames).Select(Excerpt)) + (names.Count > ShownNames ? ", …" : "");
 
     public static int Length(JsonElement value) => JsonMarshal.GetRawUtf8Value(value).Length;
 

@@ -111,6 +111,6 @@ internal sealed class JsonSchemaAssertions(JsonSchemaBudget budget)
         int length = JsonMarshal.GetRawUtf8Value(value).Length;
         if (value.ValueKind is JsonValueKind.Object or JsonValueKind.Array) budget.Spend(length);
         else budget.SpendOnText(length);
-        return JsonSchemaText.Key(value);
+        return JsonSchemaText.EqualityKey(value);
     }
 }

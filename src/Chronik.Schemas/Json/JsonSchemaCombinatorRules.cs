@@ -43,7 +43,7 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
         JsonSchemaPair[] pairs = [];
         if (reader.Combinator is "anyOf" or "oneOf") pairs = [.. _readerParts.Select(part => new JsonSchemaPair(part, writer))];
         if (writer.Combinator is "allOf") pairs = [.. _writerParts.Select(part => new JsonSchemaPair(reader, part))];
-        if (pairs.Any(pair => comparer.Reads(pair.Reader, pair.Writer))) yield break;
+        if (pairs.Any(pair => comparer.CanRead(pair.Reader, pair.Writer))) yield break;
         foreach (JsonSchemaConflict conflict in JsonSchemaValueRules.OtherType(reader, writer))
         {
             yield return conflict;
@@ -63,7 +63,7 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
                 $"has {reader}", "has parts that do not all fit it", "Change each part only in compatible ways.");
 
             // The likeliest partner shows which field is the cause.
-            if (matching.Free().Select(partner => Pair(part, partner)).FirstOrDefault(IsAlike) is { } cause) yield return cause;
+            if (matching.UnmatchedPartners().Select(partner => Pair(part, partner)).FirstOrDefault(IsAlike) is { } cause) yield return cause;
             yield break;
         }
     }
@@ -77,9 +77,9 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
     private bool Fits(int part, int partner)
     {
         JsonSchemaPair pair = Pair(part, partner);
-        return comparer.Reads(pair.Reader, pair.Writer);
+        return comparer.CanRead(pair.Reader, pair.Writer);
     }
 
     private JsonSchemaConflict Conflict(string rule) =>
-        new(rule, $"has {reader} (parts: {_readerParts.Length})", $"has {writer} (parts: {_writerParts.Length})", Keep("the combination"));
+        new(rule, $"has {reader} (parts: {_readerParts.Length})", $"has {writer} (parts: {_writerParts.Length})", AdviceToKeep("the combination"));
 }

@@ -23,7 +23,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
     }
 
     /// <remarks>A recursive schema meets a pair again inside itself. So a pair counts as compatible until a conflict shows.</remarks>
-    public bool Reads(JsonSchemaShape reader, JsonSchemaShape writer)
+    public bool CanRead(JsonSchemaShape reader, JsonSchemaShape writer)
     {
         Budget.Spend(1);
         if (reader == writer) return true;
@@ -42,14 +42,14 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
     }
 
     private bool Passes(JsonSchemaFinding finding) => finding is JsonSchemaPair pair
-        ? Reads(pair.Reader, pair.Writer)
+        ? CanRead(pair.Reader, pair.Writer)
         : comparison.IsLenient && finding is JsonSchemaConflict { PassesIfLenient: true };
 
     private void Explain(JsonSchemaFinding finding, string parent)
     {
         if (Passes(finding)) return;
         string path = parent + JsonSchemaText.Excerpt(finding.Step);
-        if (finding is JsonSchemaConflict conflict) _problems.Add(conflict.At(path, comparison));
+        if (finding is JsonSchemaConflict conflict) _problems.Add(conflict.ToIncompatibility(path, comparison));
         if (finding is not JsonSchemaPair pair || !_explained.Add((pair.Reader, pair.Writer))) return;
         Budget.Enter();
         foreach (JsonSchemaFinding inner in Findings(pair.Reader, pair.Writer))
@@ -72,14 +72,14 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
         JsonSchemaMemberRules members = new(this);
         return reader.Family switch
         {
-            "string" => values.Strings(),
-            "number" => values.Numbers(reader.Kind, writer.Kind),
-            "enum" => values.Enums(reader.Node.Enum!, writer.Node.Enum!),
-            "const" => values.Constants(),
-            "object" => values.Bounds(JsonSchemaMeasure.Properties)
-                .Concat(members.Objects(reader.Node.Object ?? JsonSchemaObject.Open, writer.Node.Object ?? JsonSchemaObject.Open)),
-            "array" => values.ItemCounts()
-                .Concat(members.Arrays(reader.Node.Array ?? JsonSchemaArray.Open, writer.Node.Array ?? JsonSchemaArray.Open)),
+            "string" => values.CompareStrings(),
+            "number" => values.CompareNumbers(reader.Kind, writer.Kind),
+            "enum" => values.CompareEnums(reader.Node.Enum!, writer.Node.Enum!),
+            "const" => values.CompareConstants(),
+            "object" => values.CompareBounds(JsonSchemaMeasure.Properties)
+                .Concat(members.CompareObjects(reader.Node.Object ?? JsonSchemaObject.Open, writer.Node.Object ?? JsonSchemaObject.Open)),
+            "array" => values.CompareItemCounts()
+                .Concat(members.CompareArrays(reader.Node.Array ?? JsonSchemaArray.Open, writer.Node.Array ?? JsonSchemaArray.Open)),
             "not" => Negations(reader.Node.Not!, writer.Node.Not!),
             _ => [],
         };
@@ -88,7 +88,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
     /// <summary>Under "not", the roles swap: the writer must forbid every value that the reader forbids.</summary>
     private IEnumerable<JsonSchemaFinding> Negations(JsonSchemaNode reader, JsonSchemaNode writer)
     {
-        if (Reads(JsonSchemaShape.Of(writer), JsonSchemaShape.Of(reader))) yield break;
-        yield return new JsonSchemaConflict("NOT_TYPE_EXTENDED", "forbids some values", "allows them", JsonSchemaConflict.Keep("\"not\""));
+        if (CanRead(JsonSchemaShape.Of(writer), JsonSchemaShape.Of(reader))) yield break;
+        yield return new JsonSchemaConflict("NOT_TYPE_EXTENDED", "forbids some values", "allows them", JsonSchemaConflict.AdviceToKeep("\"not\""));
     }
 }

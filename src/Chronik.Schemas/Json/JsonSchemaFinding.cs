@@ -21,9 +21,9 @@ internal sealed record JsonSchemaConflict(string Rule, string Reader, string Wri
 {
     public bool PassesIfLenient { get; init; }
 
-    public static string Keep(string what) => $"Keep {what} as in the old schema.";
+    public static string AdviceToKeep(string what) => $"Keep {what} as in the old schema.";
 
-    public Incompatibility At(string path, Comparison comparison)
+    public Incompatibility ToIncompatibility(string path, Comparison comparison)
     {
         string problem = $"Here {comparison.Reader} {Reader}, but {comparison.Writer} {Writer}.";
         string policy = PassesIfLenient ? """ Or set "compatibilityPolicy":"LENIENT" in the subject's config.""" : "";

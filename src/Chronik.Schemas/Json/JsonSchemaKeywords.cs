@@ -110,7 +110,7 @@ internal sealed class JsonSchemaKeywords(JsonSchemaLoader loader, JsonObject jso
             Properties = Get("properties").AsMembers().ToDictionary(member => member.Name, member => Load(member.Value)),
             Patterns = [.. Get("patternProperties").AsMembers().Select(member => (loader.Pattern(member.Name, json), Load(member.Value)))],
             Required = Get("required")?.AsNames() ?? [],
-            Names = Schema("propertyNames"),
+            PropertyNames = Schema("propertyNames"),
             Additional = Schema("additionalProperties"),
             Unevaluated = Schema("unevaluatedProperties"),
         };

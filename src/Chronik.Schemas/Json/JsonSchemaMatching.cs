@@ -12,7 +12,7 @@ internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits
     // Most changes keep the order of the parts. A search that starts behind the last partner then takes one step.
     private int _start;
 
-    public IEnumerable<int> Free() => Candidates().Where(partner => _owners[partner] is null);
+    public IEnumerable<int> UnmatchedPartners() => Candidates().Where(partner => _owners[partner] is null);
 
     /// <summary>Finds a partner for a part, breadth first. A part that would lose its partner looks for another one.</summary>
     public bool TryAdd(int part)

@@ -9,13 +9,13 @@ namespace Chronik.Schemas;
 /// </remarks>
 internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
 {
-    public IEnumerable<JsonSchemaFinding> Objects(JsonSchemaObject reader, JsonSchemaObject writer) =>
+    public IEnumerable<JsonSchemaFinding> CompareObjects(JsonSchemaObject reader, JsonSchemaObject writer) =>
         reader.Properties.Keys.Union(writer.Properties.Keys).SelectMany(name => Property(name, reader, writer))
             .Concat(Dependencies(reader, writer))
             .Concat(Unlisted("additional", "Properties", reader.Additional, writer.Additional))
             .Concat(Unlisted("unevaluated", "Properties", reader.Unevaluated, writer.Unevaluated));
 
-    public IEnumerable<JsonSchemaFinding> Arrays(JsonSchemaArray reader, JsonSchemaArray writer) =>
+    public IEnumerable<JsonSchemaFinding> CompareArrays(JsonSchemaArray reader, JsonSchemaArray writer) =>
         Enumerable.Range(0, Math.Max(reader.Tuple?.Length ?? 0, writer.Tuple?.Length ?? 0)).SelectMany(i => Item(i, reader, writer))
             .Concat(AllItems(reader, writer))
             .Concat(Unlisted("additional", "Items", reader.Additional, writer.Additional))
@@ -110,16 +110,16 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         }
 
         static JsonSchemaConflict Conflict(string rule, string demand, string name) =>
-            new(rule, $"{demand} if this property is present", "does not", Keep("the dependencies"), "." + name);
+            new(rule, $"{demand} if this property is present", "does not", AdviceToKeep("the dependencies"), "." + name);
     }
 
     private static IEnumerable<JsonSchemaFinding> AllItems(JsonSchemaArray reader, JsonSchemaArray writer)
     {
         if (reader.IsUnique && !writer.IsUnique)
-            yield return new JsonSchemaConflict("UNIQUE_ITEMS_ADDED", "requires unique items", "does not", Keep("uniqueItems"));
+            yield return new JsonSchemaConflict("UNIQUE_ITEMS_ADDED", "requires unique items", "does not", AdviceToKeep("uniqueItems"));
         if (Restriction(reader.Items) is not { } items) yield break;
         yield return writer.Items is null
-            ? new JsonSchemaConflict("SCHEMA_ADDED", "has one schema for all items", "does not", Keep("items"))
+            ? new JsonSchemaConflict("SCHEMA_ADDED", "has one schema for all items", "does not", AdviceToKeep("items"))
             : new JsonSchemaPair(items, writer.Items, "[*]");
     }
 
@@ -132,7 +132,7 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         string verb = reader.Verdict is null ? "restricts" : "forbids";
         string rule = $"{kind}_{members}_{change}".ToUpperInvariant();
         string words = $"{kind} {members.ToLowerInvariant()}";
-        return [new JsonSchemaConflict(rule, $"{verb} {words}", "does not", Keep($"the rule for {words}")) { PassesIfLenient = isObject }];
+        return [new JsonSchemaConflict(rule, $"{verb} {words}", "does not", AdviceToKeep($"the rule for {words}")) { PassesIfLenient = isObject }];
     }
 
     private enum Presence

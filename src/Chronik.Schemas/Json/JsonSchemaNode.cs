@@ -23,7 +23,7 @@ internal sealed class JsonSchemaNode(JsonNode json, JsonSchemaResource resource)
     /// <summary>Kafka Connect marks decimals so, whether it writes them as strings or as numbers.</summary>
     public bool IsConnectBytes { get; set; }
 
-    /// <summary>Values by their <see cref="JsonSchemaText.Key"/>, as is <see cref="Const"/>.</summary>
+    /// <summary>Values by their <see cref="JsonSchemaText.EqualityKey"/>, as is <see cref="Const"/>.</summary>
     public HashSet<string>? Enum { get; set; }
     public string? Const { get; set; }
     public (JsonSchemaBound Bound, JsonSchemaNumber Limit)[] Bounds { get; set; } = [];
@@ -56,7 +56,7 @@ internal sealed class JsonSchemaObject : JsonSchemaContainer
     public HashSet<string> Required { get; init; } = [];
     public Dictionary<string, HashSet<string>> DependentRequired { get; } = [];
     public Dictionary<string, JsonSchemaNode> DependentSchemas { get; } = [];
-    public JsonSchemaNode? Names { get; init; }
+    public JsonSchemaNode? PropertyNames { get; init; }
 }
 
 internal sealed class JsonSchemaArray : JsonSchemaContainer

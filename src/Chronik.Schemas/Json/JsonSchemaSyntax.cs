@@ -38,5 +38,5 @@ internal static class JsonSchemaSyntax
     };
 
     public static string AsKey(this JsonNode? json) =>
-        JsonSchemaText.Key(JsonElement.Parse(json?.ToJsonString() ?? "null", new JsonDocumentOptions { MaxDepth = SchemaLimits.Depth }));
+        JsonSchemaText.EqualityKey(JsonElement.Parse(json?.ToJsonString() ?? "null", new JsonDocumentOptions { MaxDepth = SchemaLimits.Depth }));
 }

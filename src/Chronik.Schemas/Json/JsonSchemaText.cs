@@ -40,7 +40,7 @@ internal static class JsonSchemaText
     public static string Print(JsonElement value, bool isSorted) => Append(new(), value, isSorted, isKey: false).ToString();
 
     /// <summary>A text that is the same for equal values, such as 1 and 1.0.</summary>
-    public static string Key(JsonElement value) => Append(new(), value, isSorted: true, isKey: true).ToString();
+    public static string EqualityKey(JsonElement value) => Append(new(), value, isSorted: true, isKey: true).ToString();
 
     /// <summary>The start of a user's text, for a message.</summary>
     public static string Excerpt(string text)

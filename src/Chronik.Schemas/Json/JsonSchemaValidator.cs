@@ -124,10 +124,10 @@ internal sealed class JsonSchemaValidator(JsonSchemaBudget budget)
 
     private JsonSchemaViolation? CheckName(JsonSchemaObject rules, JsonProperty property)
     {
-        if (rules.Names is null) return null;
+        if (rules.PropertyNames is null) return null;
         byte[] quoted = [(byte)'"', .. JsonMarshal.GetRawUtf8PropertyName(property), (byte)'"'];
         budget.SpendOnText(quoted.Length);
-        return Check(rules.Names, JsonElement.Parse(quoted)) is null ? null : new("The name does not fit propertyNames.");
+        return Check(rules.PropertyNames, JsonElement.Parse(quoted)) is null ? null : new("The name does not fit propertyNames.");
     }
 
     private JsonSchemaViolation? CheckProperty(JsonSchemaObject rules, JsonProperty property, int position, HashSet<int>? evaluated)

@@ -12,7 +12,7 @@ internal sealed class JsonSchemaValueRules(JsonSchemaBudget budget, JsonSchemaNo
         yield return new("TYPE_CHANGED", $"expects {reader}", $"has {writer}", "Keep the type, and use a new property for the other one.");
     }
 
-    public IEnumerable<JsonSchemaConflict> Bounds(JsonSchemaMeasure measure)
+    public IEnumerable<JsonSchemaConflict> CompareBounds(JsonSchemaMeasure measure)
     {
         foreach ((JsonSchemaBound bound, JsonSchemaNumber limit) in reader.Bounds.Where(entry => entry.Bound.Measure == measure))
         {
@@ -23,34 +23,34 @@ internal sealed class JsonSchemaValueRules(JsonSchemaBudget budget, JsonSchemaNo
     }
 
     /// <remarks>Confluent's registry looks at contains only from draft 2019-09 on.</remarks>
-    public IEnumerable<JsonSchemaConflict> ItemCounts() =>
-        Bounds(JsonSchemaMeasure.Items).Concat(reader.Resource.Draft < JsonSchemaDraft.Draft2019 ? [] : Bounds(JsonSchemaMeasure.Contains));
+    public IEnumerable<JsonSchemaConflict> CompareItemCounts() =>
+        CompareBounds(JsonSchemaMeasure.Items).Concat(reader.Resource.Draft < JsonSchemaDraft.Draft2019 ? [] : CompareBounds(JsonSchemaMeasure.Contains));
 
-    public IEnumerable<JsonSchemaConflict> Strings()
+    public IEnumerable<JsonSchemaConflict> CompareStrings()
     {
-        foreach (JsonSchemaConflict conflict in Bounds(JsonSchemaMeasure.Length)) yield return conflict;
+        foreach (JsonSchemaConflict conflict in CompareBounds(JsonSchemaMeasure.Length)) yield return conflict;
         if (reader.Pattern is null || reader.Pattern.Text == writer.Pattern?.Text) yield break;
         yield return Stricter("PATTERN", "CHANGED", "pattern", reader.Pattern, writer.Pattern);
     }
 
-    public IEnumerable<JsonSchemaConflict> Numbers(string readerType, string writerType)
+    public IEnumerable<JsonSchemaConflict> CompareNumbers(string readerType, string writerType)
     {
         if ((readerType, writerType) is ("integer", "number"))
-            yield return new("TYPE_NARROWED", "expects an integer", "allows any number", Keep("the type"));
-        foreach (JsonSchemaConflict conflict in Bounds(JsonSchemaMeasure.Value)) yield return conflict;
+            yield return new("TYPE_NARROWED", "expects an integer", "allows any number", AdviceToKeep("the type"));
+        foreach (JsonSchemaConflict conflict in CompareBounds(JsonSchemaMeasure.Value)) yield return conflict;
         if (reader.MultipleOf is not { } factor || writer.MultipleOf?.IsMultipleOf(factor, budget) == true) yield break;
         bool isExpanded = writer.MultipleOf is { } written && factor.IsMultipleOf(written, budget);
         yield return Stricter("MULTIPLE_OF", isExpanded ? "EXPANDED" : "CHANGED", "multipleOf", factor, writer.MultipleOf);
     }
 
-    public IEnumerable<JsonSchemaConflict> Enums(HashSet<string> read, HashSet<string> written)
+    public IEnumerable<JsonSchemaConflict> CompareEnums(HashSet<string> read, HashSet<string> written)
     {
         if (FirstMissing(written, read, budget) is not { } value) yield break;
         string rule = FirstMissing(read, written, budget) is null ? "ENUM_ARRAY_NARROWED" : "ENUM_ARRAY_CHANGED";
-        yield return new(rule, $"lacks the value {value}", "allows it", Keep("the values of enum"));
+        yield return new(rule, $"lacks the value {value}", "allows it", AdviceToKeep("the values of enum"));
     }
 
-    public IEnumerable<JsonSchemaConflict> Constants()
+    public IEnumerable<JsonSchemaConflict> CompareConstants()
     {
         if (reader.Const == writer.Const) return [];
         return [Stricter("ENUM_ARRAY", "CHANGED", "const", JsonSchemaText.Excerpt(reader.Const!), JsonSchemaText.Excerpt(writer.Const!))];
@@ -69,5 +69,5 @@ internal sealed class JsonSchemaValueRules(JsonSchemaBudget budget, JsonSchemaNo
     }
 
     private static JsonSchemaConflict Stricter(string rule, string change, string keyword, object read, object? written) =>
-        new($"{rule}_{(written is null ? "ADDED" : change)}", $"has {keyword} {read}", $"has {written ?? "none"}", Keep(keyword));
+        new($"{rule}_{(written is null ? "ADDED" : change)}", $"has {keyword} {read}", $"has {written ?? "none"}", AdviceToKeep(keyword));
 }

@@ -8,7 +8,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
     private readonly long _maxJsonBytes = json.BytesCommitted + json.BytesPending + SchemaLimits.DecodedBytes;
     private int _depth;
 
-    public void Message(ProtoMessage type, ProtoData data)
+    public void DecodeMessage(ProtoMessage type, ProtoData data)
     {
         _depth = ProtoLimits.Deeper(_depth);
         if (ProtoJsonForms.Format(type.JsonForm, data) is { } text) json.WriteStringValue(text);
@@ -56,7 +56,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
         foreach (ProtoField field in data.Numbers.Order().Select(number => names.Value.Extension(type, number)).OfType<ProtoField>())
         {
             // Extensions were not validated, because another file may use the number for another type. One that does not fit is skipped.
-            if (data.All(field.Number).Any(item => ProtoValidator.Value(field, item.Wire, item.Bytes.Span, _depth) is not null)) continue;
+            if (data.All(field.Number).Any(item => ProtoValidator.ValidateValue(field, item.Wire, item.Bytes.Span, _depth) is not null)) continue;
             json.WritePropertyName($"[{field.FullName}]");
             Field(field, data);
         }
@@ -65,7 +65,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
     private void Any(string url, ProtoValue content)
     {
         json.WriteString("@type", url);
-        ProtoMessage? type = ProtoJsonForms.Packed(url, names.Value);
+        ProtoMessage? type = ProtoJsonForms.FindPackedType(url, names.Value);
         if (type is not null && ProtoValidator.Validate(type, content.Bytes.Span) is { } problem) throw new SchemaException(problem);
         if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal)
         {
@@ -75,14 +75,14 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
 
         json.WritePropertyName("value");
         if (type is null) json.WriteBase64StringValue(content.Bytes.Span);
-        else Message(type, new ProtoData(content));
+        else DecodeMessage(type, new ProtoData(content));
     }
 
     private void Field(ProtoField field, ProtoData data)
     {
         if (field.IsMap) Map(key: field.Message!.Fields[0], value: field.Message.Fields[1], data.All(field.Number));
         else if (field.IsRepeated) List(field, data);
-        else if (field.Message is not null) Message(field.Message, new ProtoData(data.All(field.Number)));
+        else if (field.Message is not null) DecodeMessage(field.Message, new ProtoData(data.All(field.Number)));
         else Value(field, data[field.Number]);
     }
 
@@ -114,7 +114,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
 
     private void Value(ProtoField field, ProtoValue value)
     {
-        if (field.Message is not null) Message(field.Message, new ProtoData(value));
+        if (field.Message is not null) DecodeMessage(field.Message, new ProtoData(value));
         else if (field.Type == ProtoType.String) json.WriteStringValue(value.Bytes.Span);
         else if (field.Type == ProtoType.Bytes) json.WriteBase64StringValue(value.Bytes.Span);
         else if (field.Enum is { IsNullValue: true }) json.WriteNullValue();

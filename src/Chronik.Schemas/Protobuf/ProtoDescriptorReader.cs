@@ -91,7 +91,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         if (!data.Has(FieldTag.DefaultValue)) return field;
         ProtoValue given = data[FieldTag.DefaultValue];
         // A descriptor holds a default of the type bytes with escapes, so it is read like a string literal.
-        byte[] value = field.Type == ProtoType.Bytes ? new ProtoTokens($"\"{given.Text}\"").Bytes() : given.Bytes.ToArray();
+        byte[] value = field.Type == ProtoType.Bytes ? new ProtoTokens($"\"{given.Text}\"").ReadBytes() : given.Bytes.ToArray();
         field.Default = new ProtoOption("default", Bytes: value);
         return field;
     }

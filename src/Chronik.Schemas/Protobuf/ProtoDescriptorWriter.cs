@@ -103,8 +103,8 @@ internal static class ProtoDescriptorWriter
         Named(service, ServiceTag.Options).Messages(ServiceTag.Method, service.Methods.Select(method => Method(method, names)));
 
     private static ProtoWriter Method(ProtoMethod method, ProtoNames names) => Named(method, MethodTag.Options)
-        .Text(MethodTag.InputType, Qualified(names.Message(method.Input.TypeName, method)))
-        .Text(MethodTag.OutputType, Qualified(names.Message(method.Output.TypeName, method)))
+        .Text(MethodTag.InputType, Qualified(names.ResolveMessage(method.Input.TypeName, method)))
+        .Text(MethodTag.OutputType, Qualified(names.ResolveMessage(method.Output.TypeName, method)))
         .Flag(MethodTag.ClientStreaming, method.Input.IsStream)
         .Flag(MethodTag.ServerStreaming, method.Output.IsStream);
 }

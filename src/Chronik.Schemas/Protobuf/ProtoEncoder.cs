@@ -60,7 +60,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
 
     private ProtoWriter Any(ProtoMessage any, string url, JsonElement value)
     {
-        ProtoMessage? type = ProtoJsonForms.Packed(url, names.Value);
+        ProtoMessage? type = ProtoJsonForms.FindPackedType(url, names.Value);
         JsonProperty[] rest = [.. value.EnumerateObject().Where(property => property.Name != "@type")];
         ProtoWriter writer = new ProtoWriter().Text(AnyTypeUrl, url == "" ? null : url);
         if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal)

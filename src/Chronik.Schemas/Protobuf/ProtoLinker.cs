@@ -84,7 +84,7 @@ internal static class ProtoLinker
             throw field.Invalid("In proto2, a field is optional, required or repeated. Add a label, or start with syntax = \"proto3\";");
         if (field.Type != ProtoType.Group) field.Type = ProtoScalars.TypeOf(field.TypeName);
         if (field.Type is ProtoType.Unresolved or ProtoType.Group) LinkType(field, names);
-        if (field.ExtendeeName is not null) field.Extendee = names.Message(field.ExtendeeName, field);
+        if (field.ExtendeeName is not null) field.Extendee = names.ResolveMessage(field.ExtendeeName, field);
         if (field.Default is not null) field.Default = CanonicalDefault(field, field.Default);
         field.JsonName ??= ProtoField.CamelCase(field.Name);
         field.IsPacked = field.IsRepeated && field.IsNumeric && (field.Option("packed") is { } packed ? packed == "true" : isProto3);

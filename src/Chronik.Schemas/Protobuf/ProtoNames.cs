@@ -45,7 +45,7 @@ internal sealed class ProtoNames
         return null;
     }
 
-    public ProtoMessage Message(string name, ProtoNode user) =>
+    public ProtoMessage ResolveMessage(string name, ProtoNode user) =>
         Find(name, user) as ProtoMessage ?? throw user.Invalid($"The message '{ProtoLimits.Excerpt(name)}' is not declared or imported.");
 
     // The key is the message's name, because a reference may bring its own copy of descriptor.proto.
@@ -57,7 +57,7 @@ internal sealed class ProtoNames
     }
 
     /// <summary>A short name that finds a declaration. Descriptors do not tell how the author spelled it.</summary>
-    public string Spell(ProtoNode target, ProtoNode user)
+    public string ShortNameOf(ProtoNode target, ProtoNode user)
     {
         if (target.Root.Name == user.Root.Name)
         {

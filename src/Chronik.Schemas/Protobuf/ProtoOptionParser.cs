@@ -5,7 +5,7 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
 {
     public bool TakeStatement(ProtoNode node)
     {
-        if (!tokens.Take("option")) return false;
+        if (!tokens.TryTake("option")) return false;
         node.Options.AddRange(Option(depth: 1));
         tokens.Expect(";");
         return true;
@@ -14,9 +14,9 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
     public List<ProtoOption> InBrackets()
     {
         List<ProtoOption> options = [];
-        if (!tokens.Take("[")) return options;
+        if (!tokens.TryTake("[")) return options;
         do options.AddRange(Option(depth: 1));
-        while (tokens.Take(","));
+        while (tokens.TryTake(","));
         tokens.Expect("]");
         return options;
     }
@@ -24,7 +24,7 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
     private List<ProtoOption> Option(int depth)
     {
         string name = Name("(", ")");
-        if (tokens.Take(".")) return [new ProtoOption(name, Fields: Option(ProtoLimits.Deeper(depth)))];
+        if (tokens.TryTake(".")) return [new ProtoOption(name, Fields: Option(ProtoLimits.Deeper(depth)))];
         tokens.Expect("=");
         return Values(name, depth);
     }
@@ -32,17 +32,17 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
     /// <summary>Reads a plain name, or an extension's name between the delimiters. The latter is always returned in parentheses.</summary>
     private string Name(string open, string close)
     {
-        if (!tokens.Take(open)) return tokens.Name();
-        string name = tokens.DottedName();
+        if (!tokens.TryTake(open)) return tokens.ReadName();
+        string name = tokens.ReadDottedName();
         tokens.Expect(close);
         return $"({name})";
     }
 
     private List<ProtoOption> Values(string name, int depth)
     {
-        if (!tokens.Take("[")) return [Value(name, depth)];
+        if (!tokens.TryTake("[")) return [Value(name, depth)];
         List<ProtoOption> values = [];
-        while (!tokens.Take("]"))
+        while (!tokens.TryTake("]"))
         {
             values.Add(Value(name, depth));
             if (tokens.Next != ']') tokens.Expect(",");
@@ -53,20 +53,20 @@ internal sealed class ProtoOptionParser(ProtoTokens tokens)
 
     private ProtoOption Value(string name, int depth)
     {
-        if (tokens.Take("{")) return new ProtoOption(name, Fields: Fields("}", ProtoLimits.Deeper(depth)));
-        if (tokens.Take("<")) return new ProtoOption(name, Fields: Fields(">", ProtoLimits.Deeper(depth)));
-        return tokens.Next is '"' or '\'' ? new ProtoOption(name, Bytes: tokens.Bytes()) : new ProtoOption(name, tokens.Word());
+        if (tokens.TryTake("{")) return new ProtoOption(name, Fields: Fields("}", ProtoLimits.Deeper(depth)));
+        if (tokens.TryTake("<")) return new ProtoOption(name, Fields: Fields(">", ProtoLimits.Deeper(depth)));
+        return tokens.Next is '"' or '\'' ? new ProtoOption(name, Bytes: tokens.ReadBytes()) : new ProtoOption(name, tokens.ReadWord());
     }
 
     private List<ProtoOption> Fields(string close, int depth)
     {
         List<ProtoOption> fields = [];
-        while (!tokens.Take(close))
+        while (!tokens.TryTake(close))
         {
             string name = Name("[", "]");
-            tokens.Take(":");
+            tokens.TryTake(":");
             fields.AddRange(Values(name, depth));
-            if (!tokens.Take(",")) tokens.Take(";");
+            if (!tokens.TryTake(",")) tokens.TryTake(";");
         }
 
         return fields;

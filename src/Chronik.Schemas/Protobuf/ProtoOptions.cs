@@ -75,7 +75,7 @@ internal sealed class ProtoOptions(ProtoNames names)
             if (!data.All(number).All(value => field.Accepts(value.Wire))) throw Mismatch(node, field);
             // Inside an option's value, Protobuf's text format calls a group by the name of its message.
             string name = field.Type == ProtoType.Group && depth > 1 ? field.Message!.Name : field.Name;
-            if (field.Extendee is not null) name = $"({names.Spell(field, node.Parent ?? node)})";
+            if (field.Extendee is not null) name = $"({names.ShortNameOf(field, node.Parent ?? node)})";
             if (field.IsRepeated) options.AddRange(data.Items(number, field.Wire).Select(item => Option(name, field, [item])));
             else if (field.HasPresence || !data[number].IsDefault) options.Add(Option(name, field, data.All(number)));
         }

@@ -19,19 +19,19 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     private ProtoFile Read()
     {
         if (tokens.Next is null) throw new SchemaException("The schema is empty.");
-        if (tokens.Take("edition")) throw tokens.Invalid("Editions are not supported. Use proto2 or proto3.");
-        if (tokens.Take("syntax"))
+        if (tokens.TryTake("edition")) throw tokens.Invalid("Editions are not supported. Use proto2 or proto3.");
+        if (tokens.TryTake("syntax"))
         {
             tokens.Expect("=");
-            _file.IsProto3 = IsProto3(ThenSemicolon(tokens.Text()));
+            _file.IsProto3 = IsProto3(ThenSemicolon(tokens.ReadText()));
         }
 
         while (tokens.Next is not null)
         {
-            if (tokens.Take(";") || _options.TakeStatement(_file) || TakeDeclaration(_file)) continue;
-            if (_file.Name == "" && tokens.Take("package")) _file.Name = ThenSemicolon(tokens.DottedName());
-            else if (tokens.Take("import")) Import();
-            else if (tokens.Take("service")) Service();
+            if (tokens.TryTake(";") || _options.TakeStatement(_file) || TakeDeclaration(_file)) continue;
+            if (_file.Name == "" && tokens.TryTake("package")) _file.Name = ThenSemicolon(tokens.ReadDottedName());
+            else if (tokens.TryTake("import")) Import();
+            else if (tokens.TryTake("service")) Service();
             else throw tokens.Expected("a message, an enum or another declaration");
         }
 
@@ -46,8 +46,8 @@ internal sealed class ProtoParser(ProtoTokens tokens)
 
     private void Import()
     {
-        string? modifier = Array.Find(["public", "weak"], tokens.Take);
-        ProtoImport import = new(ThenSemicolon(tokens.Text()), modifier);
+        string? modifier = Array.Find(["public", "weak"], tokens.TryTake);
+        ProtoImport import = new(ThenSemicolon(tokens.ReadText()), modifier);
         _file.Imports.Add(import);
     }
 
@@ -55,19 +55,19 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     private void Block(ProtoNode? node, Action statement)
     {
         tokens.Expect("{");
-        while (!tokens.Take("}"))
+        while (!tokens.TryTake("}"))
         {
             if (tokens.Next is null) throw tokens.Expected("'}'");
-            if (tokens.Take(";")) continue;
+            if (tokens.TryTake(";")) continue;
             if (node is null || !_options.TakeStatement(node)) statement();
         }
     }
 
     private bool TakeDeclaration(ProtoScope scope)
     {
-        if (tokens.Take("message")) Message(scope, new ProtoMessage { Name = tokens.Name(), IsSpelledOut = true });
-        else if (tokens.Take("enum")) Enum(scope);
-        else if (tokens.Take("extend")) Extend(scope, tokens.DottedName());
+        if (tokens.TryTake("message")) Message(scope, new ProtoMessage { Name = tokens.ReadName(), IsSpelledOut = true });
+        else if (tokens.TryTake("enum")) Enum(scope);
+        else if (tokens.TryTake("extend")) Extend(scope, tokens.ReadDottedName());
         else return false;
         return true;
     }
@@ -82,9 +82,9 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         Block(message, () =>
         {
             if (TakeDeclaration(message)) return;
-            if (tokens.Take("reserved")) Reserved(message.Reserved, ProtoField.MaxNumber);
-            else if (tokens.Take("extensions")) ExtensionRanges(message);
-            else if (tokens.Take("oneof")) Oneof(message);
+            if (tokens.TryTake("reserved")) Reserved(message.Reserved, ProtoField.MaxNumber);
+            else if (tokens.TryTake("extensions")) ExtensionRanges(message);
+            else if (tokens.TryTake("oneof")) Oneof(message);
             else message.Fields.Add(Field(message, new ProtoField()));
         });
         message.IsMapEntry = message.Option("map_entry") == "true";
@@ -93,21 +93,21 @@ internal sealed class ProtoParser(ProtoTokens tokens)
 
     private void Oneof(ProtoMessage message)
     {
-        ProtoOneof oneof = new() { Name = tokens.Name() };
+        ProtoOneof oneof = new() { Name = tokens.ReadName() };
         message.Oneofs.Add(oneof);
         Block(oneof, () => message.Fields.Add(Field(message, new ProtoField { Oneof = oneof })));
     }
 
     private ProtoField Field(ProtoScope scope, ProtoField field)
     {
-        if (tokens.Take("optional")) field.Label = ProtoLabel.Optional;
-        else if (tokens.Take("required")) field.Label = ProtoLabel.Required;
-        else if (tokens.Take("repeated")) field.Label = ProtoLabel.Repeated;
-        field.TypeName = tokens.DottedName();
-        if (field.TypeName == "map" && tokens.Take("<")) Map(scope, field);
-        else field.Name = tokens.Name();
+        if (tokens.TryTake("optional")) field.Label = ProtoLabel.Optional;
+        else if (tokens.TryTake("required")) field.Label = ProtoLabel.Required;
+        else if (tokens.TryTake("repeated")) field.Label = ProtoLabel.Repeated;
+        field.TypeName = tokens.ReadDottedName();
+        if (field.TypeName == "map" && tokens.TryTake("<")) Map(scope, field);
+        else field.Name = tokens.ReadName();
         tokens.Expect("=");
-        field.Number = tokens.Integer();
+        field.Number = tokens.ReadInteger();
         foreach (ProtoOption option in _options.InBrackets())
         {
             if (option.Name == "default") field.Default = option;
@@ -132,11 +132,11 @@ internal sealed class ProtoParser(ProtoTokens tokens)
         ProtoLimits.Deeper(_depth); // Throws if the entry's message would be nested too deeply.
         ProtoLabel label = _file.IsProto3 ? ProtoLabel.None : ProtoLabel.Optional;
         ProtoMessage entry = new() { IsMapEntry = true, Options = [new ProtoOption("map_entry", "true")] };
-        entry.Fields.Add(new ProtoField { Name = "key", Number = 1, Label = label, TypeName = tokens.DottedName() });
+        entry.Fields.Add(new ProtoField { Name = "key", Number = 1, Label = label, TypeName = tokens.ReadDottedName() });
         tokens.Expect(",");
-        entry.Fields.Add(new ProtoField { Name = "value", Number = 2, Label = label, TypeName = tokens.DottedName() });
+        entry.Fields.Add(new ProtoField { Name = "value", Number = 2, Label = label, TypeName = tokens.ReadDottedName() });
         tokens.Expect(">");
-        field.Name = tokens.Name();
+        field.Name = tokens.ReadName();
         field.Label = ProtoLabel.Repeated;
         entry.Name = field.MapEntryName;
         field.TypeName = entry.Name;
@@ -147,17 +147,17 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     {
         do
         {
-            if (tokens.Next is '"' or '\'') reserved.Names.Add(tokens.Text());
+            if (tokens.Next is '"' or '\'') reserved.Names.Add(tokens.ReadText());
             else reserved.Ranges.Add(Range(max));
         }
-        while (tokens.Take(","));
+        while (tokens.TryTake(","));
         tokens.Expect(";");
     }
 
     private void ExtensionRanges(ProtoMessage message)
     {
         List<ProtoRange> ranges = [Range(ProtoField.MaxNumber)];
-        while (tokens.Take(",")) ranges.Add(Range(ProtoField.MaxNumber));
+        while (tokens.TryTake(",")) ranges.Add(Range(ProtoField.MaxNumber));
         ranges[0].Options = ThenSemicolon(_options.InBrackets());
         if (ranges is [{ Options.Count: > 0 }, _, ..]) throw tokens.Invalid("Give each range with options a statement of its own.");
         message.ExtensionRanges.AddRange(ranges);
@@ -165,31 +165,31 @@ internal sealed class ProtoParser(ProtoTokens tokens)
 
     private ProtoRange Range(int max)
     {
-        int first = tokens.Integer();
-        if (!tokens.Take("to")) return new ProtoRange(first, first);
-        return new ProtoRange(first, tokens.Take("max") ? max : tokens.Integer());
+        int first = tokens.ReadInteger();
+        if (!tokens.TryTake("to")) return new ProtoRange(first, first);
+        return new ProtoRange(first, tokens.TryTake("max") ? max : tokens.ReadInteger());
     }
 
     private void Enum(ProtoScope scope)
     {
-        ProtoEnum type = new() { Name = tokens.Name() };
+        ProtoEnum type = new() { Name = tokens.ReadName() };
         scope.Enums.Add(type);
         Block(type, () =>
         {
-            if (tokens.Take("reserved")) Reserved(type.Reserved, int.MaxValue);
-            else type.Values.Add(EnumValue(tokens.Name()));
+            if (tokens.TryTake("reserved")) Reserved(type.Reserved, int.MaxValue);
+            else type.Values.Add(EnumValue(tokens.ReadName()));
         });
     }
 
     private ProtoEnumValue EnumValue(string name)
     {
         tokens.Expect("=");
-        return ThenSemicolon(new ProtoEnumValue { Name = name, Number = tokens.Integer(), Options = _options.InBrackets() });
+        return ThenSemicolon(new ProtoEnumValue { Name = name, Number = tokens.ReadInteger(), Options = _options.InBrackets() });
     }
 
     private void Service()
     {
-        ProtoService service = new() { Name = tokens.Name() };
+        ProtoService service = new() { Name = tokens.ReadName() };
         _file.Services.Add(service);
         Block(service, () => service.Methods.Add(Method()));
     }
@@ -197,18 +197,18 @@ internal sealed class ProtoParser(ProtoTokens tokens)
     private ProtoMethod Method()
     {
         tokens.Expect("rpc");
-        string name = tokens.Name();
+        string name = tokens.ReadName();
         ProtoArgument input = Argument();
         tokens.Expect("returns");
         ProtoMethod method = new() { Name = name, Input = input, Output = Argument() };
-        if (!tokens.Take(";")) Block(method, () => throw tokens.Expected("an option"));
+        if (!tokens.TryTake(";")) Block(method, () => throw tokens.Expected("an option"));
         return method;
     }
 
     private ProtoArgument Argument()
     {
         tokens.Expect("(");
-        ProtoArgument argument = new(IsStream: tokens.Take("stream"), TypeName: tokens.DottedName());
+        ProtoArgument argument = new(IsStream: tokens.TryTake("stream"), TypeName: tokens.ReadDottedName());
         tokens.Expect(")");
         return argument;
     }

@@ -8,7 +8,7 @@ namespace Chronik.Schemas;
 internal static class ProtoPaths
 {
     /// <summary>The meanings of a path, the more common one first. Other is null unless there are two.</summary>
-    public static (ProtoMessage? Usual, ProtoMessage? Other) Meanings(ProtoFile file, ReadOnlySpan<int> path)
+    public static (ProtoMessage? Usual, ProtoMessage? Other) FindMessages(ProtoFile file, ReadOnlySpan<int> path)
     {
         if (path.IsEmpty) return (SkippingMaps(file, 0), null);
         ProtoScope? counting = file;
@@ -24,7 +24,7 @@ internal static class ProtoPaths
     }
 
     /// <summary>The meanings that the data fits. A message that knows all fields of the data wins over one that does not.</summary>
-    public static ProtoMessage[] Fitting(ProtoMessage usual, ProtoMessage other, byte[] data)
+    public static ProtoMessage[] MessagesThatFit(ProtoMessage usual, ProtoMessage other, byte[] data)
     {
         ProtoMessage[] valid = Array.FindAll([usual, other], type => ProtoValidator.Validate(type, data) is null);
         ProtoMessage[] knowingAllFields =

@@ -35,7 +35,7 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
 
     private IEnumerable<T> Sorted<T>(IEnumerable<T> items, Func<T, long> key) => normalize ? items.OrderBy(key) : items;
 
-    private string Spell(ProtoNode type, ProtoNode user) => normalize ? $".{type.FullName}" : names.Spell(type, user);
+    private string Spell(ProtoNode type, ProtoNode user) => normalize ? $".{type.FullName}" : names.ShortNameOf(type, user);
 
     private string TypeOf(ProtoField field) => field.NamedType is { } type ? Spell(type, field) : field.TypeName;
 
@@ -175,7 +175,7 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
         // For protoc, a method hides a message of the same name.
         string Argument(ProtoArgument argument)
         {
-            ProtoMessage type = names.Message(argument.TypeName, method);
+            ProtoMessage type = names.ResolveMessage(argument.TypeName, method);
             bool isHidden = ((ProtoService)method.Parent!).Members.ContainsKey(type.Name);
             return (argument.IsStream ? "stream " : "") + (isHidden ? $".{type.FullName}" : Spell(type, method));
         }

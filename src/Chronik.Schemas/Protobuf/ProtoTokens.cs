@@ -31,7 +31,7 @@ internal sealed class ProtoTokens(string text)
     }
 
     /// <summary>Takes a keyword or a symbol, if it is next.</summary>
-    public bool Take(string token)
+    public bool TryTake(string token)
     {
         if (Next != token[0] || !Rest.StartsWith(token)) return false;
         bool continues = Rest[token.Length..] is [char after, ..] && (IsNamePart(after) || after == '.');
@@ -42,43 +42,43 @@ internal sealed class ProtoTokens(string text)
 
     public void Expect(string token)
     {
-        if (!Take(token)) throw Expected($"'{token}'");
+        if (!TryTake(token)) throw Expected($"'{token}'");
     }
 
-    public string Name()
+    public string ReadName()
     {
         if (Next is not { } first || !IsNamePart(first) || char.IsAsciiDigit(first)) throw Expected("a name");
         return TakeWhile(IsNamePart);
     }
 
-    public string DottedName()
+    public string ReadDottedName()
     {
-        StringBuilder name = new(Take(".") ? "." : "");
-        name.Append(Name());
-        while (Take(".")) name.Append('.').Append(Name());
+        StringBuilder name = new(TryTake(".") ? "." : "");
+        name.Append(ReadName());
+        while (TryTake(".")) name.Append('.').Append(ReadName());
         // The limit leaves room for a leading dot.
         return name.Length <= ProtoLimits.NameLength + 1 ? name.ToString() : throw Invalid(ProtoLimits.NameTooLong);
     }
 
     /// <summary>A name or a number, with its sign.</summary>
-    public string Word()
+    public string ReadWord()
     {
-        string sign = !Take("+") && Take("-") ? "-" : "";
+        string sign = !TryTake("+") && TryTake("-") ? "-" : "";
         if (Next is not { } first || !(IsNamePart(first) || first == '.')) throw Expected("a value");
         return sign + TakeWhile(next => IsNamePart(next) || next is '.' or '+' or '-');
     }
 
-    public int Integer()
+    public int ReadInteger()
     {
-        string word = Word();
+        string word = ReadWord();
         if (ProtoScalars.ParseInteger(word) is { } value && value == (int)value) return (int)value;
         throw Invalid($"Expected a whole number of 32 bits, but found '{word}'.");
     }
 
-    public string Text() => new ProtoValue(0, Bytes()).Text;
+    public string ReadText() => new ProtoValue(0, ReadBytes()).Text;
 
     /// <summary>A string literal, joined with those that follow it.</summary>
-    public byte[] Bytes()
+    public byte[] ReadBytes()
     {
         if (Next is not ('"' or '\'')) throw Expected("a string");
         List<byte> bytes = [];

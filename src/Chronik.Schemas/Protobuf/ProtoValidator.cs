@@ -35,14 +35,14 @@ internal static class ProtoValidator
             if (reader.ReadValue(number, wire, depth, out _, out Range content) is { } badValue)
                 return field is null ? $": {badValue}" : $".{field.Name}: {badValue}";
             if (field is null) continue;
-            if (Value(field, wire, data[content], depth) is { } problem) return $".{field.Name}{problem}";
+            if (ValidateValue(field, wire, data[content], depth) is { } problem) return $".{field.Name}{problem}";
             if (field.Label == ProtoLabel.Required) seenRequired[field.RequiredIndex] = true;
         }
 
         return null;
     }
 
-    public static string? Value(ProtoField field, ProtoWire wire, ReadOnlySpan<byte> content, int depth)
+    public static string? ValidateValue(ProtoField field, ProtoWire wire, ReadOnlySpan<byte> content, int depth)
     {
         if (!field.Accepts(wire)) return $": The data has wire type {(int)wire}, but {field.TypeName} needs {(int)field.Wire}.";
         if (field.Message is not null) return Message(field.Message, content, depth + 1);

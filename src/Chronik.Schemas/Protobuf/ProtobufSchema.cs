@@ -90,7 +90,7 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
     {
-        (ProtoMessage? usual, ProtoMessage? other) = ProtoPaths.Meanings(_messageFile, message);
+        (ProtoMessage? usual, ProtoMessage? other) = ProtoPaths.FindMessages(_messageFile, message);
         if (usual is null) return NoMessage(message);
         if (ProtoValidator.Validate(usual, data) is not { } problem) return null;
         bool fitsOther = other is not null && ProtoValidator.Validate(other, data) is null;
@@ -111,7 +111,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         if (Validate(data, message) is { } problem) throw new SchemaException(problem);
         try
         {
-            new ProtoDecoder(json, new(Names)).Message(Fitting(data, message)[0], new ProtoData(new ProtoValue(0, data.ToArray())));
+            new ProtoDecoder(json, new(Names)).DecodeMessage(Fitting(data, message)[0], new ProtoData(new ProtoValue(0, data.ToArray())));
         }
         catch (InvalidOperationException) when (json.CurrentDepth >= json.Options.MaxDepth)
         {
@@ -161,10 +161,10 @@ internal sealed class ProtobufSchema : ParsedSchema
     private static string NoMessage(ReadOnlySpan<int> path) =>
         $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
 
-    private ProtoMessage? UsualMessageAt(ReadOnlySpan<int> path) => ProtoPaths.Meanings(_messageFile, path).Usual;
+    private ProtoMessage? UsualMessageAt(ReadOnlySpan<int> path) => ProtoPaths.FindMessages(_messageFile, path).Usual;
 
     private ProtoMessage[] Fitting(ReadOnlySpan<byte> validData, ReadOnlySpan<int> path) =>
-        ProtoPaths.Meanings(_messageFile, path) is ({ } usual, { } other)
-            ? ProtoPaths.Fitting(usual, other, validData.ToArray())
+        ProtoPaths.FindMessages(_messageFile, path) is ({ } usual, { } other)
+            ? ProtoPaths.MessagesThatFit(usual, other, validData.ToArray())
             : [UsualMessageAt(path)!];
 }

@@ -163,11 +163,11 @@ internal sealed class Candidate
 
     private SchemaContent Inherit(SchemaContent given, SchemaContent? latest) => given with
     {
-        Metadata = DataContract.Metadata(
+        Metadata = DataContract.MergeMetadata(
             Config.Fields.Field("defaultMetadata"),
             DataContract.Parse(Request.HasMetadata ? given.Metadata : latest?.Metadata),
             Config.Fields.Field("overrideMetadata")),
-        RuleSet = DataContract.RuleSet(
+        RuleSet = DataContract.MergeRuleSets(
             Config.Fields.Field("defaultRuleSet"),
             DataContract.Parse(Request.HasRuleSet ? given.RuleSet : latest?.RuleSet),
             Config.Fields.Field("overrideRuleSet")),

@@ -40,7 +40,7 @@ internal sealed class ChangeWriter(RegistryImage image)
 
     public ChangeWriter Remove(StoredSchema schema) => Remove(KeyOf(schema));
 
-    public RegistryChange<T> Answer<T>(T answer) => new(_records, answer);
+    public RegistryChange<T> ToChange<T>(T answer) => new(_records, answer);
 
     private static RecordKey KeyOf(StoredSchema schema) => new(RecordKey.Schema, schema.Subject, schema.Version);
 }

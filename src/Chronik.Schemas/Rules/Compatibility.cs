@@ -8,7 +8,7 @@ internal static class Compatibility
 
     /// <summary>Why a schema is incompatible; empty if it is compatible.</summary>
     /// <param name="version">Null for the versions that a registration is compared with.</param>
-    public static string[] Check(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request, int? version)
+    public static string[] FindProblems(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request, int? version)
     {
         IEnumerable<StoredSchema> versions = version switch
         {
@@ -26,7 +26,7 @@ internal static class Compatibility
     }
 
     /// <summary>Throws unless the schema is compatible with its subject's live versions.</summary>
-    public static void Demand(Candidate candidate)
+    public static void ThrowIfIncompatible(Candidate candidate)
     {
         string[] problems = Problems(candidate, candidate.Image.LiveVersions(candidate.Subject));
         if (problems.Length == 0) return;

@@ -21,7 +21,7 @@ internal static class ConfigRules
         RegistryConfig merged = RegistryConfig.Default;
         foreach (string source in ScopesOf(scope).Reverse())
         {
-            if (image.Configs.TryGetValue(source, out RegistryConfig? config)) merged = config.Over(merged);
+            if (image.Configs.TryGetValue(source, out RegistryConfig? config)) merged = config.WithFallback(merged);
         }
 
         return merged;
@@ -52,9 +52,9 @@ internal static class ConfigRules
     {
         Subjects.CheckName(scope, mayBeContext: true);
         ModeRules.CheckWritable(image, scope);
-        RegistryConfig merged = update.Over(image.Configs.GetValueOrDefault(scope));
+        RegistryConfig merged = update.WithFallback(image.Configs.GetValueOrDefault(scope));
         return new ChangeWriter(image)
-            .Put(new RecordKey(RecordKey.Config, scope), merged.ToJson().Put("subject", scope is "" ? null : scope)).Answer(update);
+            .Put(new RecordKey(RecordKey.Config, scope), merged.ToJson().Put("subject", scope is "" ? null : scope)).ToChange(update);
     }
 
     /// <summary>Answers with the config that the scope had.</summary>
@@ -64,7 +64,7 @@ internal static class ConfigRules
         if (old is null && scope is not "") throw RegistryErrors.NoSubject(scope);
         ModeRules.CheckWritable(image, scope);
         ChangeWriter change = new(image);
-        return old is null ? change.Answer(InEffect(image, scope)) : change.Remove(new RecordKey(RecordKey.Config, scope)).Answer(old);
+        return old is null ? change.ToChange(InEffect(image, scope)) : change.Remove(new RecordKey(RecordKey.Config, scope)).ToChange(old);
     }
 
     private static RegistryException Invalid(string what) => new(RegistryErrors.InvalidCompatibility, $"Invalid compatibility {what}");

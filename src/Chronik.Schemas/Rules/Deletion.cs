@@ -19,7 +19,7 @@ internal static class Deletion
         CheckUnused(target, image.Referrers(target), isPermanent);
         if (!target.IsDeleted && isPermanent) throw new RegistryException(RegistryErrors.VersionNotSoftDeleted, $"{name} {SoftFirst}");
         ChangeWriter change = isPermanent ? Remove(image, [target]) : new ChangeWriter(image).Put(target with { IsDeleted = true });
-        return change.Answer(target.Version);
+        return change.ToChange(target.Version);
     }
 
     public static RegistryChange<int[]> DeleteSubject(RegistryImage image, string subject, bool isPermanent)
@@ -33,12 +33,12 @@ internal static class Deletion
             CheckUnused(target, image.Referrers(target).Where(stored => stored.Subject != subject), isPermanent);
         if (isLive && isPermanent) throw new RegistryException(RegistryErrors.SubjectNotSoftDeleted, $"Subject '{subject}' {SoftFirst}");
         int[] versions = [.. targets.Select(stored => stored.Version).Order()];
-        if (isPermanent) return Remove(image, targets).Answer(versions);
+        if (isPermanent) return Remove(image, targets).ToChange(versions);
 
         // The record deletes all versions up to a number. Compaction keeps only the subject's last such record, so the number must also
         // cover the versions that are soft-deleted already.
         JsonObject value = new() { ["subject"] = subject, ["version"] = image.HighestVersion(subject) };
-        return new ChangeWriter(image).Put(new RecordKey(RecordKey.DeleteSubject, subject), value).Answer(versions);
+        return new ChangeWriter(image).Put(new RecordKey(RecordKey.DeleteSubject, subject), value).ToChange(versions);
     }
 
     public static RegistryChange<string> DeleteContext(RegistryImage image, string context)
@@ -49,7 +49,7 @@ internal static class Deletion
             throw new RegistryException(RegistryErrors.ContextNotEmpty, $"Context {context} has subjects. Delete them permanently first.");
         ChangeWriter change = new(image);
         if (image.IsDeclared(context)) change.Remove(new RecordKey(RecordKey.Context, context));
-        return change.Answer(context);
+        return change.ToChange(context);
     }
 
     /// <summary>The id of a soft-deleted schema is still readable, so what it refers to must not be removed.</summary>

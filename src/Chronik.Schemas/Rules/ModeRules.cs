@@ -39,7 +39,7 @@ internal static class ModeRules
         if (startsImport && !isForced && versions.Any(version => !version.IsDeleted))
             throw new RegistryException(RegistryErrors.NotPermitted, $"{NameOf(scope)} has schemas. To import anyway, add force=true.");
         JsonObject value = new JsonObject().Put("subject", scope is "" ? null : scope).Put("mode", mode);
-        return new ChangeWriter(image).Put(new RecordKey(RecordKey.Mode, scope), value).Answer(mode);
+        return new ChangeWriter(image).Put(new RecordKey(RecordKey.Mode, scope), value).ToChange(mode);
     }
 
     /// <summary>Answers with the mode that the scope had.</summary>
@@ -52,7 +52,7 @@ internal static class ModeRules
         if (scopes.Length == 0 && scope is not "") throw RegistryErrors.NoSubject(scope);
         ChangeWriter change = new(image);
         foreach (string key in scopes) change.Remove(new RecordKey(RecordKey.Mode, key));
-        return change.Answer(InEffect(image, scope));
+        return change.ToChange(InEffect(image, scope));
     }
 
     private static string NameOf(string scope) => scope is "" ? "The registry" : $"Subject '{scope}'";

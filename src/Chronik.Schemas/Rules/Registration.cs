@@ -12,7 +12,7 @@ internal static class Registration
         Candidate candidate = new(image, cache, subject, request);
         ChangeWriter change = new(image);
         StoredSchema? known = candidate.Find(includesDeleted: true);
-        if (known is { IsDeleted: false }) return change.Answer(known);
+        if (known is { IsDeleted: false }) return change.ToChange(known);
 
         _ = candidate.Parsed; // Throws for an invalid text, which may match a stored version above, but gets no new one.
         CheckMode(image, subject, isImport: request.Id is not null);
@@ -27,7 +27,7 @@ internal static class Registration
         // The new version replaces a soft-deleted one with the same id, unless another schema refers to that one.
         bool isReplaced = known?.Id == added.Id && known.Version < added.Version;
         if (isReplaced && !image.Referrers(known!).Any()) change.Remove(known!);
-        return change.Answer(added);
+        return change.ToChange(added);
     }
 
     public static StoredSchema LookUp(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request, bool includesDeleted)
@@ -62,7 +62,7 @@ internal static class Registration
         if (candidate.Request.Version > 0 && candidate.Request.Version != version)
             throw RegistryErrors.Invalid($"the request names version {candidate.Request.Version}, but the next one is {version}.");
         if (deleted is null) Compatibility.RefuseNewFlaws(candidate);
-        Compatibility.Demand(candidate);
+        Compatibility.ThrowIfIncompatible(candidate);
 
         SchemaContent content = candidate.ContentAt(version);
         Guid guid = content.ComputeGuid();
@@ -74,7 +74,7 @@ internal static class Registration
             && deleted.References.Count == content.References.Count;
         StoredSchema? sameSchema = revivesDeleted
             ? deleted
-            : image.Uses(new SchemaId(0, guid)).FirstOrDefault(stored => stored.Context == context && stored.Content == content);
+            : image.VersionsWithId(new SchemaId(0, guid)).FirstOrDefault(stored => stored.Context == context && stored.Content == content);
         return sameSchema is null
             ? new StoredSchema(subject, version, Next(image.HighestId(context), "id"), guid, content)
             : sameSchema with { Subject = subject, Version = version, IsDeleted = false };
@@ -88,7 +88,7 @@ internal static class Registration
         int version = request.Version > 0 ? request.Version : Next(image.HighestVersion(subject), "version");
         if (image.Version(subject, version) is { } taken && taken.Id != id)
             throw NotPermitted($"Version {version} of '{subject}' already has the id {taken.Id}. Delete it permanently first.");
-        if (image.Uses(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } sameSchema)
+        if (image.VersionsWithId(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } sameSchema)
         {
             if (!candidate.Matches(sameSchema)) throw NotPermitted($"The id {id} belongs to another schema. Import into another context.");
             return sameSchema with { Subject = subject, Version = version, IsDeleted = false };

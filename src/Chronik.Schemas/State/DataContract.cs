@@ -12,7 +12,7 @@ internal static class DataContract
     public static IReadOnlyList<string> RuleLists { get; } = ["migrationRules", "domainRules", "encodingRules"];
 
     /// <summary>Merges metadata. Later layers win.</summary>
-    public static string? Metadata(params JsonElement?[] layers)
+    public static string? MergeMetadata(params JsonElement?[] layers)
     {
         JsonElement[] all = [.. layers.OfType<JsonElement>()];
         if (all.Length == 0) return null;
@@ -23,7 +23,7 @@ internal static class DataContract
     }
 
     /// <summary>Merges rule sets. A later rule replaces an earlier one of the same name.</summary>
-    public static string? RuleSet(params JsonElement?[] layers)
+    public static string? MergeRuleSets(params JsonElement?[] layers)
     {
         JsonElement[] all = [.. layers.OfType<JsonElement>()];
         if (all.Length == 0) return null;
@@ -50,7 +50,7 @@ internal static class DataContract
     {
         if (Property(metadata, key) == value) return metadata;
         JsonObject layer = new() { ["properties"] = new JsonObject { [key] = value } };
-        return Metadata(Parse(metadata), Parse(layer.ToJsonString()));
+        return MergeMetadata(Parse(metadata), Parse(layer.ToJsonString()));
     }
 
     /// <summary>What metadata or a rule set adds to a GUID: all values, and the keys that users have chosen.</summary>

@@ -42,15 +42,15 @@ internal sealed class RegistryConfig
         {
             // An empty object stays, so that it can replace an earlier setting.
             if (json.Field($"{layer}Metadata") is { } metadata)
-                fields[$"{layer}Metadata"] = JsonNode.Parse(DataContract.Metadata(metadata) ?? "{}");
-            if (json.Field($"{layer}RuleSet") is { } rules) fields[$"{layer}RuleSet"] = JsonNode.Parse(DataContract.RuleSet(rules) ?? "{}");
+                fields[$"{layer}Metadata"] = JsonNode.Parse(DataContract.MergeMetadata(metadata) ?? "{}");
+            if (json.Field($"{layer}RuleSet") is { } rules) fields[$"{layer}RuleSet"] = JsonNode.Parse(DataContract.MergeRuleSets(rules) ?? "{}");
         }
 
         return new RegistryConfig(fields);
     }
 
     /// <summary>These settings, and those of another config where this one has none.</summary>
-    public RegistryConfig Over(RegistryConfig? other)
+    public RegistryConfig WithFallback(RegistryConfig? other)
     {
         JsonObject fields = other?.ToJson() ?? [];
         foreach ((string name, JsonNode? value) in ToJson()) fields[name] = value?.DeepClone();

@@ -87,21 +87,21 @@ internal sealed class RegistryImage
     }
 
     /// <summary>The subject that an alias stands for; any other subject stands for itself. Aliases of aliases are not followed.</summary>
-    public string Resolve(string subject) =>
+    public string ResolveAlias(string subject) =>
         _configs.GetValueOrDefault(subject)?.Alias is { Length: > 0 } alias ? SubjectName.Qualify(alias, ContextOf(subject)) : subject;
 
     /// <summary>The undeleted version with an id or a GUID. Follows an alias.</summary>
-    public StoredSchema? FindLive(string subject, SchemaId id) => FindIn(Resolve(subject), id, isDeleted: false);
+    public StoredSchema? FindLive(string subject, SchemaId id) => FindIn(ResolveAlias(subject), id, isDeleted: false);
 
     public StoredSchema? FindIn(string subject, SchemaId id, bool isDeleted) => id.Guid is { } guid
         ? _byGuid.Newest(NoName, guid, subject, isDeleted)
         : _byId.Newest(ContextOf(subject), id.Number, subject, isDeleted);
 
     /// <summary>A version with a GUID, or with an id of the default context. It may be soft-deleted.</summary>
-    public StoredSchema? Find(SchemaId id) => Uses(id).FirstOrDefault();
+    public StoredSchema? Find(SchemaId id) => VersionsWithId(id).FirstOrDefault();
 
     /// <summary>All versions with an id of a context, or with a GUID in any context.</summary>
-    public IEnumerable<StoredSchema> Uses(SchemaId id, string context = SubjectName.DefaultContext) =>
+    public IEnumerable<StoredSchema> VersionsWithId(SchemaId id, string context = SubjectName.DefaultContext) =>
         id.Guid is { } guid ? _byGuid.From(NoName, guid) : _byId.From(context, id.Number);
 
     /// <summary>The newest undeleted version. Follows no alias.</summary>
@@ -157,7 +157,7 @@ internal sealed class RegistryImage
     public IEnumerable<string> ReferencedSubjects(StoredSchema schema) =>
         Referenced(schema.Context, schema.Content).Select(target => target.Subject);
 
-    public RegistryImage Skipping(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
+    public RegistryImage WithSkippedIds(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
 
     /// <summary>The highest id that may be in use in a context, including the skipped ids.</summary>
     public int HighestId(string context) =>
@@ -189,13 +189,13 @@ internal sealed class RegistryImage
                 break;
             case RecordKey.Config:
                 RegistryConfig? config = value is { } fields ? RegistryConfig.Read(fields) : null;
-                Bytes += SchemaMemory.Of(subject, config) - SchemaMemory.Of(subject, _configs.GetValueOrDefault(subject));
+                Bytes += SchemaMemory.SizeOf(subject, config) - SchemaMemory.SizeOf(subject, _configs.GetValueOrDefault(subject));
                 _configs = config is null ? _configs.Remove(subject) : _configs.SetItem(subject, config);
                 break;
             case RecordKey.Mode:
                 int modesBefore = _modes.Count;
                 _modes = value?.TextField("mode") is { } mode ? _modes.SetItem(subject, mode) : _modes.Remove(subject);
-                Bytes += (_modes.Count - modesBefore) * SchemaMemory.Of(subject);
+                Bytes += (_modes.Count - modesBefore) * SchemaMemory.SizeOf(subject);
                 break;
             case RecordKey.DeleteSubject:
                 int upTo = value?.NumberField("version") ?? 0;
@@ -238,7 +238,7 @@ internal sealed class RegistryImage
 
     private void RaiseHighestId(string context, int id)
     {
-        if (id >= 0 && !_highestIds.ContainsKey(context)) Bytes += SchemaMemory.Of(context);
+        if (id >= 0 && !_highestIds.ContainsKey(context)) Bytes += SchemaMemory.SizeOf(context);
         if (id > _highestIds.GetValueOrDefault(context, -1)) _highestIds = _highestIds.SetItem(context, id);
     }
 
@@ -265,8 +265,8 @@ internal sealed class RegistryImage
         int after = before + change;
         _useCounts = after == 0 ? _useCounts.Remove(schema.Content) : _useCounts.SetItem(schema.Content, after);
         bool isFirstOrLastUse = before == 0 || after == 0;
-        long contentBytes = isFirstOrLastUse ? SchemaMemory.Of(schema.Content) : 0;
-        Bytes += change * (SchemaMemory.Of(schema) + contentBytes);
+        long contentBytes = isFirstOrLastUse ? SchemaMemory.SizeOf(schema.Content) : 0;
+        Bytes += change * (SchemaMemory.SizeOf(schema) + contentBytes);
     }
 
     /// <summary>A value makes its spelling the key's latest one, and a tombstone removes its spelling.</summary>

@@ -63,7 +63,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
         }
         catch (SchemaException error)
         {
-            entry = new Entry(references, null, error.Message, EntryBytes + SchemaMemory.Of(content));
+            entry = new Entry(references, null, error.Message, EntryBytes + SchemaMemory.SizeOf(content));
         }
 
         lock (_writeLock) return Keep(content, entry).Use(_clock);

@@ -21,8 +21,8 @@ internal sealed record SchemaContent(
         TypeOf(json.TextField("schemaType")),
         json.TextField("schema") ?? "",
         json.ArrayField("references").Select(ReadReference).ToArray(),
-        DataContract.Metadata(json.Field("metadata")),
-        DataContract.RuleSet(json.Field("ruleSet")));
+        DataContract.MergeMetadata(json.Field("metadata")),
+        DataContract.MergeRuleSets(json.Field("ruleSet")));
 
     public JsonObject WriteTo(JsonObject json) => json
         .Put("schemaType", TypeName)

@@ -25,24 +25,24 @@ internal sealed class SchemaMemory(long limit)
     private long Share => limit / 50;
 
     /// <summary>Estimates the bytes of an entry in memory, as the other overloads do.</summary>
-    public static long Of(string name) => EntryBytes + (NameBytesPerChar * name.Length);
+    public static long SizeOf(string name) => EntryBytes + (NameBytesPerChar * name.Length);
 
-    public static long Of(StoredSchema version) => Of(version.Subject) + version.References.Sum(reference =>
+    public static long SizeOf(StoredSchema version) => SizeOf(version.Subject) + version.References.Sum(reference =>
         ReferenceBytes + (2L * (reference.Name.Length + reference.Subject.Length + version.Subject.Length)));
 
-    public static long Of(SchemaContent content) =>
+    public static long SizeOf(SchemaContent content) =>
         2L * (content.Text.Length + (content.Metadata?.Length ?? 0) + (content.RuleSet?.Length ?? 0));
 
     /// <summary>Small configs all count the same, so that a full registry can still change a compatibility level.</summary>
-    public static long Of(string scope, RegistryConfig? config)
+    public static long SizeOf(string scope, RegistryConfig? config)
     {
         if (config is null) return 0;
         string text = config.Fields.GetRawText();
         long parsedBytes = (ConfigBytesPerChar * text.Length) + (ConfigBytesPerItem * SchemaLimits.ItemsOf(text));
-        return Of(scope) + Math.Max(SmallConfigBytes, parsedBytes);
+        return SizeOf(scope) + Math.Max(SmallConfigBytes, parsedBytes);
     }
 
-    /// <summary>Returns the bytes that a change takes from the reserve. Pass them to <see cref="Count"/> once it is written.</summary>
+    /// <summary>Returns the bytes that a change takes from the reserve. Pass them to <see cref="ChargeReserve"/> once it is written.</summary>
     /// <exception cref="RegistryException">The change does not fit.</exception>
     public long Admit(RegistryImage image, IReadOnlyList<SchemaRecord> records, string user)
     {
@@ -60,7 +60,7 @@ internal sealed class SchemaMemory(long limit)
             + $"From {ReserveFrom} bytes up to the limit, each user may add {Share}. Delete schemas permanently, or raise the limit.");
     }
 
-    public void Count(string user, long fromReserve)
+    public void ChargeReserve(string user, long fromReserve)
     {
         if (fromReserve == 0) return;
         lock (_reserveUsedBy) _reserveUsedBy[user] = _reserveUsedBy.GetValueOrDefault(user) + fromReserve;

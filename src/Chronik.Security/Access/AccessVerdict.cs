@@ -32,7 +32,7 @@ internal sealed record AccessVerdict(IReadOnlyList<PermissionVerdict> Permission
     public static AccessVerdict Decide(AclCheck check, AclNeed[] asked, IReadOnlyDictionary<ConfigResource, string> targets)
     {
         DeliveryCheck deliveries = new(check, targets);
-        AclNeed[] needs = deliveries.Complete(asked);
+        AclNeed[] needs = deliveries.WithTargetWrites(asked);
         return new AccessVerdict([.. needs.Select(VerdictOf)])
         {
             Caveats = [.. check.Caveats(needs)],
@@ -40,7 +40,7 @@ internal sealed record AccessVerdict(IReadOnlyList<PermissionVerdict> Permission
             HostsThatDiffer = check.Client.Host == AclRule.AnyName ? [.. check.HostsThatDiffer(needs)] : [],
         };
 
-        PermissionVerdict VerdictOf(AclNeed need) => deliveries.Obstacle(need) is { } obstacle
+        PermissionVerdict VerdictOf(AclNeed need) => deliveries.WhyRefused(need) is { } obstacle
             ? new PermissionVerdict(need, new AclDecision(IsAllowed: false, AclReason.NoRule), obstacle)
             : new PermissionVerdict(need, check.Decide(need));
     }

@@ -12,7 +12,7 @@ namespace Chronik.Security;
 /// </remarks>
 internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Client)
 {
-    private bool IsForNetwork => AclNetwork.IsMeant(Client.Host);
+    private bool IsForNetwork => AclNetwork.LooksLikeNetwork(Client.Host);
 
     private IEnumerable<string> HostsInRules =>
         RulesOf(Client.Principal.Text).Concat(RulesOf(AclRule.AnyUser)).Select(rule => rule.Host).Distinct();

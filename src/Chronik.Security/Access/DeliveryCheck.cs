@@ -17,22 +17,22 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
     public static string[] CreatedBy(IEnumerable<AclNeed> needs) => [.. needs.Where(Creates).Select(need => need.Name)];
 
     /// <summary>The needs, and Write on the targets of their schedules.</summary>
-    public AclNeed[] Complete(AclNeed[] needs) =>
+    public AclNeed[] WithTargetWrites(AclNeed[] needs) =>
         [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).Select(WriteOnTarget).OfType<AclNeed>())];
 
     /// <summary>
-    /// Explains which needs also require Write on a target. <see cref="Complete"/> does not add that permission for a group, because most
+    /// Explains which needs also require Write on a target. <see cref="WithTargetWrites"/> does not add that permission for a group, because most
     /// settings of a group can be changed without it.
     /// </summary>
     public IEnumerable<string> Notes(AclNeed[] needs) => needs.Select(NoteOn).OfType<string>().Distinct();
 
     /// <summary>Why brokers refuse a need although the ACLs allow it; null if they do not.</summary>
-    public string? Obstacle(AclNeed need)
+    public string? WhyRefused(AclNeed need)
     {
         if (!Creates(need) || !check.Decide(need).IsAllowed) return null;
 
         IEnumerable<ConfigResource> sources = targets.Where(link => link.Value == need.Name).Select(link => link.Key);
-        return new TargetNames(check.Acls, Allows).Refusal(check.Client, need.Name, sources);
+        return new TargetNames(check.Acls, Allows).WhyNotCreate(check.Client, need.Name, sources);
 
         // Describe always counts as allowed: the caller has seen the sources, so the reason may name them.
         bool Allows(Client client, AclNeed wanted) =>

@@ -16,10 +16,10 @@ internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> all
 {
     /// <summary>Why the client may not create the topic; null if it may.</summary>
     /// <param name="sources">The schedules and groups that name the topic as their delivery target.</param>
-    public string? Refusal(Client creator, string topic, IEnumerable<ConfigResource> sources) =>
-        sources.Select(source => Refusal(creator, topic, source)).FirstOrDefault(reason => reason is not null);
+    public string? WhyNotCreate(Client creator, string topic, IEnumerable<ConfigResource> sources) =>
+        sources.Select(source => WhyNotCreate(creator, topic, source)).FirstOrDefault(reason => reason is not null);
 
-    private string? Refusal(Client creator, string topic, ConfigResource source)
+    private string? WhyNotCreate(Client creator, string topic, ConfigResource source)
     {
         bool isGroup = source.Kind == ConfigResourceKind.Group;
         AclNeed control = isGroup

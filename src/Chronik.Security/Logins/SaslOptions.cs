@@ -20,7 +20,7 @@ public sealed record SaslOptions
     /// <summary>After this time a client of a mechanism has to log in again; 0: never.</summary>
     public long MaxReauthMsOf(string mechanism) => MaxReauthMsByMechanism.GetValueOrDefault(mechanism, MaxReauthMs);
 
-    internal ISaslExchange? Begin(string mechanism, Func<string> newNonce)
+    internal ISaslExchange? CreateExchange(string mechanism, Func<string> newNonce)
     {
         if (!Mechanisms.Contains(mechanism)) return null;
         if (mechanism == PlainExchange.Name) return new PlainExchange();

@@ -102,7 +102,7 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
     public KafkaError Handshake(string mechanism, short version, long nowMs)
     {
         Invariant.Require(_state is State.Handshake or State.LoggedIn);
-        _exchange = options.Begin(mechanism, newNonce);
+        _exchange = options.CreateExchange(mechanism, newNonce);
         if (_exchange is null)
         {
             _state = State.Failed;

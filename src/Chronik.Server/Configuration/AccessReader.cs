@@ -35,10 +35,10 @@ internal sealed class AccessReader(ConfigurationLayers layers)
         if (layers.Get(Key).IsDefault) return hasClass ? AccessMode.On : AccessMode.Off;
         return layers.Get(Key).Text switch
         {
-            "off" or "false" => hasClass ? throw layers.Wrong(Key, $"contradicts {ClassKey}; leave one of them out") : AccessMode.Off,
+            "off" or "false" => hasClass ? throw layers.InvalidValue(Key, $"contradicts {ClassKey}; leave one of them out") : AccessMode.Off,
             "log" => AccessMode.Log,
             "on" or "true" => AccessMode.On,
-            _ => throw layers.Wrong(Key, "must be off, log or on"),
+            _ => throw layers.InvalidValue(Key, "must be off, log or on"),
         };
     }
 
@@ -50,7 +50,7 @@ internal sealed class AccessReader(ConfigurationLayers layers)
         }
         catch (FormatException e)
         {
-            throw layers.Wrong(SuperUsersKey, $"must be a list such as User:alice;User:bob: {e.Message}");
+            throw layers.InvalidValue(SuperUsersKey, $"must be a list such as User:alice;User:bob: {e.Message}");
         }
     }
 }

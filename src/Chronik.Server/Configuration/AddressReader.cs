@@ -31,11 +31,11 @@ internal sealed class AddressReader(ConfigurationLayers layers)
     {
         string address = WithoutScheme(text);
         if (address.Contains("://", StringComparison.Ordinal))
-            throw layers.Wrong(key, $"write HOST:PORT, not {text}");
+            throw layers.InvalidValue(key, $"write HOST:PORT, not {text}");
         int colon = address.LastIndexOf(':');
         if (colon >= 0 && TryParsePort(address.AsSpan(colon + 1), out ushort port) && port >= portMin)
             return (address[..colon].TrimStart('[').TrimEnd(']'), port);
-        throw layers.Wrong(key, $"{text} is not HOST:PORT with a port from {portMin} to 65535");
+        throw layers.InvalidValue(key, $"{text} is not HOST:PORT with a port from {portMin} to 65535");
     }
 
     /// <exception cref="ChronikStartException">The host name cannot be resolved.</exception>

@@ -43,7 +43,7 @@ internal sealed partial record BrokerKey(string Full, string Name, string Text)
     }
 
     /// <summary>Returns "; did you mean …?" for a key that does not exist, or an empty string.</summary>
-    public static string Question(string name)
+    public static string DidYouMean(string name)
     {
         string before = $"{ConfigurationLayers.BrokerSection}.";
         IEnumerable<string> prefixes = StartsOfName(name).Select(at => before + name[..at]);

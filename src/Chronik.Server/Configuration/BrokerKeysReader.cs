@@ -18,7 +18,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         {
             BrokerKey key = BrokerKey.Parse(name, entry.Text) ?? throw Unknown(name, entry);
             bool isForControllers = key.Listener is { } listener && controllers.Contains(listener);
-            if (!isForControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.Wrong(key.Full, refusal);
+            if (!isForControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.InvalidValue(key.Full, refusal);
             if (isForControllers || key.IsOnlyKafkas) ignored.Add(name);
             else keys.Add(key);
         }
@@ -39,14 +39,14 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         foreach (BrokerKey key in keys)
         {
             if (key.Listener is { } port && !ports.Contains(port))
-                throw layers.Wrong(key.Full, $"there is no listener {port}, only {string.Join(", ", ports)}");
+                throw layers.InvalidValue(key.Full, $"there is no listener {port}, only {string.Join(", ", ports)}");
             try
             {
                 _ = new BrokerSettings([new(key.Name, key.Text)]);
             }
             catch (ArgumentException e)
             {
-                throw layers.Wrong(key.Full, e.Message.Split(" (Parameter '")[0].ReplaceLineEndings(" "));
+                throw layers.InvalidValue(key.Full, e.Message.Split(" (Parameter '")[0].ReplaceLineEndings(" "));
             }
 
             bool isPassword = BrokerConfigs.Find(key.Name)!.Type == ConfigType.Password;
@@ -59,7 +59,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
     private static ChronikStartException Unknown(string name, ConfigurationLayers.Entry entry)
     {
         string key = $"{Section}.{name}";
-        return new($"{entry.Place}: there is no key {key} (= {ConfigurationLayers.Shown(key, entry)}){BrokerKey.Question(name)}");
+        return new($"{entry.Place}: there is no key {key} (= {ConfigurationLayers.DisplayValue(key, entry)}){BrokerKey.DidYouMean(name)}");
     }
 
     /// <summary>Kafka replaces ${file:PATH:KEY} with a secret. Taken literally, it would be a secret that anybody can guess.</summary>
@@ -67,6 +67,6 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
     {
         string[] providers = ListText.Items(layers.Find($"{Section}.config.providers")?.Text);
         if (providers.Any(provider => key.Text.Contains($"${{{provider}:", StringComparison.Ordinal)))
-            throw layers.Wrong(key.Full, "config.providers are not supported: write the value itself, or use ${NAME} in a HOCON file");
+            throw layers.InvalidValue(key.Full, "config.providers are not supported: write the value itself, or use ${NAME} in a HOCON file");
     }
 }

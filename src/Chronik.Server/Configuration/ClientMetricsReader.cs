@@ -30,7 +30,7 @@ internal sealed class ClientMetricsReader(ConfigurationLayers layers)
         Uri? address = AddressOf(endpoint.Text);
 
         // Place names the value's source. Only a wrong value that comes from no OTEL variable fails the start.
-        if (address is null && !endpoint.Place.StartsWith(Prefix, StringComparison.Ordinal)) throw layers.Wrong(EndpointKey, Form);
+        if (address is null && !endpoint.Place.StartsWith(Prefix, StringComparison.Ordinal)) throw layers.InvalidValue(EndpointKey, Form);
         try
         {
             return Read(address ?? throw new FormatException($"{endpoint.Place} {Form}"), endpoint.Place == MetricsEndpointVariable);

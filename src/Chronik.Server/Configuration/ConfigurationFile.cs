@@ -26,7 +26,7 @@ internal static class ConfigurationFile
         {
             return HoconParser.Parse(new HoconSource(TextOf(path)) { Name = path, Environment = environment, Include = Include });
         }
-        catch (FormatException e) when (!including.IsEmpty && ServerProperties.HasName(path))
+        catch (FormatException e) when (!including.IsEmpty && ServerProperties.IsPropertiesFile(path))
         {
             throw new FormatException($"an included file must be HOCON: give Kafka's file a --config of its own ({e.Message})", e);
         }

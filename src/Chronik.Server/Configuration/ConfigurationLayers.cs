@@ -115,7 +115,7 @@ internal sealed class ConfigurationLayers
         }
         catch (Exception e) when (e is FormatException or ConfigurationException)
         {
-            throw new ChronikStartException($"{option} {key}={Shown(key, value)}: {OneLine(e)}", e);
+            throw new ChronikStartException($"{option} {key}={DisplayValue(key, value)}: {OneLine(e)}", e);
         }
     }
 
@@ -132,16 +132,16 @@ internal sealed class ConfigurationLayers
     public string? Variable(string name) => _environment(name)?.Trim() is { Length: > 0 } value ? value : null;
 
     /// <summary>A value for messages. Passwords are hidden, also under a misspelt key.</summary>
-    public static string Shown(string key, Entry entry) => Shown(key, entry.Text);
+    public static string DisplayValue(string key, Entry entry) => DisplayValue(key, entry.Text);
 
     /// <summary>The value of a key that the reference may lack, such as those of Kafka; null if it was not set.</summary>
     public Entry? Find(string key) => _values.TryGetValue(key, out Entry entry) ? entry : null;
 
     /// <summary>An error about the value of a key. Names the source of the value.</summary>
-    public ChronikStartException Wrong(string key, string what)
+    public ChronikStartException InvalidValue(string key, string what)
     {
         Entry entry = Get(key);
-        return new ChronikStartException($"{entry.Place}: {key} = {Shown(key, entry)}: {what}");
+        return new ChronikStartException($"{entry.Place}: {key} = {DisplayValue(key, entry)}: {what}");
     }
 
     /// <summary>The values that the user set below a section, without defaults. Names are relative to the section.</summary>
@@ -150,7 +150,7 @@ internal sealed class ConfigurationLayers
         where pair.Key.StartsWith(section + ".", StringComparison.Ordinal) && !pair.Value.IsDefault
         select (pair.Key[(section.Length + 1)..], pair.Value);
 
-    private static string Shown(string key, string value)
+    private static string DisplayValue(string key, string value)
     {
         if (IsSecret(key)) return Hidden;
         return key.StartsWith("chronik.remote.", StringComparison.Ordinal) ? StoreLocation.WithoutSecrets(value) : value;
@@ -189,7 +189,7 @@ internal sealed class ConfigurationLayers
             if (!_known.Contains(key) && !key.StartsWith(BrokerSection + ".", StringComparison.Ordinal))
             {
                 throw new ChronikStartException(
-                    $"{entry.Place}: there is no key {key} (= {Shown(key, entry)}){Nearest.Question(key, _known)}");
+                    $"{entry.Place}: there is no key {key} (= {DisplayValue(key, entry)}){Nearest.Question(key, _known)}");
             }
         }
     }
@@ -213,7 +213,7 @@ internal sealed class ConfigurationLayers
     {
         // In HOCON, a.b = 1 and a.b.c = 2 replace each other, but Kafka has such pairs of keys. So the replaced value (Lost) is stored too,
         // unless it is the literal null.
-        if (value.Lost is { } lost && (lost.Object is not null || lost.Text is not null || lost.List is not null))
+        if (value.ReplacedValue is { } lost && (lost.Object is not null || lost.Text is not null || lost.List is not null))
             Flatten(lost, path, place);
         if (value.Object is not { } node)
         {

@@ -37,7 +37,7 @@ internal sealed class ConnectionsReader(ConfigurationLayers layers)
             if (colon < 0 || !IPAddress.TryParse(entry[..colon], out IPAddress? address)
                 || !int.TryParse(entry[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out int most))
             {
-                throw layers.Wrong(OverridesKey, "must be a list of addresses with numbers, such as 10.0.0.1:100,10.0.0.2:200");
+                throw layers.InvalidValue(OverridesKey, "must be a list of addresses with numbers, such as 10.0.0.1:100,10.0.0.2:200");
             }
 
             overrides[Client.HostOf(address.GetAddressBytes())] = most;

@@ -15,12 +15,12 @@ internal static class DataFolder
         const string Key = "chronik.data";
         ConfigurationLayers.Entry entry = layers.Get(Key);
         string?[] folders = entry.IsByAlias ? [.. ListText.Items(entry.Text)] : [entry.Value.Text];
-        if (folders is not [{ } folder, ..] || string.IsNullOrWhiteSpace(folder)) throw layers.Wrong(Key, "must be a folder");
+        if (folders is not [{ } folder, ..] || string.IsNullOrWhiteSpace(folder)) throw layers.InvalidValue(Key, "must be a folder");
         if (folders.Length > 1) layers.Warnings.Add("log.dirs names several folders, of which this broker uses only the first");
 
         // Kafka refuses a log directory with unknown folders in it, so the user could not return to Kafka after this start.
         if (entry.IsByAlias && File.Exists(Path.Combine(folder, KafkaIdentityFile)) && !HasData(folder))
-            throw layers.Wrong(Key, "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
+            throw layers.InvalidValue(Key, "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
         return folder;
     }
 

@@ -104,7 +104,7 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
         bool isUsedByNodes = name == options.Gateway.InterBrokerListener && options.Cluster?.Listener.Tls is not null;
         if (isUsedByNodes && PortsOf(key)[0].Tls is null) return;
         string advice = name == TlsReader.HttpName ? "write chronik.http with https://" : "give it the protocol SSL or SASL_SSL";
-        throw layers.Wrong(
+        throw layers.InvalidValue(
             key.Full,
             PortsOf(key)[0].Tls is null
                 ? $"{name} does not use TLS, so it cannot demand certificates: {advice}"

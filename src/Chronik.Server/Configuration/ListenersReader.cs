@@ -46,16 +46,16 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
 
             RefuseProtectedHttp(text, protocols);
             if (!protocols.TryGetValue(name, out ListenerProtocol protocol))
-                throw layers.Wrong(Key, $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
+                throw layers.InvalidValue(Key, $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
                     + $"\"{name}:SSL\"");
             if (name != ListenerInfo.PlaintextName && listeners.Exists(other => other.Info.Name == name))
-                throw layers.Wrong(Key, $"{name} is there twice; give each listener a name of its own");
+                throw layers.InvalidValue(Key, $"{name} is there twice; give each listener a name of its own");
             ListenerInfo info = new(name, protocol);
             TlsSettings? settings = info.HasTls ? tls.Read(name, $"{Key} = {text}", name == InterBroker) : null;
             listeners.Add(addresses.Listener(Key, address) with { Info = info, Tls = settings });
         }
 
-        if (listeners.Count == 0) throw layers.Wrong(Key, "must be a list of HOST:PORT or NAME://HOST:PORT with at least one");
+        if (listeners.Count == 0) throw layers.InvalidValue(Key, "must be a list of HOST:PORT or NAME://HOST:PORT with at least one");
         if (nodesNeedCertificates) ReserveForNodes(listeners);
         return Advertise(listeners.ConvertAll(logins.Read));
     }
@@ -68,11 +68,11 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         string name = InterBroker;
         Listener? listener = listeners.FirstOrDefault(candidate => candidate.Info.Name == name);
         if (listener is null && layers.Find(InterBrokerKey) is not null)
-            throw layers.Wrong(InterBrokerKey, $"is none of the names in {Key}");
+            throw layers.InvalidValue(InterBrokerKey, $"is none of the names in {Key}");
         if (!forwards) return name;
-        if (listener is null) throw layers.Wrong(ForwardKey, $"there is no listener {name} in {Key}");
+        if (listener is null) throw layers.InvalidValue(ForwardKey, $"there is no listener {name} in {Key}");
         if (listener.Tls is { Files.TrustStore: null })
-            throw layers.Wrong(ForwardKey, $"the listener {name} needs ssl.truststore.location, to check brokers");
+            throw layers.InvalidValue(ForwardKey, $"the listener {name} needs ssl.truststore.location, to check brokers");
         return name;
     }
 
@@ -105,7 +105,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     {
         if (!listener.StartsWith($"{TlsReader.HttpName}://", StringComparison.OrdinalIgnoreCase)) return;
         if (protocols.GetValueOrDefault(TlsReader.HttpName, ListenerProtocol.Plaintext) == ListenerProtocol.Plaintext) return;
-        throw layers.Wrong(Key, $"{TlsReader.HttpName} names the HTTP port; give the listener another name, here and in {MapName}");
+        throw layers.InvalidValue(Key, $"{TlsReader.HttpName} names the HTTP port; give the listener another name, here and in {MapName}");
     }
 
     /// <summary>A list, or a text with commas as Kafka writes it.</summary>
@@ -113,7 +113,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     {
         ConfigurationLayers.Entry entry = layers.Get(key);
         return entry.Value.List is { } items
-            ? items.Select(item => item.Text ?? throw layers.Wrong(key, "must be a list of HOST:PORT or NAME://HOST:PORT"))
+            ? items.Select(item => item.Text ?? throw layers.InvalidValue(key, "must be a list of HOST:PORT or NAME://HOST:PORT"))
             : entry.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
     }
 
@@ -125,7 +125,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         foreach (string pair in map.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             if (pair.Split(':') is not [var name, var text] || !Protocols.TryGetValue(text.Trim(), out ListenerProtocol protocol))
-                throw layers.Wrong(MapKey, $"{pair} is not NAME:PROTOCOL with one of {string.Join(", ", Protocols.Keys)}");
+                throw layers.InvalidValue(MapKey, $"{pair} is not NAME:PROTOCOL with one of {string.Join(", ", Protocols.Keys)}");
             protocols[name.Trim()] = protocol;
         }
 
@@ -143,12 +143,12 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
 
             // In Kafka, an empty host means "this machine". Here, each client is then told the address that it used.
             if (host.Length == 0 && listeners.Exists(listener => listener.Info.Name == name && listener.Endpoint.Port == port)) continue;
-            if (host.Length == 0) throw layers.Wrong(AdvertiseKey, "must be HOST:PORT");
+            if (host.Length == 0) throw layers.InvalidValue(AdvertiseKey, "must be HOST:PORT");
             if (AddressReader.IsAny(host))
-                throw layers.Wrong(AdvertiseKey, $"no client can connect to {host}; name an address of this machine");
-            if (!advertised.Add(name)) throw layers.Wrong(AdvertiseKey, $"{name} is there twice");
+                throw layers.InvalidValue(AdvertiseKey, $"no client can connect to {host}; name an address of this machine");
+            if (!advertised.Add(name)) throw layers.InvalidValue(AdvertiseKey, $"{name} is there twice");
             if (!listeners.Exists(listener => listener.Info.Name == name))
-                throw layers.Wrong(AdvertiseKey, $"there is no listener {name} in {Key}; write NAME://HOST:PORT with one of its names");
+                throw layers.InvalidValue(AdvertiseKey, $"there is no listener {name} in {Key}; write NAME://HOST:PORT with one of its names");
             for (int i = 0; i < listeners.Count; i++)
             {
                 if (listeners[i].Info.Name != name) continue;

@@ -464,5 +464,5 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         return value;
     }
 
-    private ChronikStartException Wrong(string key, string what) => layers.Wrong(key, what);
+    private ChronikStartException Wrong(string key, string what) => layers.InvalidValue(key, what);
 }

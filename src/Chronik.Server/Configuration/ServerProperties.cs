@@ -11,7 +11,7 @@ internal static class ServerProperties
     /// <summary>True for a file named *.properties, unless it is valid HOCON with only this broker's and Akka's keys.</summary>
     public static bool HasJavaFormat(string path, Func<string, string?> environment)
     {
-        if (!HasName(path)) return false;
+        if (!IsPropertiesFile(path)) return false;
         try
         {
             HoconObject parsed = ConfigurationFile.Read(path, environment, []);
@@ -23,7 +23,7 @@ internal static class ServerProperties
         }
     }
 
-    public static bool HasName(string path) => path.EndsWith(".properties", StringComparison.OrdinalIgnoreCase);
+    public static bool IsPropertiesFile(string path) => path.EndsWith(".properties", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether a key is this broker's or Akka's, and not Kafka's.</summary>
     public static bool IsOurs(string name) => name.Split('.')[0] is "chronik" or "akka";

@@ -29,7 +29,7 @@ internal sealed class NodeDiscovery(
             while (true)
             {
                 SrvAnswer answer = await ask(stop).ConfigureAwait(false);
-                await Task.Delay(Take(answer), time, stop).ConfigureAwait(false);
+                await Task.Delay(HandleAnswer(answer), time, stop).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -39,11 +39,11 @@ internal sealed class NodeDiscovery(
     }
 
     /// <summary>Handles an answer. Returns the time to wait before the next query.</summary>
-    internal TimeSpan Take(SrvAnswer answer)
+    internal TimeSpan HandleAnswer(SrvAnswer answer)
     {
         if (answer.Problem is { } problem)
         {
-            if (problem != _problem) log.Say(LogLevel.Warning, $"{Key}: {problem}; the node {Fallback}, and keeps asking");
+            if (problem != _problem) log.LogLine(LogLevel.Warning, $"{Key}: {problem}; the node {Fallback}, and keeps asking");
             _problem = problem;
             TimeSpan wait = _backoff;
             _backoff = TimeSpan.FromTicks(Math.Min(2 * _backoff.Ticks, MaxBackoff.Ticks));
@@ -51,7 +51,7 @@ internal sealed class NodeDiscovery(
         }
 
         if (_problem is not null || !answer.Nodes.SequenceEqual(_nodes))
-            log.Say(LogLevel.Information, $"{Key}: DNS names {string.Join(", ", answer.Nodes)}");
+            log.LogLine(LogLevel.Information, $"{Key}: DNS names {string.Join(", ", answer.Nodes)}");
         _nodes = answer.Nodes;
         _problem = null;
         _backoff = MinInterval;

@@ -44,10 +44,10 @@ internal sealed class HostHttp
     public SchemaRegistrar? RegisterSchema { get; }
 
     /// <summary>The node is ready: it knows users and ACLs.</summary>
-    public void Begin(GatewayServices services)
+    public void OnNodeReady(GatewayServices services)
     {
         _quotas = services.Quotas;
-        _logins.ForEach(logins => logins.Begin(services));
+        _logins.ForEach(logins => logins.OnNodeReady(services));
     }
 
     public Task RespondAsync(HttpContext context)
@@ -61,7 +61,7 @@ internal sealed class HostHttp
     {
         RouteFamily[] families =
         [
-            new HealthRoutes(() => host.WhyNotReady, host.WhyNotCaughtUpAsync, () => host.Remark, NotFound),
+            new HealthRoutes(() => host.WhyNotReady, host.WhyNotCaughtUpAsync, () => host.ServingProblemText, NotFound),
             new MetricsRoutes(context => ScrapeAsync(host, context)),
             .. NodeConsole.Routes(() => host.Console, audit),
         ];
@@ -79,7 +79,7 @@ internal sealed class HostHttp
             .. listeners.Select(listener => listener.Text[..listener.Text.LastIndexOf(':')]),
             .. options.Kafka.Select(listener => options.Gateway.AdvertisedBy(listener.Info).Host),
         ];
-        return new HostNames(names.OfType<string>().Where(name => name.Length > 0), line => log.Say(LogLevel.Warning, line));
+        return new HostNames(names.OfType<string>().Where(name => name.Length > 0), line => log.LogLine(LogLevel.Warning, line));
     }
 
     private static async Task ScrapeAsync(ChronikHost host, HttpContext context)

@@ -14,7 +14,7 @@ internal sealed record HostParts
     public int? OpenFiles { get; init; }
 
     /// <summary>The broker's clock. Time limits of requests use its timestamps, so setting its time of day does not end them.</summary>
-    public TimeProvider Time { get; init; } = Compared(BootTime.Instance);
+    public TimeProvider Time { get; init; } = CreateClusterClock(BootTime.Instance);
 
     /// <summary>Whether to serve /metrics. In a broker with little work, the metrics take more memory than everything else.</summary>
     public bool HasMetrics { get; init; } = true;
@@ -29,5 +29,5 @@ internal sealed record HostParts
     public Func<AnsweredRequest, bool>? Answered { get; init; }
 
     /// <summary>A <see cref="Time"/> that compares the machine's clock with those of the other nodes.</summary>
-    public static TimeProvider Compared(TimeProvider machine) => new ClusterClock(machine);
+    public static TimeProvider CreateClusterClock(TimeProvider machine) => new ClusterClock(machine);
 }

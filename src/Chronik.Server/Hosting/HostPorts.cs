@@ -52,7 +52,7 @@ internal sealed class HostPorts
             {
                 // Each port has a share of its own, so that clients of the registry cannot lock health checks out.
                 int share = files.HttpConnections / options.HttpPorts.Count();
-                HttpConnectionLimit limit = new(share, $"{port.Key} = {port.Text}", files.Limit, line => log.Say(LogLevel.Warning, line));
+                HttpConnectionLimit limit = new(share, $"{port.Key} = {port.Text}", files.Limit, line => log.LogLine(LogLevel.Warning, line));
                 kestrel.Listen(port.Endpoint, listener => ServeHttp(port, listener, limit, log));
             }
 
@@ -78,7 +78,7 @@ internal sealed class HostPorts
         {
             IPEndPoint[] all = [.. options.Kafka.Concat(options.HttpPorts).Select(listener => listener.Endpoint)];
             SocketTransportFactory sockets = ActivatorUtilities.CreateInstance<SocketTransportFactory>(services);
-            LocalhostListenerFactory both = new(sockets, all, line => log.Say(LogLevel.Warning, line));
+            LocalhostListenerFactory both = new(sockets, all, line => log.LogLine(LogLevel.Warning, line));
             return new BoundedListenerFactory(both, () => files.ForPorts);
         });
         App = builder.Build();

@@ -22,11 +22,11 @@ internal sealed class HostStop(ILogger log)
     public async Task TransferLeadershipsAsync(ChronikNode node)
     {
         TransferReport report = await node.TransferLeadershipsAsync((left, all) =>
-            log.Say(LogLevel.Information, $"stopping: {all - left} of {all} leaderships are transferred")).ConfigureAwait(false);
+            log.LogLine(LogLevel.Information, $"stopping: {all - left} of {all} leaderships are transferred")).ConfigureAwait(false);
         string named = string.Join("; ", report.Kept.Take(MaxNamed).Concat(report.Kept.Count > MaxNamed ? ["..."] : []));
         string kept = report.Kept.Count == 0 ? "" : $", {report.Kept.Count} not: {named}";
         string took = report.Took.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
-        log.Say(LogLevel.Information, $"stopping: {report.Moved} leaderships were transferred in {took} s{kept}");
+        log.LogLine(LogLevel.Information, $"stopping: {report.Moved} leaderships were transferred in {took} s{kept}");
         if (report.Moved > 0) await Task.Delay(RedirectGrace).ConfigureAwait(false);
     }
 
@@ -48,7 +48,7 @@ internal sealed class HostStop(ILogger log)
                 await Task.WhenAny(stopped, Task.Delay(ActorsGrace + DisposeGrace, CancellationToken.None)).ConfigureAwait(false);
                 bool haveEnded = stopped.IsCompleted && (system is null || system.WhenTerminated.IsCompleted);
                 if (haveEnded) await stopped.ConfigureAwait(false);
-                else log.Say(LogLevel.Warning, $"stopping: the actors did not end in {ActorsGrace.TotalSeconds} s");
+                else log.LogLine(LogLevel.Warning, $"stopping: the actors did not end in {ActorsGrace.TotalSeconds} s");
             }
         }
         finally
@@ -67,7 +67,7 @@ internal sealed class HostStop(ILogger log)
         }
         catch (Exception e)
         {
-            log.Say(LogLevel.Warning, $"stopping: {e.Message}");
+            log.LogLine(LogLevel.Warning, $"stopping: {e.Message}");
         }
     }
 }

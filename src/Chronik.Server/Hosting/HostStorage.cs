@@ -20,12 +20,12 @@ internal static class HostStorage
         try
         {
             NodeStorage storage = OpenFolder();
-            if (disk is FileDisk) PrivateFolders.Close(storageOptions.DataDirectory, text => log.Say(LogLevel.Warning, text));
+            if (disk is FileDisk) PrivateFolders.Close(storageOptions.DataDirectory, text => log.LogLine(LogLevel.Warning, text));
             if (storage.Identity.IsTakingOver)
             {
                 string? old = storage.Identity.Predecessor;
                 string taken = storage.Identity.ClusterId;
-                log.Say(LogLevel.Warning, $"this node takes over cluster {old}, as cluster {taken}");
+                log.LogLine(LogLevel.Warning, $"this node takes over cluster {old}, as cluster {taken}");
 
                 // Each step reads the writes of the step before, so the storage is opened again in between.
                 using (storage) TakeOverWrites.KeepFilled(storage);
@@ -35,14 +35,14 @@ internal static class HostStorage
                 storage = OpenFolder();
             }
 
-            storage.Failed += failure => log.Say(
+            storage.Failed += failure => log.LogLine(
                 LogLevel.Error, $"the storage failed, nothing is written until the next start: {failure.Message}");
-            storage.ShortageChanged += shortage => log.Say(
+            storage.ShortageChanged += shortage => log.LogLine(
                 LogLevel.Warning,
                 shortage is null
                     ? "the write-ahead log is written again"
                     : $"the write-ahead log cannot be written, trying again: {shortage}");
-            storage.RoomChanged += hasRoom => log.Say(
+            storage.RoomChanged += hasRoom => log.LogLine(
                 LogLevel.Warning,
                 $"produce is {(hasRoom ? "accepted again" : "refused")}: {storage.FreeBytes} bytes are free, "
                 + $"chronik.storage.reserve-bytes = {options.Storage.ReserveBytes}");
@@ -52,7 +52,7 @@ internal static class HostStorage
             {
                 if (Stopwatch.GetElapsedTime(loggedAt) <= ProgressInterval) return;
                 loggedAt = Stopwatch.GetTimestamp();
-                log.Say(LogLevel.Information, $"reading the write-ahead log, {step.BytesRead >> 20} of {step.BytesTotal >> 20} MiB");
+                log.LogLine(LogLevel.Information, $"reading the write-ahead log, {step.BytesRead >> 20} of {step.BytesTotal >> 20} MiB");
             });
         }
         catch (StorageException e)

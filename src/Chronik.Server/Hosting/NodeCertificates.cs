@@ -26,9 +26,9 @@ internal sealed class NodeCertificates : IDisposable
             }
         }
 
-        void Inform(string text) => log.Say(LogLevel.Information, text);
+        void Inform(string text) => log.LogLine(LogLevel.Information, text);
 
-        void Warn(string text) => log.Say(LogLevel.Warning, text);
+        void Warn(string text) => log.LogLine(LogLevel.Warning, text);
     }
 
     /// <summary>All of them.</summary>

@@ -29,9 +29,9 @@ internal sealed class StopFlush(ChronikNode? node, ObjectStoreSettings? store, I
         _spent.Start();
         Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed, needsRestorePoint);
         if (await Task.WhenAny(flush, Task.Delay(SilentWait)).ConfigureAwait(false) != flush)
-            log.Say(LogLevel.Information, "stopping: copying the last records to the object store");
+            log.LogLine(LogLevel.Information, "stopping: copying the last records to the object store");
         string? whyIncomplete = await flush.ConfigureAwait(false);
         _spent.Stop();
-        if (whyIncomplete is not null) log.Say(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {whyIncomplete}");
+        if (whyIncomplete is not null) log.LogLine(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {whyIncomplete}");
     }
 }

@@ -42,7 +42,7 @@ internal sealed class WaitingClients(ChronikOptions options, OpenFiles files, IL
                 return await _handler.Task.WaitAsync(MaxWait, connection.ConnectionClosed).ConfigureAwait(false);
             if (!Interlocked.Exchange(ref _hasWarned, true))
             {
-                log.Say(
+                log.LogLine(
                     LogLevel.Warning,
                     $"closing {connection.RemoteEndPoint}: {most} connections wait for this node to start, all that ulimit -n = "
                     + $"{files.Limit} and chronik.gateway.max-connections = {options.Gateway.Limits.MaxConnections} allow; logged once");

@@ -92,7 +92,7 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
         Write(events[0], $" (and {events.Count - 1} more like this: {names}, ...)");
     }
 
-    private void Write(LogEvent logged, string more = "") => LogOf(logged).Say(
+    private void Write(LogEvent logged, string more = "") => LogOf(logged).LogLine(
         logged.LogLevel() switch
         {
             Akka.Event.LogLevel.DebugLevel => LogLevel.Debug,

@@ -38,7 +38,7 @@ internal sealed class OpenFiles(int limit, IDisk disk)
 
     /// <summary>Refuses to start if the process cannot open the files of all its partitions. Changes nothing on disk.</summary>
     /// <exception cref="ChronikStartException">The limit of open files is too low.</exception>
-    public void Require(string data)
+    public void RequireEnoughFor(string data)
     {
         DirectoryInfo logs = new(Path.Combine(data, "logs"));
         if (!logs.Exists) return;

@@ -10,7 +10,7 @@ public static class CleanableLog
     /// Begins a compaction pass. Only one may run at a time, and not on the writer's thread, which it would block. The caller disposes the
     /// pass.
     /// </summary>
-    public static CleaningPass Clean(this PartitionLog log, CleaningTerms terms) => log.Compaction.Begin(terms);
+    public static CleaningPass Clean(this PartitionLog log, CleaningTerms terms) => log.Compaction.BeginPass(terms);
 
     /// <summary>How much a pass could clean now. Also counts segments that still have to wait for a checkpoint. Thread-safe.</summary>
     public static CleaningNeed NeedForCleaning(this PartitionLog log, CleaningTerms terms)

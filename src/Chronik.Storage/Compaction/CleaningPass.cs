@@ -122,7 +122,7 @@ public sealed class CleaningPass : IDisposable
             foreach (RecordView record in batch.BoundedRecords())
             {
                 if (record.Offset < from || record.IsKeyNull) continue;
-                bool isNoted = _marks is not null ? _marks.TryNote(record) : _keys!.TryPut(record.Key, record.Offset.Value);
+                bool isNoted = _marks is not null ? _marks.TryAddMark(record) : _keys!.TryPut(record.Key, record.Offset.Value);
                 if (isNoted) continue;
                 _mappedTo = record.Offset;
                 return false;
@@ -146,7 +146,7 @@ public sealed class CleaningPass : IDisposable
             TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
             {
                 if (batch.IsControl || batch.RecordCount == 0) return true;
-                foreach (RecordView record in batch.BoundedRecords()) needsRewrite |= marks.Survey(record);
+                foreach (RecordView record in batch.BoundedRecords()) needsRewrite |= marks.TryTrackTombstone(record);
                 return true;
             });
             if (!needsRewrite) _unchangedSegments.Add(segment);
@@ -256,7 +256,7 @@ public sealed class CleaningPass : IDisposable
         if (_marks is not null) return !_marks.Erases(record);
         if (record.IsKeyNull) return record.Offset >= _mappedTo; // Written before the topic was compacted.
         if (record.IsValueNull && record.Offset < _tombstonesTo) return false;
-        bool stays = _keys!.LastOf(record.Key) <= record.Offset.Value;
+        bool stays = _keys!.LastOffsetOf(record.Key) <= record.Offset.Value;
         _hasTombstones |= stays && record.IsValueNull;
         return stays;
     }

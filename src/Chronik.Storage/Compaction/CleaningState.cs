@@ -47,7 +47,7 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
 
     /// <param name="to">Where the pass ended.</param>
     /// <param name="nowMs">When the pass began.</param>
-    internal CleaningState After(KafkaOffset to, long nowMs, long deleteRetentionMs)
+    internal CleaningState AfterPass(KafkaOffset to, long nowMs, long deleteRetentionMs)
     {
         // Round up, so that passes in quick succession share an entry.
         long step = Math.Max(1, deleteRetentionMs / StepsOfRetention);

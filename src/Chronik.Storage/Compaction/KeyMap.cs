@@ -41,7 +41,7 @@ internal sealed unsafe class KeyMap : IDisposable
     }
 
     /// <summary>Returns -1 for an unknown key.</summary>
-    public long LastOf(ReadOnlySpan<byte> key) => Find(key, out _)->OffsetPlusOne - 1;
+    public long LastOffsetOf(ReadOnlySpan<byte> key) => Find(key, out _)->OffsetPlusOne - 1;
 
     public void Dispose()
     {

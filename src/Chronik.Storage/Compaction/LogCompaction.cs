@@ -79,14 +79,14 @@ public sealed class LogCompaction
         // Retention deletes from the front, so old segments can be missing only at the start of the log.
         Invariant.Require(segments[end - 1] == rewritten.Old[^1] && (at == 0 || segments[at] == rewritten.Old[0]));
         if (rewritten.TombstonesTo > _state.TombstonesTo) _state = _state with { TombstonesTo = rewritten.TombstonesTo };
-        _log.Exchange(at, end, replacement); // Last, so that a reader who finds the new segment also sees TombstonesTo.
+        _log.ReplaceSegments(at, end, replacement); // Last, so that a reader who finds the new segment also sees TombstonesTo.
     }
 
     /// <summary>Records the result of a pass after all its segments were put in place. Only the writer calls this.</summary>
     public void End(CleaningResult result)
     {
         if (result.Log != _log) return; // The replica has started with an empty log since.
-        _state = _state.After(result.CleanedTo, result.BeganMs, result.DeleteRetentionMs);
+        _state = _state.AfterPass(result.CleanedTo, result.BeganMs, result.DeleteRetentionMs);
         if (result.TombstonesTo > _state.TombstonesTo) _state = _state with { TombstonesTo = result.TombstonesTo };
         _hasTombstones = result.HasTombstones;
     }
@@ -97,7 +97,7 @@ public sealed class LogCompaction
         if (tombstonesTo > _state.TombstonesTo) _state = _state with { TombstonesTo = tombstonesTo };
     }
 
-    internal CleaningPass Begin(CleaningTerms terms) => new(_log, _disk, _log.Pool, terms);
+    internal CleaningPass BeginPass(CleaningTerms terms) => new(_log, _disk, _log.Pool, terms);
 
     /// <param name="files">All files of the log, also those that are no longer part of it.</param>
     internal void Recover(CleaningState state, IEnumerable<SegmentName> files)
@@ -108,10 +108,10 @@ public sealed class LogCompaction
     }
 
     /// <summary>A number that no file of the log has in its name. Thread-safe.</summary>
-    internal int NextNumber() => Interlocked.Increment(ref _lastFileNumber);
+    internal int NextFileNumber() => Interlocked.Increment(ref _lastFileNumber);
 
     /// <summary>A checkpoint now holds this state. Thread-safe.</summary>
-    internal void MadeDurable(CleaningState state) => Volatile.Write(ref _durablyCleanedTo, state.CleanedTo.Value);
+    internal void OnCheckpointed(CleaningState state) => Volatile.Write(ref _durablyCleanedTo, state.CleanedTo.Value);
 
     /// <summary>Creates the file for a rewritten segment. Thread-safe.</summary>
     /// <exception cref="ObjectDisposedException">The log is closed, and its files may be deleted.</exception>
@@ -120,7 +120,7 @@ public sealed class LogCompaction
         lock (_filesLock)
         {
             ObjectDisposedException.ThrowIf(_closed, _log);
-            return Segment.Create(_disk, _log.Directory, first.BaseOffset, first.CreatedMs, NextNumber());
+            return Segment.Create(_disk, _log.Directory, first.BaseOffset, first.CreatedMs, NextFileNumber());
         }
     }
 

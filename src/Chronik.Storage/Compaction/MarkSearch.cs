@@ -11,7 +11,7 @@ internal sealed class MarkSearch(PartitionLog log)
 
     /// <summary>Reads the new batches. Returns the offset after the last mark, or zero.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
-    public KafkaOffset Continue()
+    public KafkaOffset FindEndOfMarks()
     {
         if (_next >= log.NextOffset) return _markedTo;
         Segment[] segments = log.Segments;

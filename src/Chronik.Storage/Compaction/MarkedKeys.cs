@@ -20,7 +20,7 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
     public KafkaOffset End { get; private set; }
 
     /// <summary>Notes the record if it is a mark. Returns false if the memory is full.</summary>
-    public bool TryNote(in RecordView record)
+    public bool TryAddMark(in RecordView record)
     {
         if (DeletionMark.Read(record) is not { } version) return true;
         if (_marks.Count > memoryBytes / BytesPerKey) return false;
@@ -33,7 +33,7 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
     /// If the record is a marked key's latest tombstone before the mark so far, stores its offset and returns true, because earlier records
     /// may have to be erased. For any other record, returns whether the record itself is erased.
     /// </summary>
-    public bool Survey(in RecordView record)
+    public bool TryTrackTombstone(in RecordView record)
     {
         if (!IsTombstone(record)) return Erases(record);
         (ulong, ulong) key = _hash.Compute(record.Key);
@@ -44,7 +44,7 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
         return true;
     }
 
-    /// <summary>The answer is final once <see cref="Survey"/> has seen all later records.</summary>
+    /// <summary>The answer is final once <see cref="TryTrackTombstone"/> has seen all later records.</summary>
     public bool Erases(in RecordView record)
     {
         if (record.IsKeyNull || !_marks.TryGetValue(_hash.Compute(record.Key), out Mark mark)) return false;

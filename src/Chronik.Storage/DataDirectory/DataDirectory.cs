@@ -29,7 +29,7 @@ internal static class DataDirectory
         foreach (string above in parentsToSync) disk.SyncDirectory(above);
     }
 
-    public static string LogOf(string directory, PartitionId partitionId) => Path.Combine(directory, LogsName, partitionId.ToString());
+    public static string LogDirectoryOf(string directory, PartitionId partitionId) => Path.Combine(directory, LogsName, partitionId.ToString());
 
     /// <summary>The partitions whose logs have a folder.</summary>
     public static IEnumerable<PartitionId> Logs(IDisk disk, string directory)
@@ -87,7 +87,7 @@ internal static class DataDirectory
             foreach (PartitionId deleted in recovery.Deleted)
             {
                 // A crash interrupted the deletion, unless the partition was created again since.
-                bool isRecreated = recovery.Found.TryGetValue(deleted, out RecoveringGroup? fresh)
+                bool isRecreated = recovery.GroupsById.TryGetValue(deleted, out RecoveringGroup? fresh)
                     && (fresh.Stored is not null || fresh.ReferencedFiles().Count > 0);
                 if (!isRecreated) RemoveGroup(disk, directory, deleted);
             }
@@ -155,7 +155,7 @@ internal static class DataDirectory
         if (hasCheckpoint) disk.Delete(checkpoint);
         if (hasCheckpoint || isRepeated) disk.SyncDirectory(checkpoints);
 
-        string log = LogOf(directory, partitionId);
+        string log = LogDirectoryOf(directory, partitionId);
         bool hasLog = disk.DirectoryExists(log);
         if (hasLog)
         {

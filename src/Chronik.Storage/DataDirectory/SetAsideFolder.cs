@@ -55,7 +55,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     }
 
     /// <summary>Makes a review necessary by creating an empty folder for the metadata.</summary>
-    public void DemandReview() => CreateFolder(PartitionId.Metadata);
+    public void MarkForReview() => CreateFolder(PartitionId.Metadata);
 
     /// <summary>Call at the start, before any log is opened.</summary>
     public void FindUnfinished()
@@ -85,8 +85,8 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     public string? MoveLog(PartitionId group, KafkaOffset logEnd)
     {
         // The copy comes first: the WAL may refer to the segments.
-        string? folder = _unfinished.GetValueOrDefault($"{group}") ?? CopyFromWal(group, wal.FirstOf(group), logEnd);
-        string log = DataDirectory.LogOf(directory, group);
+        string? folder = _unfinished.GetValueOrDefault($"{group}") ?? CopyFromWal(group, wal.FirstIndexOf(group), logEnd);
+        string log = DataDirectory.LogDirectoryOf(directory, group);
         if (!IsUnfinished(group) && !SegmentsIn(log).Any()) return folder;
         folder ??= CreateFolder(group);
         _unfinished[$"{group}"] = folder;

@@ -48,7 +48,7 @@ public sealed class StandbyDirectory : IDisposable
 
     /// <summary>The content as a start would find it, only for reading. No file changes, and this object keeps the lock.</summary>
     /// <exception cref="StorageException">The WAL or a checkpoint is damaged.</exception>
-    internal NodeStorage Look()
+    internal NodeStorage OpenReadOnly()
     {
         StorageOptions options = new() { DataDirectory = _directory, OwnThreads = false, BallastBytes = 0 };
         StorageContext context = new(options, new UnchangedDisk(_disk), new BufferPool(), TimeProvider.System);

@@ -15,7 +15,7 @@ internal sealed class DiskStallDetector(TimeSpan timeout, Action<string?> change
     private bool _isReported;
 
     /// <summary>How long the present write has taken so far; zero without one.</summary>
-    public TimeSpan Running
+    public TimeSpan CurrentWriteTime
     {
         get
         {

@@ -32,7 +32,7 @@ internal sealed class Writeback(Action wanted)
     private long _bytesInFlight; // Sum of _inFlight.
 
     /// <summary>Notes that a segment has grown. The log's writer calls this after it has published the bytes.</summary>
-    public void Appended(Segment segment, int bytes)
+    public void OnAppended(Segment segment, int bytes)
     {
         bool wake;
         lock (_lock)

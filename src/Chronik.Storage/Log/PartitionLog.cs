@@ -63,7 +63,7 @@ public sealed class PartitionLog
 
     public PartitionId Group { get; }
 
-    internal string Directory => _directory ??= DataDirectory.LogOf(_storage.DataDirectory, Group);
+    internal string Directory => _directory ??= DataDirectory.LogDirectoryOf(_storage.DataDirectory, Group);
 
     /// <summary>The first offset in these segments. The partition may start earlier, in an object store.</summary>
     public KafkaOffset LogStartOffset => new(Volatile.Read(ref _logStart));
@@ -314,7 +314,7 @@ public sealed class PartitionLog
     /// Replaces several segments by one. Current readers can finish with the old files, which the next checkpoint deletes. Only the writer
     /// calls this.
     /// </summary>
-    internal void Exchange(int from, int to, Segment replacement)
+    internal void ReplaceSegments(int from, int to, Segment replacement)
     {
         Segment[] segments = _segments;
         _segments = [.. segments[..from], replacement, .. segments[to..]];
@@ -323,10 +323,10 @@ public sealed class PartitionLog
     }
 
     /// <summary>A checkpoint now holds the log up to this offset, with this cleaning state. Thread-safe.</summary>
-    internal void MadeDurable(KafkaOffset end, CleaningState cleaning)
+    internal void OnCheckpointed(KafkaOffset end, CleaningState cleaning)
     {
         Volatile.Write(ref _durableTo, end.Value);
-        Compaction.MadeDurable(cleaning);
+        Compaction.OnCheckpointed(cleaning);
     }
 
     /// <summary>Starts a check of all segments. The caller disposes it.</summary>
@@ -410,7 +410,7 @@ public sealed class PartitionLog
         }
 
         bool isNameTaken = _referenced?.HasFileAt(_next) == true;
-        Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isNameTaken ? Compaction.NextNumber() : 0);
+        Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isNameTaken ? Compaction.NextFileNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
@@ -420,7 +420,7 @@ public sealed class PartitionLog
     /// <summary>Publishes and counts the leading placed batches. Seals the segment if a batch differs from the placed one.</summary>
     private int PublishPlaced(ReadOnlySpan<BufferSlice> batches)
     {
-        int count = _placed!.Take(batches);
+        int count = _placed!.RemoveCommitted(batches);
         if (count > 0) Publish(_segments[^1], batches[..count], areCold: false);
         if (count == batches.Length || !_placed.Any) return count;
         _placed.Clear();
@@ -436,7 +436,7 @@ public sealed class PartitionLog
         foreach (BufferSlice batch in batches)
         {
             Invariant.Require(BatchHeader.TryRead(batch.Span, out BatchHeader header));
-            segment.Note(header, position, _options.IndexIntervalBytes);
+            segment.IndexBatch(header, position, _options.IndexIntervalBytes);
             position += header.Bytes;
             next = header.LastOffset + 1;
         }
@@ -445,7 +445,7 @@ public sealed class PartitionLog
         int bytes = (int)(position - segment.Bytes);
         if (areCold) segment.MarkCold(segment.Bytes, position);
         segment.Publish(position);
-        _writeback.Appended(segment, bytes);
+        _writeback.OnAppended(segment, bytes);
     }
 
     private void Drop(int count)
@@ -489,7 +489,7 @@ public sealed class PartitionLog
         Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
             ?? Segment.Recover(
                 _disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, AppendedMs, 0, 0, file.Name.Rewritten));
-        segment.Placed(file.End, file.Last);
+        segment.OnBatchesPlaced(file.End, file.Last);
         if (segment.HasBytesBehindEnd && segment.Log.Length > file.End) segment.Log.Truncate(file.End);
         // An empty segment waits among the removed ones, until an append adopts its batches or a checkpoint deletes it.
         if (segment.Bytes == 0)

@@ -58,13 +58,13 @@ internal sealed class PlacedBatches(StorageFault fault)
         }
 
         _next = next;
-        segment.Placed(end, entries[^1].Index);
+        segment.OnBatchesPlaced(end, entries[^1].Index);
         Invariant.Require(segment.TryAcquire()); // The placement owns this reference.
         return new Placement(segment, from, end);
     }
 
     /// <summary>Counts the first of these committed batches that are in place, and forgets them.</summary>
-    public int Take(ReadOnlySpan<BufferSlice> batches)
+    public int RemoveCommitted(ReadOnlySpan<BufferSlice> batches)
     {
         int count = 0;
         for (; count < batches.Length && _placed.TryPeek(out BatchStamp placed); count++)

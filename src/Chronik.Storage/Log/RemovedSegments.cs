@@ -44,7 +44,7 @@ internal sealed class RemovedSegments(StorageFault fault)
     public IEnumerable<Segment> UnlistedAt(long baseOffset) => _removed.Count == 0
         ? []
         : _removed.Where(segment => segment.BaseOffset == baseOffset && segment is { Bytes: 0, HasBytesBehindEnd: true })
-            .OrderByDescending(segment => segment.Rewritten);
+            .OrderByDescending(segment => segment.FileNumber);
 
     /// <summary>Gives the reference to a segment back to the log, which needs it after all.</summary>
     public void TakeBack(Segment segment) => Invariant.Require(_removed.Remove(segment));

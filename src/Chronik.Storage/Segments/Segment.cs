@@ -35,7 +35,7 @@ internal sealed class Segment
     {
         _disk = disk;
         BaseOffset = info.BaseOffset;
-        Rewritten = info.Rewritten;
+        FileNumber = info.Rewritten;
         _path = Path.Combine(directory, Name.ToString());
         Sync = new SegmentSync(this);
         CreatedMs = info.CreatedMs;
@@ -52,9 +52,9 @@ internal sealed class Segment
     public long CreatedMs { get; }
 
     /// <summary>A number that tells files with the same base offset apart; 0 for the first.</summary>
-    public int Rewritten { get; }
+    public int FileNumber { get; }
 
-    public SegmentName Name => new(BaseOffset, Rewritten);
+    public SegmentName Name => new(BaseOffset, FileNumber);
 
     public SegmentSync Sync { get; }
 
@@ -133,7 +133,7 @@ internal sealed class Segment
 
     public IDiskFile IndexFile => GetOrOpen(ref _indexFile, IndexPath);
 
-    public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, Rewritten);
+    public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, FileNumber);
 
     /// <summary>Gives an empty segment, whose file exists already, a new index. Only the writer calls this.</summary>
     public void CreateIndexFile()
@@ -189,7 +189,7 @@ internal sealed class Segment
     public void Publish(long bytes) => Volatile.Write(ref _bytes, bytes);
 
     /// <summary>Records the position at which the placed batches end, and the last entry that may refer to them.</summary>
-    public void Placed(long end, LogIndex last)
+    public void OnBatchesPlaced(long end, LogIndex last)
     {
         if (last > LastPlaced) LastPlaced = last;
         Volatile.Write(ref _placedTo, end);
@@ -241,7 +241,7 @@ internal sealed class Segment
     }
 
     /// <summary>Adds a batch to the index and the timestamps, before the writer publishes it.</summary>
-    public void Note(in BatchHeader batch, long position, int indexInterval)
+    public void IndexBatch(in BatchHeader batch, long position, int indexInterval)
     {
         if (IndexedTo < 0 || position - IndexedTo >= indexInterval)
         {
@@ -265,7 +265,7 @@ internal sealed class Segment
         for (long position = 0; position < _bytes;)
         {
             BatchHeader batch = this.HeaderAt(position, _bytes);
-            Note(batch, position, indexInterval);
+            IndexBatch(batch, position, indexInterval);
             position += batch.Bytes;
         }
     }

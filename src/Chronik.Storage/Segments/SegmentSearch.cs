@@ -59,7 +59,7 @@ internal static class SegmentSearch
     }
 
     /// <summary>Whether the batch of an index entry starts at the entry's position and has its offset.</summary>
-    public static bool Holds(this Segment segment, in IndexEntry entry, long end, out BatchHeader header) =>
+    public static bool MatchesIndexEntry(this Segment segment, in IndexEntry entry, long end, out BatchHeader header) =>
         segment.TryHeaderAt(entry.Position, end, out header) && header.BaseOffset == segment.BaseOffset + entry.RelativeOffset;
 
     /// <summary>The start of the first batch that ends at or after an offset; <paramref name="end"/> if there is none.</summary>
@@ -109,7 +109,7 @@ internal static class SegmentSearch
         segment.StartAt(segment.Index.FindLast(IndexKey.Position, Math.Min(position, end - 1), segment), end);
 
     private static (long Position, KafkaOffset Offset) StartAt(this Segment segment, in IndexEntry entry, long end) =>
-        segment.Holds(entry, end, out BatchHeader header)
+        segment.MatchesIndexEntry(entry, end, out BatchHeader header)
             ? (entry.Position, new KafkaOffset(header.BaseOffset))
             : (0, new KafkaOffset(segment.BaseOffset));
 
@@ -121,13 +121,13 @@ internal static class SegmentSearch
         header = default;
         if (end == 0) return end;
         IndexEntry from = segment.Index.FindLast(IndexKey.Offset, offset - segment.BaseOffset, segment);
-        if (!segment.Holds(from, end, out header))
+        if (!segment.MatchesIndexEntry(from, end, out header))
         {
             // The entry or the batch is damaged, or readers may not see the batch yet. Try the previous entry. If that fails too, use the
             // default entry, which is the start of the segment.
             from = segment.Index.FindLast(IndexKey.Position, from.Position - 1L, segment);
-            if (segment.BaseOffset + from.RelativeOffset > offset || !segment.Holds(from, end, out header)) from = default;
-            if (from == default && !segment.Holds(from, end, out header))
+            if (segment.BaseOffset + from.RelativeOffset > offset || !segment.MatchesIndexEntry(from, end, out header)) from = default;
+            if (from == default && !segment.MatchesIndexEntry(from, end, out header))
             {
                 damage = segment.NoBatch(0, new KafkaOffset(segment.BaseOffset));
                 return 0;
@@ -150,5 +150,5 @@ internal static class SegmentSearch
     }
 
     private static StorageException NoBatch(this Segment segment, long position, KafkaOffset offset) =>
-        segment.Damaged(position, new BatchDamage(0, offset, KafkaOffset.Unknown, "no batch begins there"));
+        segment.DamageException(position, new BatchDamage(0, offset, KafkaOffset.Unknown, "no batch begins there"));
 }

@@ -104,12 +104,12 @@ internal static class SegmentWalk
     private static StorageException? DamageMetBy(this Segment segment, in BatchWalk walk, long position)
     {
         if (walk.Bytes > 0 && walk.Damage is null or { IsCutOff: true }) return null; // The next piece starts with the cut-off batch.
-        return segment.Damaged(
+        return segment.DamageException(
             position, walk.Damage ?? new BatchDamage(0, walk.Next, KafkaOffset.Unknown, "there is no batch that can be read"));
     }
 
     /// <summary>Names the offsets of the damaged batch, if known, so that a consumer can seek past them.</summary>
-    public static StorageException Damaged(this Segment segment, long position, BatchDamage damage)
+    public static StorageException DamageException(this Segment segment, long position, BatchDamage damage)
     {
         string separator = damage.First == KafkaOffset.Unknown ? ":" : ",";
         string message = $"{segment.LogPath} is damaged at position {position + damage.Position}{separator} {damage}";

@@ -87,7 +87,7 @@ internal sealed class SegmentWriter(PartitionLog log, Segment segment)
     {
         Invariant.Require(BatchHeader.TryRead(batch, out BatchHeader header) && header.Bytes == batch.Length);
         if (_gathered + batch.Length > PieceBytes) WritePiece();
-        segment.Note(header, _written + _gathered, log.Options.IndexIntervalBytes);
+        segment.IndexBatch(header, _written + _gathered, log.Options.IndexIntervalBytes);
         if (batch.Length > PieceBytes)
         {
             Write(batch, _written);

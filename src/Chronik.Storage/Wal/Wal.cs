@@ -124,7 +124,7 @@ public sealed class Wal
         entry.Payload.Release();
         try
         {
-            entry = entry with { Payload = reference.Read(_disk, DataDirectory.LogOf(_options.DataDirectory, group), _pool) };
+            entry = entry with { Payload = reference.Read(_disk, DataDirectory.LogDirectoryOf(_options.DataDirectory, group), _pool) };
             return true;
         }
         catch (StorageException) when (!_index.IsStillAt(group, index, location))
@@ -135,7 +135,7 @@ public sealed class Wal
     }
 
     /// <summary>The first entry of a partition that no checkpoint covers.</summary>
-    internal LogIndex FirstOf(PartitionId group) => _index.FirstOf(group);
+    internal LogIndex FirstIndexOf(PartitionId group) => _index.FirstIndexOf(group);
 
     /// <summary>The written entries with a batch, from an index on. Each payload is valid until the next entry is read.</summary>
     internal IEnumerable<LogEntry> ReadBatches(PartitionId group, LogIndex from)

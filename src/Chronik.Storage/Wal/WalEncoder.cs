@@ -25,7 +25,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
 
     public long Position => _start + _bytes;
 
-    public void Begin(long generation, long position)
+    public void BeginWrite(long generation, long position)
     {
         if (_staging.Count == 0) _staging.Add(pool.Rent(StagingBytes));
         _slices.Clear();
@@ -70,7 +70,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
     }
 
     /// <summary>Writes the start record and the padding. Returns the length of the write in bytes, a multiple of the block size.</summary>
-    public long End(WalPosition durable)
+    public long FinishWrite(WalPosition durable)
     {
         long length = _bytes;
         Span<byte> padding = Reserve((int)(WalFormat.AlignToBlock(length) - length));

@@ -16,7 +16,7 @@ internal sealed class WalFile(uint generation, IDiskFile file, long end)
     public long ReferencedBytes { get; set; }
 
     /// <summary>How many bytes a start may have to read because of this file.</summary>
-    public long Weight => End + ReferencedBytes;
+    public long RecoveryBytes => End + ReferencedBytes;
 
     /// <summary>Number of current reads. A file with readers is not reused. Guarded by the lock of <see cref="WalIndex"/>.</summary>
     public int Readers { get; set; }

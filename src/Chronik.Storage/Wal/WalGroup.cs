@@ -44,7 +44,7 @@ internal sealed class WalGroup(PartitionId id)
     public long CheckpointAtBytes { get; set; }
 
     /// <summary>The oldest file that the partition needs; <see cref="uint.MaxValue"/> if it needs none.</summary>
-    public uint Pinned
+    public uint PinnedGeneration
     {
         get
         {

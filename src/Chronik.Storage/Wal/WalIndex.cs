@@ -61,7 +61,7 @@ internal sealed class WalIndex
         lock (_lock)
         {
             _mayRetire = true; // A new vote or a truncation may have freed the file, without a checkpoint.
-            return [.. _groups.Values.Where(group => group.Pinned <= generation).Select(group => group.Id)];
+            return [.. _groups.Values.Where(group => group.PinnedGeneration <= generation).Select(group => group.Id)];
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class WalIndex
         }
     }
 
-    public LogIndex FirstOf(PartitionId id)
+    public LogIndex FirstIndexOf(PartitionId id)
     {
         lock (_lock) return _groups.GetValueOrDefault(id)?.First ?? LogIndex.Zero;
     }
@@ -190,7 +190,7 @@ internal sealed class WalIndex
         }
 
         // The partition needs a file, and has no write under way.
-        static bool CanBeCarried(WalGroup group) => !group.Deleted && group.Pinned != uint.MaxValue && group.LastSubmitted == group.Last;
+        static bool CanBeCarried(WalGroup group) => !group.Deleted && group.PinnedGeneration != uint.MaxValue && group.LastSubmitted == group.Last;
     }
 
     /// <summary>Removes and returns the oldest file if no partition needs it; otherwise returns null.</summary>
@@ -271,27 +271,27 @@ internal sealed class WalIndex
         _checkedGeneration = _current.Generation;
         long bytes = 0;
         int files = _files.Count;
-        foreach (WalFile file in _files.Values) bytes += file.Weight;
+        foreach (WalFile file in _files.Values) bytes += file.RecoveryBytes;
         // Find the generation up to which files must go, so that the rest is within both limits.
         uint upTo = 0;
         foreach (WalFile file in _files.Values)
         {
             if (file == _current || (bytes <= _options.WalMaxBytes && files <= _options.WalMaxFiles)) break;
             upTo = file.Generation;
-            bytes -= file.Weight;
+            bytes -= file.RecoveryBytes;
             files--;
         }
 
         foreach (WalGroup group in _groups.Values)
         {
-            if (group.Pinned <= upTo) wanted.Add(group.Id);
+            if (group.PinnedGeneration <= upTo) wanted.Add(group.Id);
         }
     }
 
     private uint OldestPinned()
     {
         uint oldest = uint.MaxValue;
-        foreach (WalGroup group in _groups.Values) oldest = Math.Min(oldest, group.Pinned);
+        foreach (WalGroup group in _groups.Values) oldest = Math.Min(oldest, group.PinnedGeneration);
         return oldest;
     }
 

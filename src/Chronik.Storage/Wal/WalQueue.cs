@@ -50,7 +50,7 @@ internal sealed class WalQueue
     }
 
     /// <summary>Call this after a failed write, too.</summary>
-    public void Done(WalWrite write)
+    public void OnWriteEnded(WalWrite write)
     {
         if (write.CountsAsQueued) Interlocked.Add(ref _bytes, -write.QueuedBytes);
     }

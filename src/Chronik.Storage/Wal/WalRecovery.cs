@@ -32,7 +32,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
 
     public IEnumerable<WalGroup> Groups => _groups.Values.Select(g => g.Index);
 
-    public IReadOnlyDictionary<PartitionId, RecoveringGroup> Found => _groups;
+    public IReadOnlyDictionary<PartitionId, RecoveringGroup> GroupsById => _groups;
 
     /// <summary>Deleted partitions whose files may still exist.</summary>
     public HashSet<PartitionId> Deleted { get; } = [];

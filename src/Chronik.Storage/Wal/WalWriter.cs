@@ -73,7 +73,7 @@ internal sealed class WalWriter
     {
         get
         {
-            TimeSpan own = _stalls?.Running ?? TimeSpan.Zero;
+            TimeSpan own = _stalls?.CurrentWriteTime ?? TimeSpan.Zero;
             return Volatile.Read(ref _stalledSegments) > 0 && own < StallTimeout ? StallTimeout : own;
         }
     }
@@ -114,8 +114,8 @@ internal sealed class WalWriter
             if (_latch.Failure is null && _current is { End: > 0 })
             {
                 SyncIfNeeded();
-                _encoder.Begin(_current.Generation, _current.End);
-                _folder.BeforeWrite(_current.End + _encoder.End(_durable));
+                _encoder.BeginWrite(_current.Generation, _current.End);
+                _folder.BeforeWrite(_current.End + _encoder.FinishWrite(_durable));
                 _current.File.Write(_encoder.Slices, _current.End);
                 _current.File.Sync();
             }
@@ -247,10 +247,10 @@ internal sealed class WalWriter
         long started = Stopwatch.GetTimestamp();
         WalFile file = FileFor(length);
         Encode(file);
-        long end = file.End + _encoder.End(_durable);
+        long end = file.End + _encoder.FinishWrite(_durable);
         _folder.BeforeWrite(end);
         file.File.Write(_encoder.Slices, file.End);
-        _meters.Written(end - file.End, referenced, _round.Count, Stopwatch.GetElapsedTime(started));
+        _meters.RecordWrite(end - file.End, referenced, _round.Count, Stopwatch.GetElapsedTime(started));
         _encoder.Reset();
         _index.SetEnd(file, end, referenced);
         _unsynced = true;
@@ -262,7 +262,7 @@ internal sealed class WalWriter
         if (!_unsynced || _current is null) return;
         long started = Stopwatch.GetTimestamp();
         _current.File.Sync();
-        _meters.Synced(Stopwatch.GetElapsedTime(started));
+        _meters.RecordSync(Stopwatch.GetElapsedTime(started));
         _durable = new WalPosition(_current.Generation, _current.End);
         _unsynced = false;
     }
@@ -272,7 +272,7 @@ internal sealed class WalWriter
     {
         long bytes = WalFormat.HeaderBytes + length;
         if (_current is { End: 0 }) return _current; // No file may follow one without a write.
-        if (_current?.Generation > _folder.PurgeTo && _current.Weight + bytes <= _options.WalFileBytes) return _current;
+        if (_current?.Generation > _folder.PurgeTo && _current.RecoveryBytes + bytes <= _options.WalFileBytes) return _current;
 
         // The first write of the next file says that this one is durable to its end.
         SyncIfNeeded();
@@ -287,7 +287,7 @@ internal sealed class WalWriter
     private void Encode(WalFile file)
     {
         _entries.Clear();
-        _encoder.Begin(file.Generation, file.End);
+        _encoder.BeginWrite(file.Generation, file.End);
         for (int i = 0; i < _round.Count; i++)
         {
             WalWrite write = _round[i];
@@ -318,7 +318,7 @@ internal sealed class WalWriter
 
     private void Complete(WalWrite write, Exception? failure)
     {
-        _queue.Done(write);
+        _queue.OnWriteEnded(write);
         write.Complete(failure);
     }
 }

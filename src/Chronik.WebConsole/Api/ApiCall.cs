@@ -42,7 +42,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public required TimeSpan Timeout { get; init; }
 
-    public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
+    public ListQuery List => new(QueryText("filter") ?? "", QueryText("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 
     /// <summary>The decoded value of a placeholder in the path, such as {topic}.</summary>
     /// <remarks>
@@ -61,11 +61,11 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     }
 
     /// <summary>A parameter; null if it is missing or empty.</summary>
-    public string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
+    public string? QueryText(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
 
-    public string Required(string name) => Text(name) ?? throw ApiException.BadRequest($"the parameter {name} is missing or empty");
+    public string RequiredText(string name) => QueryText(name) ?? throw ApiException.BadRequest($"the parameter {name} is missing or empty");
 
-    public int? Number(string name) => Text(name) is { } text ? Parse<int>(name, text) : null;
+    public int? Number(string name) => QueryText(name) is { } text ? Parse<int>(name, text) : null;
 
     public T NumberInPath<T>(string name)
         where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, this[name]);
@@ -79,15 +79,15 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     /// <param name="otherwise">The value of a missing parameter.</param>
     public string Choice(string name, string? otherwise, params string[] values)
     {
-        string? text = Text(name) ?? otherwise;
+        string? text = QueryText(name) ?? otherwise;
         if (text is not null && (text == otherwise || values.Contains(text))) return text;
-        throw ApiException.BadRequest($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
+        throw ApiException.BadRequest($"{name}={QueryText(name)}: must be one of {string.Join(", ", values)}");
     }
 
     /// <summary>The topic that the path names, if the caller has a permission on it.</summary>
     /// <exception cref="ApiException">The permission is missing.</exception>
     /// <exception cref="ClientException">The topic does not exist. Only callers with the permission learn that.</exception>
-    public TopicImage Topic(AclOperation needed)
+    public TopicImage RequireTopic(AclOperation needed)
     {
         string name = this["topic"];
         Require(needed, AclResource.Topic(name));

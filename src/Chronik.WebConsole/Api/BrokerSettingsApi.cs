@@ -30,7 +30,7 @@ internal static class BrokerSettingsApi
             throw ApiException.BadRequest($"{fixedName} needs a restart: set chronik.broker.{fixedName} in the node's configuration.");
         Dictionary<string, string?> before = (await ReadAsync(call)).ToDictionary(one => one.Name, one => one.Value);
         (string Name, string? Value)[] changes =
-            [.. request.Select(one => (one.Key, one.Value is null ? null : Amounts.Plain(one.Key, one.Value)))];
+            [.. request.Select(one => (one.Key, one.Value is null ? null : Amounts.ToBrokerValue(one.Key, one.Value)))];
         await SettingsOwner.OfBroker(node).AlterAsync(call.Cluster, changes, call.IsDry);
         string owner = node is null ? "all nodes" : $"node {node}";
         string steps = string.Join(", and ", changes.Select(
@@ -74,6 +74,6 @@ internal static class BrokerSettingsApi
         NodeId[] overriding =
             [.. call.Metadata.Brokers.Keys.Where(id => names.Any(name => IsSet(call, ConfigResource.OfBroker(id), name)))];
         if (overriding.Length > 0)
-            yield return $"Nodes with their own value keep it: {Words.Some(overriding.Select(id => $"node {id}"))}.";
+            yield return $"Nodes with their own value keep it: {Words.FirstFew(overriding.Select(id => $"node {id}"))}.";
     }
 }

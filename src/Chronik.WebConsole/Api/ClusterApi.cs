@@ -25,8 +25,8 @@ internal static class ClusterApi
             call.ClusterCommand("drain", $"{id}", "--cancel"));
         if (call.IsDry) return change;
         ItemResult result = await call.Api.Node.Operator.DrainAsync(id, drains);
-        Refusal.Require($"node {id}", (short)result.Error, result.Message);
-        call.Api.View.NoteChange();
+        Refusal.ThrowIfError($"node {id}", (short)result.Error, result.Message);
+        call.Api.View.InvalidateReport();
         return change;
     }
 

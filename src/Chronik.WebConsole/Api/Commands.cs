@@ -28,7 +28,7 @@ internal static class Commands
 
     /// <summary>A command that takes a name, which may look like an option.</summary>
     public static string CommandAbout(this ApiCall call, string[] verbs, string name, IEnumerable<string> options) =>
-        ShellCommand.About(verbs, name, [.. options, .. BrokerOption(call)]);
+        ShellCommand.LineWithName(verbs, name, [.. options, .. BrokerOption(call)]);
 
     /// <summary>A command of <c>chronik cluster</c>, which uses the HTTP port.</summary>
     public static string ClusterCommand(this ApiCall call, params IEnumerable<string> arguments)
@@ -43,7 +43,7 @@ internal static class Commands
     {
         List<string> words = partition is null ? ["produce", topic] : ["produce", topic, "-p", $"{partition}"];
         foreach (ApiParameter option in RecordRoutes.Encoding.Append(DeliverAt.Parameter))
-            if (call.Text(option.Name) is { } given) words.AddRange($"--{option.Name}", given);
+            if (call.QueryText(option.Name) is { } given) words.AddRange($"--{option.Name}", given);
         if (JsonMarshal.GetRawUtf8Value(json).Length > RecordBytesMax) return $"{call.Command([.. words, "--json"])} < record.json";
         string? key = record.Key is { } bytes ? Plain(bytes.Span) : "";
         string?[] headers = [.. record.Headers.Select(PlainHeader)];

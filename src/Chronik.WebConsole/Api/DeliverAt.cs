@@ -19,7 +19,7 @@ internal sealed record DeliverAt(string Target, DateTimeOffset Time)
     /// <summary>Null without the parameter.</summary>
     public static DeliverAt? Of(ApiCall call, TopicImage topic)
     {
-        if (call.Text(Parameter.Name) is not { } text) return null;
+        if (call.QueryText(Parameter.Name) is not { } text) return null;
         string target = QueueSettings.ScheduleTargetOf(topic)
             ?? throw ApiException.BadRequest($"{topic.Name} has no schedule.target, so no record waits in it");
         if (Position.DurationOf(text) is { } delay) return new(target, DateTimeOffset.Now + delay);

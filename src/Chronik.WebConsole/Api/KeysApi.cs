@@ -20,17 +20,17 @@ internal static class KeysApi
         new("history", "boolean", "true: all records of the key, oldest first, in pages"),
         new("from-version", "integer", "The history from this version on"),
         new("after", "string", "Continues a history: the field next of the page before"),
-        new("limit", "integer", $"Records of a page: {SearchApi.Records} by default, {SearchApi.RecordsMax} at most"),
+        new("limit", "integer", $"Records of a page: {SearchApi.DefaultRecordLimit} by default, {SearchApi.RecordsMax} at most"),
         new("value", "string", $"The format of values: {string.Join(", ", ValueFormats.All)}. By default, their bytes decide"));
 
     private static async Task<KeyAnswer> ReadAsync(ApiCall call)
     {
-        TopicImage topic = call.Topic(AclOperation.Read);
-        string name = call.Text("id") ?? call["key"];
+        TopicImage topic = call.RequireTopic(AclOperation.Read);
+        string name = call.QueryText("id") ?? call["key"];
         byte[] key = KeyBytes.Parse(name, call.Choice("key-type", KeyBytes.Text, KeyBytes.Types));
-        int limit = Math.Clamp(call.Number("limit") ?? SearchApi.Records, 1, SearchApi.RecordsMax);
+        int limit = Math.Clamp(call.Number("limit") ?? SearchApi.DefaultRecordLimit, 1, SearchApi.RecordsMax);
         KeyReader reader = new(call.Cluster, topic.Name) { PreferredBroker = call.Api.Node.Id.Value, PageRecords = limit };
-        (int, long)? after = PlaceOf(call.Text("after"), topic);
+        (int, long)? after = PlaceOf(call.QueryText("after"), topic);
         bool isHistory = call.Flag("history") || call.Number("from-version") is not null || after is not null;
         IAsyncEnumerable<KeyPage> pages = isHistory
             ? reader.HistoryAsync(key, call.Number("from-version") ?? 0, after)

@@ -52,6 +52,6 @@ internal sealed class LetterSearch(LetterChoice choice, LetterMarks marks, Recor
         RecordView decoded = schemas is null ? record : schemas.Decode(record);
         if (!filter.IsEmpty && (decoded.IsValueSkipped || !filter.Matches(decoded))) return null;
         ShownRecord shown = _viewer.Show(partition, batch, decoded, isHidden: false, stable: long.MaxValue).DescribedBy(schemas);
-        return new LetterRow(letter with { IsHandled = marks.Has(letter) }, shown);
+        return new LetterRow(letter with { IsHandled = marks.IsMarked(letter) }, shown);
     }
 }

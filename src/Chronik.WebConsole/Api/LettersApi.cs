@@ -38,7 +38,7 @@ internal static class LettersApi
     private static async Task<LetterList> ListAsync(ApiCall call)
     {
         LetterChoice choice = await ChooseAllAsync(call) with { IncludesHandled = call.Flag("handled") };
-        RecordFilter filter = new(FilterParser.Parse(call.Text("filter") ?? ""));
+        RecordFilter filter = new(FilterParser.Parse(call.QueryText("filter") ?? ""));
         using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         LetterMarks marks = await LetterMarks.ReadAsync(call.Cluster, choice.Topic);
         LetterSearch search = new(choice, marks, filter, await CallerSchemas.DecoderAsync(call, choice.Topic));
@@ -49,9 +49,9 @@ internal static class LettersApi
 
     private static async Task<LetterChoice> ChooseAllAsync(ApiCall call)
     {
-        LetterRange range = await LetterRange.FromAsync(call.Cluster, call.Topic(AclOperation.Read).Name, Position.Start);
-        if (call.Text("ends")?.Split(',').Select(OffsetOf).ToArray() is { } ends) range = range.Before(ends.ElementAtOrDefault);
-        return new LetterChoice(range, call.Text("group"));
+        LetterRange range = await LetterRange.FromAsync(call.Cluster, call.RequireTopic(AclOperation.Read).Name, Position.Start);
+        if (call.QueryText("ends")?.Split(',').Select(OffsetOf).ToArray() is { } ends) range = range.Before(ends.ElementAtOrDefault);
+        return new LetterChoice(range, call.QueryText("group"));
 
         static long OffsetOf(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             ? offset
@@ -59,7 +59,7 @@ internal static class LettersApi
     }
 
     private static LetterChoice ChooseOne(ApiCall call) =>
-        new(LetterRange.One(call.Topic(AclOperation.Read).Name, call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset")));
+        new(LetterRange.One(call.RequireTopic(AclOperation.Read).Name, call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset")));
 
     private static async Task<Change> ResendAsync(ApiCall call, LetterChoice choice)
     {

@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 internal static class QueuesApi
 {
     public static readonly ApiParameter Limit =
-        new("limit", "integer", $"How many to return: {SearchApi.Records} by default, {SearchApi.RecordsMax} at most");
+        new("limit", "integer", $"How many to return: {SearchApi.DefaultRecordLimit} by default, {SearchApi.RecordsMax} at most");
 
     public static ApiRoute[] Routes() =>
     [
@@ -19,14 +19,14 @@ internal static class QueuesApi
 
     private static async Task<WaitingList<ShownRecord>> WaitingAsync(ApiCall call)
     {
-        string topic = call.Topic(AclOperation.Read).Name;
+        string topic = call.RequireTopic(AclOperation.Read).Name;
         using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         return await WaitingSearch.RunAsync(call, topic, LimitOf(call), await ViewerAsync(call, topic));
     }
 
     private static async Task<Change> CancelAsync(ApiCall call)
     {
-        string topic = call.Topic(AclOperation.Write).Name;
+        string topic = call.RequireTopic(AclOperation.Write).Name;
         (int partition, long offset) = PlaceOf(call);
         await Schedules.CancelOffsetAsync(call.Cluster, topic, partition, offset, call.IsDry);
         string command = call.CommandAbout(["schedule", "cancel"], topic, ["-p", $"{partition}", "-o", $"{offset}"]);
@@ -42,7 +42,7 @@ internal static class QueuesApi
             .DescribedBy(schemas);
     }
 
-    public static int LimitOf(ApiCall call) => Math.Clamp(call.Number("limit") ?? SearchApi.Records, 1, SearchApi.RecordsMax);
+    public static int LimitOf(ApiCall call) => Math.Clamp(call.Number("limit") ?? SearchApi.DefaultRecordLimit, 1, SearchApi.RecordsMax);
 
     private static (int, long) PlaceOf(ApiCall call) => (call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset"));
 }

@@ -13,9 +13,9 @@ internal static class RecordsApi
 {
     private delegate T Reader<T>(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable);
 
-    public static async Task<ShownRecord> OneAsync(ApiCall call)
+    public static async Task<ShownRecord> ReadRecordAsync(ApiCall call)
     {
-        HitMarker marker = new(FilterParser.Parse(call.Text("filter") ?? ""));
+        HitMarker marker = new(FilterParser.Parse(call.QueryText("filter") ?? ""));
         RecordViewer viewer = new(SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value"), isOpened: true);
         SchemaDecoder? schemas = await CallerSchemas.DecoderAsync(call, call["topic"]);
         ShownRecord shown = await FindAsync(call, (partition, in batch, in record, isHidden, stable) =>
@@ -46,7 +46,7 @@ internal static class RecordsApi
 
     public static async Task<Change> WriteAsync(ApiCall call, JsonElement body)
     {
-        TopicImage image = call.Topic(AclOperation.Write);
+        TopicImage image = call.RequireTopic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
             throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
         NewRecord unencoded = Read(body);
@@ -57,7 +57,7 @@ internal static class RecordsApi
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? askedPartition = call.Number("partition");
         int? partition = null;
-        if (askedPartition is { } one) partition = topic.Choose([one])[0];
+        if (askedPartition is { } one) partition = topic.ChoosePartitions([one])[0];
         else if (record.Key is { } key) partition = Partitioner.PartitionOf(key.Span, topic.Partitions.Count);
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
@@ -73,12 +73,12 @@ internal static class RecordsApi
             await producer.AddAsync(record, partition);
             await producer.FlushAsync();
         }
-        catch (ClientException e) when (producer.Doubtful > 0)
+        catch (ClientException e) when (producer.RecordsInDoubt > 0)
         {
             throw new ApiException(StatusCodes.Status503ServiceUnavailable, $"{e.Message} The record may be written or not.", e.Error);
         }
 
-        return change with { Record = producer.Last is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null };
+        return change with { Record = producer.LastBatchStart is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null };
     }
 
     private static string? WarningFor(NewRecord record) => record.Value is { } value
@@ -101,12 +101,12 @@ internal static class RecordsApi
     private static async Task<T> FindAsync<T>(ApiCall call, Reader<T> read)
         where T : class
     {
-        string topic = call.Topic(AclOperation.Read).Name;
+        string topic = call.RequireTopic(AclOperation.Read).Name;
         int partition = call.NumberInPath<int>("partition");
         long offset = call.NumberInPath<long>("offset");
         using IDisposable searchPermit = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
         KafkaCluster cluster = call.Cluster;
-        int[] one = (await cluster.TopicAsync(topic)).Choose([partition]);
+        int[] one = (await cluster.TopicAsync(topic)).ChoosePartitions([partition]);
         long stable = (await PartitionOffsets.ListAsync(cluster, topic, one, PartitionOffsets.End, isCommitted: true))[partition];
 
         // A limit of 1 byte fetches one batch. Only read_committed tells whether the batch was aborted, but such a fetch returns nothing

@@ -10,7 +10,7 @@ namespace Chronik.WebConsole;
 /// <summary>Searches records, and exports the results.</summary>
 internal static class SearchApi
 {
-    public const int Records = 50;
+    public const int DefaultRecordLimit = 50;
     public const int RecordsMax = 500;
 
     private const int FlushBytes = 64 << 10;
@@ -20,14 +20,14 @@ internal static class SearchApi
     /// <param name="range">The range from the request's body; null if it has none.</param>
     public static Task SearchAsync(ApiCall call, SearchRange? range)
     {
-        string topic = call.Topic(AclOperation.Read).Name;
+        string topic = call.RequireTopic(AclOperation.Read).Name;
         ExplainedFilter filter = FilterOf(call);
-        RecordField[] columns = Columns.Of(filter.Condition, call.Text("columns") ?? "");
+        RecordField[] columns = Columns.Of(filter.Condition, call.QueryText("columns") ?? "");
         RecordViewer viewer = new(FormatOf(call, "key"), FormatOf(call, "value"), isOpened: false) { Columns = columns };
         SearchRequest request = RequestOf(call, topic, range, filter, viewer) with
         {
             IsNewestFirst = call.Choice("order", otherwise: "oldest", "oldest", "newest") == "newest",
-            Records = Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax),
+            Records = Math.Clamp(call.Number("limit") ?? DefaultRecordLimit, 1, RecordsMax),
         };
         HitMarker marker = new(filter.Condition);
         return RunAsync(call, request, "application/x-ndjson", async (lines, output) =>
@@ -51,9 +51,9 @@ internal static class SearchApi
 
     public static Task ExportAsync(ApiCall call)
     {
-        string topic = call.Topic(AclOperation.Read).Name;
+        string topic = call.RequireTopic(AclOperation.Read).Name;
         ExplainedFilter filter = FilterOf(call);
-        RecordField[] columns = Columns.Of(filter.Condition, call.Text("columns") ?? "");
+        RecordField[] columns = Columns.Of(filter.Condition, call.QueryText("columns") ?? "");
         string format = call.Choice("format", otherwise: "jsonl", "csv", "jsonl");
         RecordExport export =
             format == "csv" ? new CsvExport(FormatOf(call, "key"), FormatOf(call, "value"), columns) : new JsonLinesExport();
@@ -85,14 +85,14 @@ internal static class SearchApi
         { Ended: not "done" } => $"The export has ended at the limit {last.Why}, with {Words.Count(last.Left, "record")} not searched. "
             + "`chronik consume --filter` has no limit.",
         { Unavailable.Count: > 0 } =>
-            $"Records are missing: no leader answers for partition {Words.Some(last.Unavailable.Select(one => $"{one}"))}.",
+            $"Records are missing: no leader answers for partition {Words.FirstFew(last.Unavailable.Select(one => $"{one}"))}.",
         _ => null,
     };
 
-    private static ExplainedFilter FilterOf(ApiCall call) => new(call.Text("filter") ?? "", FormatOf(call, "key"), FormatOf(call, "value"));
+    private static ExplainedFilter FilterOf(ApiCall call) => new(call.QueryText("filter") ?? "", FormatOf(call, "key"), FormatOf(call, "value"));
 
     private static SearchRequest RequestOf(ApiCall call, string topic, SearchRange? range, ExplainedFilter filter, IRecordViewer viewer) =>
-        new(topic, range?.From ?? call.Text("from") ?? "start", range?.To ?? call.Text("to") ?? "end", call.Number("partition"), filter,
+        new(topic, range?.From ?? call.QueryText("from") ?? "start", range?.To ?? call.QueryText("to") ?? "end", call.Number("partition"), filter,
             viewer);
 
     private static async Task RunAsync(

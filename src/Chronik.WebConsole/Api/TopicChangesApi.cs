@@ -14,7 +14,7 @@ internal static class TopicChangesApi
     public static async Task<Change> CreateAsync(ApiCall call, TopicCreation topic)
     {
         (string Name, string Value)[] settings =
-            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.Plain(one.Key, one.Value!)))];
+            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.ToBrokerValue(one.Key, one.Value!)))];
         if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
 
         // By default, a topic of scheduled records gets as many partitions as its target topic.
@@ -23,7 +23,7 @@ internal static class TopicChangesApi
             call.Cluster, [topic.Name], topic.Partitions ?? targetPartitions ?? TopicChanges.Default,
             topic.Replicas ?? TopicChanges.Default,
             settings, call.IsDry))[0];
-        Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
+        Refusal.ThrowIfError(topic.Name, result.ErrorCode, result.ErrorMessage);
         List<string> command = ["topic", "create", topic.Name];
         if (topic.Partitions is { } partitions) command.AddRange("-p", $"{partitions}");
         if (topic.Replicas is { } replicas) command.AddRange("-r", $"{replicas}");
@@ -40,7 +40,7 @@ internal static class TopicChangesApi
 
     public static async Task<Change> GrowAsync(ApiCall call, TopicGrowth growth)
     {
-        TopicImage topic = call.Topic(AclOperation.Alter);
+        TopicImage topic = call.RequireTopic(AclOperation.Alter);
         await TopicChanges.GrowAsync(call.Cluster, topic.Name, growth.Count, call.IsDry);
         return new Change(
             $"Give {topic.Name} {Words.Count(growth.Count, "partition")} instead of {topic.Partitions.Length}.",
@@ -52,9 +52,9 @@ internal static class TopicChangesApi
 
     public static async Task<Change> AlterAsync(ApiCall call, Dictionary<string, string?> changes)
     {
-        string topic = call.Topic(AclOperation.AlterConfigs).Name;
+        string topic = call.RequireTopic(AclOperation.AlterConfigs).Name;
         if (changes.Count == 0) throw ApiException.BadRequest("name a setting, such as {\"retention.ms\": \"3600000\"}");
-        changes = changes.ToDictionary(one => one.Key, one => one.Value is null ? null : Amounts.Plain(one.Key, one.Value));
+        changes = changes.ToDictionary(one => one.Key, one => one.Value is null ? null : Amounts.ToBrokerValue(one.Key, one.Value));
         Dictionary<string, string?> before =
             (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
         await TopicSettings.AlterAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)), call.IsDry);
@@ -73,7 +73,7 @@ internal static class TopicChangesApi
 
     public static async Task<Change> EmptyAsync(ApiCall call)
     {
-        TopicImage topic = RequireNotInternal(call, call.Topic(AclOperation.Delete));
+        TopicImage topic = RequireNotInternal(call, call.RequireTopic(AclOperation.Delete));
         if (TopicConfigs.Parse(call.Metadata, topic, call.Api.Node.Id, call.Api.Node.Settings) is { IsCompacted: true, IsDeleted: false })
             throw TopicChanges.OnlyCompacted(topic.Name);
         Change change = new(
@@ -103,7 +103,7 @@ internal static class TopicChangesApi
         };
         if (call.IsDry) return change;
         DeleteTopicsResponse.DeletableTopicResult result = (await TopicChanges.DeleteAsync(call.Cluster, [topic.Name]))[0];
-        Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
+        Refusal.ThrowIfError(topic.Name, result.ErrorCode, result.ErrorMessage);
         call.Api.View.Groups.Forget();
         return change;
 

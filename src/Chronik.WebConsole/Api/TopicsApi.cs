@@ -43,7 +43,7 @@ internal static class TopicsApi
 
     public static async Task<TopicAnswer> DescribeAsync(ApiCall call)
     {
-        TopicImage topic = call.Topic(AclOperation.Describe);
+        TopicImage topic = call.RequireTopic(AclOperation.Describe);
         return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)))
         {
             KeyIndex = topic.Configs.GetValueOrDefault(TopicConfigs.KeyIndex, "off"),
@@ -56,7 +56,7 @@ internal static class TopicsApi
         call, topic, await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]), await call.Api.Failures.RecentAsync(call.Caller));
 
     public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
-        TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
+        TopicSettings.ReadAsync(call.Cluster, call.RequireTopic(AclOperation.DescribeConfigs).Name, explains: true);
 
     public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.View.PartitionsAsync(
         call.List with { Order = call.Choice("order", otherwise: "name", "name", "state", "lag", "size") }, call.Flag("problems"),
@@ -65,7 +65,7 @@ internal static class TopicsApi
     /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
     {
-        string topic = call.Topic(AclOperation.Describe).Name;
+        string topic = call.RequireTopic(AclOperation.Describe).Name;
         PartitionPage page =
             await call.Api.View.PartitionsAsync(call.List, call.Flag("problems"), withInternal: true, name => name == topic);
         return SeesSizes(call) ? page : page with

@@ -14,7 +14,7 @@ internal static class WaitingSearch
 
     public static async Task<WaitingList<ShownRecord>> RunAsync(ApiCall call, string topic, int limit, RecordMapper<ShownRecord> show)
     {
-        RecordFilter filter = new(FilterParser.Parse(call.Text(Filter.Name) ?? ""));
+        RecordFilter filter = new(FilterParser.Parse(call.QueryText(Filter.Name) ?? ""));
         if (filter.IsEmpty) return await WaitingPlaces.ListAsync(call.Cluster, topic, limit, show);
         SchemaDecoder? schemas = await CallerSchemas.DecoderAsync(call, topic);
         WaitingPlaces places = await WaitingPlaces.FindAsync(call.Cluster, topic, Schedules.ListedMax);

@@ -39,7 +39,7 @@ internal sealed partial class CsvExport(string keyFormat, string valueFormat, Re
             record.Timestamp < 0 ? "" : LocalTime.Format(record.Timestamp, isForPeople: false),
             record.IsKeyNull ? "" : Cell(Show(record.Key, keyFormat)),
         ];
-        foreach (RecordField column in columns) cells.Add(_fields.Show(column, record, ValueFormats.Whole) is { } one ? Cell(one) : "");
+        foreach (RecordField column in columns) cells.Add(_fields.Show(column, record, ValueFormats.NoLimit) is { } one ? Cell(one) : "");
         cells.Add(record.IsValueNull ? "" : Cell(Show(record.Value, valueFormat)));
         List<string> headers = [];
         foreach (RecordHeaderView header in record.Headers)
@@ -83,5 +83,5 @@ internal sealed partial class CsvExport(string keyFormat, string valueFormat, Re
         return isExact || shown.Text is "true" or "false" ? shown.Text : Text(shown.Text);
     }
 
-    private ShownValue Show(ReadOnlySpan<byte> bytes, string format) => _formats.Show(bytes, format, ValueFormats.Whole, hasLines: false);
+    private ShownValue Show(ReadOnlySpan<byte> bytes, string format) => _formats.Show(bytes, format, ValueFormats.NoLimit, hasLines: false);
 }

@@ -55,12 +55,12 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool HasAdvanced => _high - _low < _initialLength;
 
     /// <summary>The offset to fetch next.</summary>
-    public long At => _next;
+    public long FetchOffset => _next;
 
     public bool IsStable => _next < stable;
 
     /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
-    public long Mark
+    public long ResumeOffset
     {
         get
         {
@@ -69,8 +69,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
         }
     }
 
-    /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
-    public long Left => Math.Max(0, options.IsNewestFirst ? Mark - _low : _high - Mark);
+    /// <summary>How many offsets are left after <see cref="ResumeOffset"/>.</summary>
+    public long RemainingOffsets => Math.Max(0, options.IsNewestFirst ? ResumeOffset - _low : _high - ResumeOffset);
 
     /// <summary>Moves the range's start to the new log start, after records were deleted while the search ran.</summary>
     public void SkipTo(long start)
@@ -79,9 +79,9 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
         BeginWindow();
     }
 
-    /// <summary>Reads the answer to a fetch at <see cref="At"/>. Returns false if it has no batch.</summary>
+    /// <summary>Reads the answer to a fetch at <see cref="FetchOffset"/>. Returns false if it has no batch.</summary>
     /// <param name="fetchBytes">How many bytes the next fetch may return.</param>
-    public bool Take(FetchedPartition answer, int fetchBytes)
+    public bool TryReadBatches(FetchedPartition answer, int fetchBytes)
     {
         bool hasBatch = false;
         _lineBytes = 0;

@@ -55,8 +55,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     public async Task PrepareAsync()
     {
         MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(request.Topic);
-        int[] wanted = topic.Choose(request.Partition is { } one ? [one] : null);
-        int[] led = [.. wanted.Intersect(topic.Led())];
+        int[] wanted = topic.ChoosePartitions(request.Partition is { } one ? [one] : null);
+        int[] led = [.. wanted.Intersect(topic.PartitionsWithLeader())];
         _unavailable.UnionWith(wanted.Except(led));
         Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, request.Topic, led, PartitionOffsets.Start);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, request.Topic, led, PartitionOffsets.End);
@@ -71,7 +71,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         ScanOptions options =
             new(request.Filter, request.Viewer, request.Schemas, request.IsNewestFirst, ahead, BufferedBytesMax / (toScan.Length + 1));
         foreach (int i in toScan) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
-        _totalOffsets = _scans.Values.Sum(scan => scan.Left);
+        _totalOffsets = _scans.Values.Sum(scan => scan.RemainingOffsets);
 
         // A partition without a leader keeps its place in the bookmarks.
         foreach (int partition in _unavailable.Where(_lows.ContainsKey)) _highs.TryAdd(partition, _lows[partition]);
@@ -118,7 +118,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
             yield return new SearchLine(best.Found.Dequeue());
         }
 
-        bool isDone = _scans.Values.All(scan => scan.Left == 0 || _unavailable.Contains(scan.Partition));
+        bool isDone = _scans.Values.All(scan => scan.RemainingOffsets == 0 || _unavailable.Contains(scan.Partition));
         (string ended, string? why) = isDone ? ("done", null) : end ?? ("records", $"limit = {request.Records}");
         FilterHint? hint = request.Filter.Explain(hasReadAll: isDone && request.IsWholeTopic && _unavailable.Count == 0);
         yield return new SearchLine(Progress: Progress() with { Ended = ended, Why = why, Hint = hint });
@@ -155,7 +155,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
             foreach (IGrouping<bool, PartitionScan> scans in toFetch.GroupBy(scan => scan.IsStable))
             {
                 Fetcher fetcher = scans.Key ? _committed : _uncommitted;
-                hasAdvanced |= await FetchAsync(fetcher, scans.ToDictionary(scan => scan.Partition, scan => scan.At));
+                hasAdvanced |= await FetchAsync(fetcher, scans.ToDictionary(scan => scan.Partition, scan => scan.FetchOffset));
             }
 
             _fetchBytes = Math.Min(FetchBytesMax, 2 * _fetchBytes);
@@ -188,7 +188,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
                     unanswered.Remove(answer.Partition);
                     _fetchedBytes += answer.Bytes.Length;
                     if (answer.RestartAt is { } start) _scans[answer.Partition].SkipTo(start);
-                    else hasAdvanced |= _scans[answer.Partition].Take(answer, _fetchBytes);
+                    else hasAdvanced |= _scans[answer.Partition].TryReadBatches(answer, _fetchBytes);
                 }
             }
         }
@@ -203,8 +203,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     private SearchProgress Progress()
     {
         Dictionary<int, long> next = new(request.IsNewestFirst ? _highs : _lows);
-        foreach (PartitionScan scan in _scans.Values) next[scan.Partition] = scan.Mark;
-        long left = _scans.Values.Sum(scan => scan.Left);
+        foreach (PartitionScan scan in _scans.Values) next[scan.Partition] = scan.ResumeOffset;
+        long left = _scans.Values.Sum(scan => scan.RemainingOffsets);
         return new SearchProgress(
             _totalOffsets - left, left, _fetchedBytes, Bookmark.Write(next), Bookmark.Write(_highs), [.. _unavailable]);
     }

@@ -37,7 +37,7 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
         }
         finally
         {
-            if (context.Request.Path.StartsWithSegments(Nodes, StringComparison.Ordinal)) commands.Note(context);
+            if (context.Request.Path.StartsWithSegments(Nodes, StringComparison.Ordinal)) commands.AuditIfCommand(context);
         }
     }
 

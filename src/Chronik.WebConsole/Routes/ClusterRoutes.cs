@@ -72,7 +72,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         }
         finally
         {
-            commands.Note(context);
+            commands.AuditIfCommand(context);
         }
     }
 

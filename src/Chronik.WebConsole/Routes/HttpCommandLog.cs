@@ -11,12 +11,12 @@ internal sealed class HttpCommandLog(AuditLog audit)
     /// Call it after each request that may be such a command, also if the caller has not waited for the answer. One that was refused has
     /// changed nothing; one that timed out may have.
     /// </summary>
-    public void Note(HttpContext context)
+    public void AuditIfCommand(HttpContext context)
     {
         HttpRequest request = context.Request;
         int status = context.Response.StatusCode;
         bool isRefused = status is >= StatusCodes.Status400BadRequest and < StatusCodes.Status500InternalServerError;
-        if (isRefused || HttpLogins.Reads(request)) return;
+        if (isRefused || HttpLogins.IsReadOnly(request)) return;
         Client sender = HttpCaller.Of(context).Client with { Host = HttpLogins.HostOf(context) };
         // A response has status 200 until a route chooses its answer.
         bool isUnanswered = status == StatusCodes.Status200OK && context.Response.ContentType is null;

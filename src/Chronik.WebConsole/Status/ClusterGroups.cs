@@ -64,9 +64,9 @@ internal sealed class ClusterGroups
 
         // Judge the worst groups before the await below. During that wait, the next snapshot may evict the cached records on which their
         // verdicts rest.
-        GroupReport[] worst = [.. troubled.Take(WorstMax).Select(Judge.Shown).Where(group => group.Advice is not null)];
+        GroupReport[] worst = [.. troubled.Take(WorstMax).Select(Judge.ToApiReport).Where(group => group.Advice is not null)];
         await Judge.LoadAsync(rows).ConfigureAwait(false);
-        return new GroupPage(groups.Count, query.Offset, [.. rows.Select(Judge.Shown)], snapshot.Silent)
+        return new GroupPage(groups.Count, query.Offset, [.. rows.Select(Judge.ToApiReport)], snapshot.Silent)
         {
             IsIncomplete = snapshot.IsIncomplete,
             Attention = worst.Length == 0 ? null : new GroupAttention(troubled.Length, worst),
@@ -115,7 +115,7 @@ internal sealed class ClusterGroups
         ];
         await Judge.LoadWorstAsync(groups).ConfigureAwait(false);
         return new GroupSnapshot(
-            groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);
+            groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsSelfOrReachable(id)).Select(id => id.Value)], !isComplete);
     }
 
     /// <summary>All groups of another node; null if it does not answer.</summary>

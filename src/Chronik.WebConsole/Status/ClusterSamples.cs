@@ -23,7 +23,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So an idle node asks
     /// no more often in a large cluster than in a small one.
     /// </summary>
-    public List<int> Due(IEnumerable<int> peers)
+    public List<int> ChoosePeersToAsk(IEnumerable<int> peers)
     {
         List<int> due = [];
         List<int> idle = [];
@@ -47,7 +47,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     }
 
     /// <summary>How many of its newest samples to ask a node for.</summary>
-    public int Missing(int node)
+    public int MissingSampleCount(int node)
     {
         lock (_lock)
         {
@@ -65,19 +65,19 @@ internal sealed class ClusterSamples(TimeProvider time)
 
     /// <summary>Adds a node's samples of itself.</summary>
     /// <param name="clock">The node's clock, in seconds since 1970.</param>
-    public void Take(int node, long clock, SampleSeries samples)
+    public void AddSamples(int node, long clock, SampleSeries samples)
     {
         lock (_lock)
         {
             long clockOffset = ClockOffset(node, clock);
             NodeHistory history = HistoryOf(node);
             history.AnsweredAt = CurrentStep;
-            Take(history, samples, clockOffset);
+            AddSamples(history, samples, clockOffset);
         }
     }
 
     /// <summary>Adds the samples of all nodes that another node has collected.</summary>
-    public void Take(int peer, IReadOnlyList<HeardNode> collected)
+    public void AddSamples(int peer, IReadOnlyList<HeardNode> collected)
     {
         lock (_lock)
         {
@@ -86,13 +86,13 @@ internal sealed class ClusterSamples(TimeProvider time)
                 long clockOffset = ClockOffset(peer, one.Samples.End);
                 NodeHistory history = HistoryOf(one.Node);
                 history.AnsweredAt = Math.Max(history.AnsweredAt, Math.Min(CurrentStep, (one.HeardAt / StepSeconds) + clockOffset));
-                Take(history, one.Samples, clockOffset);
+                AddSamples(history, one.Samples, clockOffset);
             }
         }
     }
 
     /// <summary>All samples, for another node.</summary>
-    public IReadOnlyList<HeardNode> Tell()
+    public IReadOnlyList<HeardNode> ExportSamples()
     {
         lock (_lock)
         {
@@ -102,7 +102,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     }
 
     /// <summary>The samples of the whole cluster: the sum of the nodes' rates, and the times of the slowest node.</summary>
-    public SampleSeries Together()
+    public SampleSeries CombinedSeries()
     {
         lock (_lock)
         {
@@ -139,7 +139,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         return SampleSeries.Of(newest * StepSeconds, StepSeconds, metrics);
     }
 
-    private static void Take(NodeHistory history, SampleSeries samples, long clockOffset)
+    private static void AddSamples(NodeHistory history, SampleSeries samples, long clockOffset)
     {
         // Ignore a series that is empty or has another interval.
         if (samples.End == 0 || samples.Step != StepSeconds) return;

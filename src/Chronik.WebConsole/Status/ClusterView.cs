@@ -50,7 +50,7 @@ internal sealed class ClusterView : IDisposable
         LazyInitializer.EnsureInitialized(ref _report, () => new(CollectAsync, ReportAge)).GetAsync();
 
     /// <summary>The console has changed the cluster: the next report shows that.</summary>
-    public void NoteChange() => _report?.Forget();
+    public void InvalidateReport() => _report?.Forget();
 
     /// <summary>Returns one page of the partitions, filtered and sorted.</summary>
     /// <param name="query">The filter is a part of topic-number. The order is state, lag or size; anything else sorts by name.</param>
@@ -78,8 +78,8 @@ internal sealed class ClusterView : IDisposable
         {
             try
             {
-                States.Step();
-                List<int> due = _samples.Due(_node.Metadata.Brokers.Keys.Where(IsReachablePeer).Select(id => id.Value));
+                States.SampleMetadata();
+                List<int> due = _samples.ChoosePeersToAsk(_node.Metadata.Brokers.Keys.Where(IsReachablePeer).Select(id => id.Value));
                 await AskNodesAsync([_node.Id, .. due.Select(id => new NodeId(id))]).ConfigureAwait(false);
             }
             catch (Exception)
@@ -89,7 +89,7 @@ internal sealed class ClusterView : IDisposable
         }
     }
 
-    private bool IsReachablePeer(NodeId id) => id != _node.Id && _node.IsThere(id);
+    private bool IsReachablePeer(NodeId id) => id != _node.Id && _node.IsSelfOrReachable(id);
 
     /// <summary>
     /// Asks nodes about themselves. Once, also asks the first other node that answers for the samples from before this node started.
@@ -97,18 +97,18 @@ internal sealed class ClusterView : IDisposable
     private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
         NodeReply[] answers = await _node.RequestAllAsync(
-            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.Missing(id.Value) }).ConfigureAwait(false);
+            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.MissingSampleCount(id.Value) }).ConfigureAwait(false);
 
         // Old versions send no clock (0). The time of their last sample stands in for it.
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
-            if (answer?.Self is { } self) _samples.Take(id.Value, self.Clock > 0 ? self.Clock : self.Samples.End, self.Samples);
+            if (answer?.Self is { } self) _samples.AddSamples(id.Value, self.Clock > 0 ? self.Clock : self.Samples.End, self.Samples);
         NodeReply peer = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
         if (!_hasAskedForHistory && peer.Answer is not null)
         {
             _hasAskedForHistory = true;
             NodeRequest request = new() { About = NodeRequest.Heard };
             (_, NodeAnswer? answer, _) = await _node.RequestAsync(peer.Node, request).ConfigureAwait(false);
-            if (answer?.Heard is { } history) _samples.Take(peer.Node.Value, history);
+            if (answer?.Heard is { } history) _samples.AddSamples(peer.Node.Value, history);
         }
 
         return answers;
@@ -135,14 +135,14 @@ internal sealed class ClusterView : IDisposable
                 .. brokers.Select(broker => Row(broker, byNode) with
                 {
                     Use = UseOf(broker),
-                    Leads = tally.LedBy(broker.Id),
+                    Leads = tally.LeaderCountOf(broker.Id),
                     Holds = image.ReplicaCounts.GetValueOrDefault(broker.Id),
                 }),
             ],
             AtRisk = [.. risks.Take(RisksShown)],
             AtRiskCount = risks.Count,
-            Backup = _node.Backup.SumUp(answers.Select(one => one.Answer?.Self?.Backup)),
-            Samples = _samples.Together(),
+            Backup = _node.Backup.CombineStatuses(answers.Select(one => one.Answer?.Self?.Backup)),
+            Samples = _samples.CombinedSeries(),
         };
     }
 
@@ -168,7 +168,7 @@ internal sealed class ClusterView : IDisposable
         long? heardAt = _samples.HeardAt(broker.Id.Value);
         if (answer?.Self is { } report)
             return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, States.WithoutFalseAlarm(report));
-        return _node.IsThere(broker.Id)
+        return _node.IsSelfOrReachable(broker.Id)
             ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, Report: null)
             : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, Report: null);
     }

@@ -84,7 +84,7 @@ internal sealed class NodeGroups
             await ClusterLogs.CollectAsync(_node, groups.SelectMany(group => group.Topics).ToHashSet()).ConfigureAwait(false);
         PaceRound round = new(_node, _time.GetUtcNow().ToUnixTimeMilliseconds(), Volatile.Read(ref _lastRound));
         GroupReport[] reports = [.. groups.Select(group => Report(group, logs, round))];
-        Volatile.Write(ref _lastRound, round.End());
+        Volatile.Write(ref _lastRound, round.TrimForNextRound());
         return new GroupList(groups.Count, reports) { Coordinators = answers.Count(answer => answer.ErrorCode == 0) };
     }
 

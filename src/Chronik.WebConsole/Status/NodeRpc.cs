@@ -12,7 +12,7 @@ internal static class NodeRpc
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
 
-    public static bool IsThere(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
+    public static bool IsSelfOrReachable(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
 
     public static Task<NodeReply[]> RequestAllAsync(
         this ChronikNode node, IEnumerable<NodeId> nodes, Func<NodeId, NodeRequest> request) =>

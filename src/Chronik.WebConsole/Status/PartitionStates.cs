@@ -15,7 +15,7 @@ internal sealed class PartitionStates(ChronikNode node)
     private volatile MetadataImage[] _recentImages = [node.Metadata, node.Metadata, node.Metadata];
 
     /// <summary>One thread calls this every <see cref="Samples.StepSeconds"/>.</summary>
-    public void Step() => _recentImages = [.. _recentImages[1..], node.Metadata];
+    public void SampleMetadata() => _recentImages = [.. _recentImages[1..], node.Metadata];
 
     /// <summary>The partition's problem. A partition that is fully in sync skips the slower <see cref="HealthOf"/>.</summary>
     public PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition)
@@ -31,11 +31,11 @@ internal sealed class PartitionStates(ChronikNode node)
             ? new PartitionHealth(PartitionProblem.Leaderless, [], "it is being created or deleted")
             : PartitionHealth.Of(
                 location, topic.Partitions[partition], () => TopicConfigs.Parse(image, topic, node.Id, node.Settings).MinInsyncReplicas,
-                node.IsThere, node.Find(topic.Id, partition)?.View.Failure);
+                node.IsSelfOrReachable, node.Find(topic.Id, partition)?.View.Failure);
 
     /// <summary>True if a partition has this problem only because it is new: its replicas still elect a leader, or join it.</summary>
     public bool IsStarting(TopicImage topic, int partition, PartitionProblem problem) =>
-        problem > PartitionProblem.Moving && IsNew(topic, partition) && topic.Partitions[partition].Replicas.All(node.IsThere);
+        problem > PartitionProblem.Moving && IsNew(topic, partition) && topic.Partitions[partition].Replicas.All(node.IsSelfOrReachable);
 
     public TopicProblem TroubleOf(MetadataImage image, TopicImage topic)
     {

@@ -27,7 +27,7 @@ internal sealed class PartitionTally
                 if (states.IsStarting(topic, partition, problem)) starting++;
                 else _problems[(int)problem]++;
                 NodeId leader = node.Locate(topic.Id, partition)?.Leader ?? NodeId.None;
-                _leaders[leader] = LedBy(leader) + 1;
+                _leaders[leader] = LeaderCountOf(leader) + 1;
                 CountMoves(topic.Partitions[partition], leader);
             }
         }
@@ -46,7 +46,7 @@ internal sealed class PartitionTally
             .Select(move => new MoveCount(move.Key.From, move.Key.To, move.Value)),
     ];
 
-    public int LedBy(NodeId node) => _leaders.GetValueOrDefault(node);
+    public int LeaderCountOf(NodeId node) => _leaders.GetValueOrDefault(node);
 
     private int With(PartitionProblem problem) => _problems[(int)problem];
 

@@ -66,10 +66,10 @@ public sealed class JobQueueTests : IJobThreads
     public void A_backlog_keeps_its_age_while_its_first_part_is_copied()
     {
         BacklogAge age = new(firstLook: 0);
-        for (long look = 1; look <= 1_000; look++) age.Look(KafkaOffset.Zero, new KafkaOffset(look), look);
+        for (long look = 1; look <= 1_000; look++) age.SampleOldestArrival(KafkaOffset.Zero, new KafkaOffset(look), look);
 
-        Assert.InRange(age.Look(new KafkaOffset(500), new KafkaOffset(1_000), 1_001), 350, 500);
-        Assert.Equal(1_002, age.Look(new KafkaOffset(1_000), new KafkaOffset(1_000), 1_002));
+        Assert.InRange(age.SampleOldestArrival(new KafkaOffset(500), new KafkaOffset(1_000), 1_001), 350, 500);
+        Assert.Equal(1_002, age.SampleOldestArrival(new KafkaOffset(1_000), new KafkaOffset(1_000), 1_002));
     }
 
     void IJobThreads.Start(Action<CancellationToken> work) => _running.Enqueue(work);
@@ -81,7 +81,7 @@ public sealed class JobQueueTests : IJobThreads
     private void EndOne()
     {
         _running.Dequeue()(default);
-        _jobs.Collect();
+        _jobs.CollectResults();
         _jobs.Dispatch();
     }
 }

@@ -114,7 +114,7 @@ public sealed class RestorePointTests : IDisposable
             await Eventually.TrueAsync(() =>
             {
                 orders.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-                return old.Node.Backup.Backups.Of(orders, orders.View).Pinned is not null;
+                return old.Node.Backup.Backups.GetOrCreate(orders, orders.View).Pinned is not null;
             });
         }
 
@@ -149,7 +149,7 @@ public sealed class RestorePointTests : IDisposable
         _store.HoldBack(key => StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
         await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
         Partition orders = await ServedAsync(fresh);
-        fresh.Node.Backup.Backups.Points.Request();
+        fresh.Node.Backup.Backups.Points.RequestPoint();
         await Eventually.TrueAsync(() => orders.DeletionPause?.End == orders.View.HighWatermark.Value);
 
         Task deletion = orders.DeleteRecordsAsync(KafkaOffset.Unknown);
@@ -192,7 +192,7 @@ public sealed class RestorePointTests : IDisposable
         await node.AppendAsync(orders, "second");
         await orders.DeleteRecordsAsync(new KafkaOffset(1));
         await BackUpAsync(node);
-        PartitionBackup backup = node.Node.Backup.Backups.Of(orders, orders.View);
+        PartitionBackup backup = node.Node.Backup.Backups.GetOrCreate(orders, orders.View);
         Assert.NotNull(backup.Settled.Remote);
 
         await ConfigureAsync(node, (Copied.Key, "false"), ("remote.log.delete.on.disable", "true"));
@@ -243,7 +243,7 @@ public sealed class RestorePointTests : IDisposable
         await CreateAsync(node);
         _store.HoldBack(key => key.StartsWith(StoreKeys.Clusters, StringComparison.Ordinal));
         await DeleteTopicAsync(node);
-        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.RequestPoint());
         Assert.Single(StoredCluster.ReadLatest(_store.Memory, owner: 1, default)!.Topics);
         Assert.Empty(RestorePlan.Make(_store.Memory, owner: 1, default).Topics);
     }
@@ -297,7 +297,7 @@ public sealed class RestorePointTests : IDisposable
         await BackUpAsync(node);
         _store.HoldBack(key => StoreKeys.RangeOf(orders.Id, key) is not null);
         await node.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone"), default);
-        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.RequestPoint());
         _store.Release();
         Partition undone = await ServedAsync(node, "undone");
         await CopyAsync(node, undone);
@@ -310,7 +310,7 @@ public sealed class RestorePointTests : IDisposable
         await using NodeFixture node = await StartWithAsync(Options);
         Partition orders = await CreateAsync(node);
         await ConfigureAsync(node, ("remote.log.copy.disable", "true"));
-        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.RequestPoint());
         await EndAsync(node, orders, producer: 1, isCommit: true);
         await ConfigureAsync(node, ("remote.log.copy.disable", "false"));
         await CopyAsync(node, orders);
@@ -379,7 +379,7 @@ public sealed class RestorePointTests : IDisposable
 
     private static async Task<long> BeginPointAsync(NodeFixture node, string obstacle)
     {
-        long requestedAt = node.Node.Backup.Backups.Points.Request();
+        long requestedAt = node.Node.Backup.Backups.Points.RequestPoint();
         await Eventually.TrueAsync(() => node.Node.Backup.Status!.HeldBackBy == obstacle);
         return requestedAt;
     }

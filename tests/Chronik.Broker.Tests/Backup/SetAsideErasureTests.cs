@@ -36,7 +36,7 @@ public sealed class SetAsideErasureTests
     private static async Task<string> WriteAndSetAsideAsync(NodeFixture node, Partition partition)
     {
         await AppendAsync(node, partition, sequence: 0, "chronik.version", "secret");
-        return node.Storage.SetAside.CopyEntries(partition.Id, node.Storage.Wal.FirstOf(partition.Id))!;
+        return node.Storage.SetAside.CopyEntries(partition.Id, node.Storage.Wal.FirstIndexOf(partition.Id))!;
     }
 
     private static async Task AppendAsync(NodeFixture node, Partition partition, int sequence, string header, string? value)

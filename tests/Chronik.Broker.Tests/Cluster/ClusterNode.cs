@@ -45,7 +45,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         _meters = new PartitionMeters(Storage.Meters, id, _local);
         PeerOptions peers = new() { NewestLevel = options.Level, Meters = Storage.Meters, IsCrowded = () => _ticker.IsCrowded };
         Hub = new PeerHub(id, directory, options.Time, Buffers, peers);
-        Hub.Form(ReplicaCluster.ClusterId);
+        Hub.SetClusterId(ReplicaCluster.ClusterId);
         ChronikPersistence.Install(_system, Storage, Buffers);
         Snapshots = new SnapshotTransfers(Storage.Meters, options.Limits, options.SnapshotTime);
         Context = new NodeContext(id, Storage, Buffers, options.Time, _ticker, options.Limits, _meters, Hub)

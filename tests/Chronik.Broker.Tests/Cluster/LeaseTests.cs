@@ -51,7 +51,7 @@ public sealed class LeaseTests
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         NodeId deaf = cluster.Ids.Last(id => id != leads);
         cluster.Link(leads, deaf).IsCut = true;
-        await Eventually.TrueAsync(() => !leader.Published.Isr.Contains(deaf));
+        await Eventually.TrueAsync(() => !leader.PublishedView.Isr.Contains(deaf));
         Assert.Equal(new KafkaOffset(1), (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).BaseOffset);
         Assert.Equal(epoch, leader.View.Epoch);
         cluster.Link(leads, deaf).IsCut = false;

@@ -72,8 +72,8 @@ public sealed class ObjectStoreCatchUpTests
         cluster[Third].Metadata.Set(throttled, new KafkaOffset(1));
         cluster.Isolate(Third, isCut: false);
 
-        TokenBucket bucket = cluster[Third].Context.Throttle.Receiving(throttled, Third, third.Name)!;
-        await Eventually.TrueAsync(() => bucket.Take(0) > TimeSpan.Zero);
+        TokenBucket bucket = cluster[Third].Context.Throttle.FindReceiveLimit(throttled, Third, third.Name)!;
+        await Eventually.TrueAsync(() => bucket.TakeOrGetDelay(0) > TimeSpan.Zero);
         await cluster.ProduceAllAsync(values, 1);
         Assert.InRange(_store.Calls - before, 1, 2); // The next object is read while the first one waits.
 
@@ -100,7 +100,7 @@ public sealed class ObjectStoreCatchUpTests
         StoredCluster description = new() { ClusterId = ReplicaCluster.ClusterId, NextProducerId = 0, Topics = [topic] };
         _store.TryCreate(StoreKeys.Cluster(owner: 1, KafkaOffset.Zero), StoredJson.ToBytes(description), default);
         // A leader copies the records of its first look at once, and these tests count full objects.
-        await Eventually.TrueAsync(() => cluster.Ids.Any(id => cluster[id].Backups.Measure().KnownPartitions > 0));
+        await Eventually.TrueAsync(() => cluster.Ids.Any(id => cluster[id].Backups.MeasureLag().KnownPartitions > 0));
         return cluster;
     }
 }

@@ -186,13 +186,13 @@ public sealed class PeerHubTests : ActorTest
     public async Task Frames_of_another_cluster_or_data_directory_are_dropped()
     {
         using PeerHub stranger = new(One, Guid.NewGuid(), TimeProvider.System, _buffers, new PeerOptions());
-        stranger.Form("test");
+        stranger.SetClusterId("test");
         stranger.Connect(Two, _two.Directory, _toTwo, _toTwo);
         _two.Connect(One, _one.Directory, _toOne, _toOne);
         await Eventually.TrueAsync(() => _two.Meters.RefusedFrames > 2);
         Assert.False(_two.IsAlive(One));
 
-        _one.Form("another");
+        _one.SetClusterId("another");
         _one.Connect(Two, _two.Directory, _toTwo, _toTwo);
         long refused = _two.Meters.RefusedFrames;
         await Eventually.TrueAsync(() => _two.Meters.RefusedFrames > refused + 4);
@@ -408,7 +408,7 @@ public sealed class PeerHubTests : ActorTest
     {
         options = (options ?? LongTimeouts) with { HasPingThread = true, IsCrowded = () => _isCrowded };
         PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options);
-        hub.Form("test");
+        hub.SetClusterId("test");
         return hub;
     }
 

@@ -72,7 +72,7 @@ public sealed class ShutdownTransferTests
             NodeId leader = old.View.Leader;
             if (Array.Exists(results, result => result.Error != KafkaError.None))
                 Assert.True(leader.IsSome && leader != cluster.NodeOf(old));
-            await Eventually.TrueAsync(() => !old.Published.IsLeader);
+            await Eventually.TrueAsync(() => !old.PublishedView.IsLeader);
         }
 
         foreach (NodeId id in cluster.Ids) await Eventually.TrueAsync(() => cluster.At(id).View.HighWatermark.Value == appended);
@@ -157,7 +157,7 @@ public sealed class ShutdownTransferTests
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
         NodeId[] others = [.. cluster.Ids.Where(id => id != leads)];
         await cluster.KillAsync(others[0]);
-        world.Peers(leads).Stops(others[1]);
+        world.Peers(leads).OnNodeStopping(others[1]);
         TransferReport report = await world.TransferAllAsync(leads); // The stop does not wait for another node to start.
         Assert.Equal(0, report.Moved);
         Assert.StartsWith("t-0: no other running node", Assert.Single(report.Kept), StringComparison.Ordinal);
@@ -251,7 +251,7 @@ public sealed class ShutdownTransferTests
         cluster[preferred].Tell(new UnassignReplicas([cluster.Group], AreElsewhere: true));
         await Eventually.TrueAsync(() => cluster[preferred].Find(cluster.Group) is null);
         await cluster.ProduceAsync("b");
-        await Eventually.TrueAsync(() => !cluster.At(leads).Published.Isr.Contains(preferred));
+        await Eventually.TrueAsync(() => !cluster.At(leads).PublishedView.Isr.Contains(preferred));
 
         world.Publish(2, _ => preferred);
         await Eventually.TrueAsync(() => world.Leads(preferred, other));
@@ -292,7 +292,7 @@ public sealed class ShutdownTransferTests
         Assert.Equal(KafkaError.NotLeaderOrFollower, (await world.TryMoveAsync(others[0], others[1])).Error);
         Assert.Equal(KafkaError.ElectionNotNeeded, (await world.TryMoveAsync(leads, leads)).Error);
         Assert.Equal(KafkaError.PreferredLeaderNotAvailable, (await world.TryMoveAsync(leads, new NodeId(9))).Error);
-        world.Peers(leads).Stops(others[0]);
+        world.Peers(leads).OnNodeStopping(others[0]);
         ItemResult refused = await world.TryMoveAsync(leads, others[0]);
         Assert.Equal(KafkaError.PreferredLeaderNotAvailable, refused.Error);
         Assert.Equal($"node {others[0]} is not in sync, or about to stop", refused.Message);
@@ -337,7 +337,7 @@ public sealed class ShutdownTransferTests
 
         public PeerHub Peers(NodeId node) => cluster[node].Hub;
 
-        public bool Leads(NodeId node, PartitionId partitionId) => cluster[node].Find(partitionId) is { Published.IsLeader: true };
+        public bool Leads(NodeId node, PartitionId partitionId) => cluster[node].Find(partitionId) is { PublishedView.IsLeader: true };
 
         public NodeId LeaderAsSeenBy(NodeId node, PartitionId partitionId) => _nodes[node].Setup.Locator.LeaderOf(partitionId);
 

@@ -23,18 +23,18 @@ public sealed class SlowDiskTransferTests
     {
         await using ReplicaCluster cluster = await StartAsync(nodes: 3);
         await SlowDownAsync(cluster);
-        await Eventually.TrueAsync(() => !cluster.At(One).Published.IsLeader);
+        await Eventually.TrueAsync(() => !cluster.At(One).PublishedView.IsLeader);
         await Eventually.TrueAsync(() => cluster[One].Lines.Any(line => line.StartsWith("the disk is slow", StringComparison.Ordinal)));
         await cluster.ProduceAsync("elsewhere");
 
         // Only probes write now. The replica catches up, and would then lead again within a few of them.
         await SyncsAsync(cluster, 4);
-        LeaderEpoch epoch = cluster.At(One).Published.Epoch;
+        LeaderEpoch epoch = cluster.At(One).PublishedView.Epoch;
         await SyncsAsync(cluster, 8);
-        Assert.Equal((false, epoch), (cluster.At(One).Published.IsLeader, cluster.At(One).Published.Epoch));
+        Assert.Equal((false, epoch), (cluster.At(One).PublishedView.IsLeader, cluster.At(One).PublishedView.Epoch));
 
         cluster[One].Disk.SyncTime = TimeSpan.Zero;
-        await Eventually.TrueAsync(() => cluster.At(One).Published.IsLeader && !cluster[Two].Context.Disks.IsSlow(One));
+        await Eventually.TrueAsync(() => cluster.At(One).PublishedView.IsLeader && !cluster[Two].Context.Disks.IsSlow(One));
 
         // The blocks of the probes do not end the log.
         await cluster.ProduceAsync("last");
@@ -51,10 +51,10 @@ public sealed class SlowDiskTransferTests
     {
         await using ReplicaCluster cluster = await StartAsync(nodes: 2);
         await SlowDownAsync(cluster);
-        LeaderEpoch epoch = cluster.At(One).Published.Epoch;
+        LeaderEpoch epoch = cluster.At(One).PublishedView.Epoch;
         await SyncsAsync(cluster, 6);
         cluster[One].Disk.SyncTime = TimeSpan.Zero;
-        Assert.Equal((true, epoch), (cluster.At(One).Published.IsLeader, cluster.At(One).Published.Epoch));
+        Assert.Equal((true, epoch), (cluster.At(One).PublishedView.IsLeader, cluster.At(One).PublishedView.Epoch));
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class SlowDiskTransferTests
         }
 
         await cluster.ProduceAsync("first");
-        await Eventually.TrueAsync(() => cluster.At(One).Published.IsLeader);
+        await Eventually.TrueAsync(() => cluster.At(One).PublishedView.IsLeader);
         return cluster;
     }
 

@@ -200,8 +200,8 @@ public sealed class SnapshotTransferTests
         bool IsInDebt(ClusterNode node)
         {
             ReplicationThrottle throttle = node.Context.Throttle;
-            TokenBucket? bucket = throttle.Sending(throttled, node.Id, third.Name) ?? throttle.Receiving(throttled, node.Id, third.Name);
-            return bucket!.Take(0) > TimeSpan.Zero;
+            TokenBucket? bucket = throttle.FindSendLimit(throttled, node.Id, third.Name) ?? throttle.FindReceiveLimit(throttled, node.Id, third.Name);
+            return bucket!.TakeOrGetDelay(0) > TimeSpan.Zero;
         }
     }
 

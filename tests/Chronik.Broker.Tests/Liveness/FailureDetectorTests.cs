@@ -158,16 +158,16 @@ public sealed class FailureDetectorTests : IFailureDetectorEffects
 
     private void Receive(PingTimes ping)
     {
-        _detector.Heard(_contact, _now);
-        _detector.Pinged(_contact, ping, _now);
+        _detector.OnHeard(_contact, _now);
+        _detector.OnPing(_contact, ping, _now);
     }
 
     private void Wait(long time)
     {
-        for (long end = _now + time; _now < end;) _detector.Round(++_now);
+        for (long end = _now + time; _now < end;) _detector.RunPingRound(++_now);
     }
 
-    private void Pause(long until) => _detector.Round(_now = until);
+    private void Pause(long until) => _detector.RunPingRound(_now = until);
 
     private long SilenceUntilLost()
     {

@@ -20,7 +20,7 @@ public sealed class AnnouncementsTests
         announcements.Set(new PartitionId(topic, 1), null);
         announcements.Set(PartitionId.Metadata, null);
         Assert.Equal(2, announcements.LedCount);
-        announcements.Heard(long.MaxValue);
+        announcements.OnHeardByAll(long.MaxValue);
         Assert.Equal(2, announcements.LedCount);
     }
 }

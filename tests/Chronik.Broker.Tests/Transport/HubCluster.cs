@@ -26,7 +26,7 @@ internal sealed class HubCluster : IDisposable
             new PeerHub(new NodeId(id), Guid.NewGuid(), new NodeTime(this, id, skewMs(id)), buffers, new PeerOptions()))];
         foreach (PeerHub hub in Hubs)
         {
-            hub.Form("test");
+            hub.SetClusterId("test");
             hub.LivenessChanged += (peer, isAlive) => Losses.AddRange(isAlive ? [] : [(hub.Self.Value, peer.Value)]);
         }
 

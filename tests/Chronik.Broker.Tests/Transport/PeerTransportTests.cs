@@ -52,7 +52,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
     {
         Channel<byte[]> bare = Channel.CreateUnbounded<byte[]>();
         BareFrames.Of(_two.Transport.System).Receiver = frame => bare.Writer.TryWrite(frame.Bytes);
-        Func<byte[], bool> send = BareFrames.Of(_one.Transport.System).To(_two.Address);
+        Func<byte[], bool> send = BareFrames.Of(_one.Transport.System).SenderTo(_two.Address);
         Assert.False(send([1]));
         (TransportEnd.End from, TransportEnd.End to) = await _one.ConnectAsync(_two);
         from.Send(2);
@@ -72,7 +72,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
         Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
         using Socket connection = await ConnectWithoutFlagsAsync(port, node);
-        Assert.False(BareFrames.Of(_one.Transport.System).To(node)([1]));
+        Assert.False(BareFrames.Of(_one.Transport.System).SenderTo(node)([1]));
     }
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
             // A slow machine must not end the contact. Frames that Akka.Remote has dropped are revoked after this time, too.
             LivenessOptions liveness = LivenessOptions.Default with { SilenceTimeout = TimeSpan.FromSeconds(5) };
             Hub = new PeerHub(new NodeId(id), Guid.NewGuid(), TimeProvider.System, Buffers, new PeerOptions { Liveness = liveness });
-            Hub.Form("test");
+            Hub.SetClusterId("test");
             System.ActorOf(Props.Create(() => new PeersActor(Hub)), PeersActor.Name);
         }
 

@@ -79,7 +79,7 @@ public sealed class SendQueueTests
         Assert.Equal(SendResult.Dropped, AddFrame(new byte[1]));
         Assert.Equal(SendResult.Waits, _queue.Add(ByteString.CopyFrom(new byte[Limit]), null, 0));
         Assert.Equal(SendResult.Dropped, _queue.Add(ByteString.CopyFrom(1), null, 0));
-        while (_queue.Take(_write)) { }
+        while (_queue.TryTakeNextWrite(_write)) { }
 
         Assert.Equal(SendResult.WaitsForSender, AddFrame(new byte[1]));
     }
@@ -110,8 +110,8 @@ public sealed class SendQueueTests
         _queue.Add(ByteString.CopyFrom(1), null, 0);
         Assert.True(_queue.Close());
         Assert.Equal(SendResult.Closed, _queue.Add(ByteString.CopyFrom(2), null, 0));
-        Assert.True(_queue.Take(_write));
-        Assert.False(_queue.Take(_write));
+        Assert.True(_queue.TryTakeNextWrite(_write));
+        Assert.False(_queue.TryTakeNextWrite(_write));
         Assert.False(_queue.Close());
     }
 
@@ -162,9 +162,9 @@ public sealed class SendQueueTests
     public void A_frame_keeps_its_buffers_until_its_write_is_complete()
     {
         AddFrame(new byte[100]);
-        Assert.True(_queue.Take(_write));
+        Assert.True(_queue.TryTakeNextWrite(_write));
         Assert.NotEqual(0, _buffers.LentBytes);
-        Assert.False(_queue.Take(_write));
+        Assert.False(_queue.TryTakeNextWrite(_write));
         Assert.Equal(0, _buffers.LentBytes);
     }
 
@@ -177,7 +177,7 @@ public sealed class SendQueueTests
     /// <summary>Writes once, and lets the other end receive this many bytes at a time.</summary>
     private bool Deliver(int received = int.MaxValue)
     {
-        if (!_queue.Take(_write)) return false;
+        if (!_queue.TryTakeNextWrite(_write)) return false;
         foreach (ArraySegment<byte> part in _write)
         {
             for (ReadOnlyMemory<byte> left = part; !left.IsEmpty;)

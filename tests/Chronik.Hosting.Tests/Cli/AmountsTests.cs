@@ -16,7 +16,7 @@ public sealed class AmountsTests
     [InlineData("producer_byte_rate", "1mib", "1048576")]
     [InlineData("cleanup.policy", "7d", "7d")]
     public void Units_become_milliseconds_and_bytes(string key, string value, string plain) =>
-        Assert.Equal(plain, Amounts.Plain(key, value));
+        Assert.Equal(plain, Amounts.ToBrokerValue(key, value));
 
     [Theory]
     [InlineData("retention.ms", "1GB", "ms, s, m, h, d, w")]
@@ -28,7 +28,7 @@ public sealed class AmountsTests
     [InlineData("retention.bytes", "99999999999TB", "B, kB, MB, GB")]
     public void A_wrong_unit_is_refused_with_the_allowed_ones(string key, string value, string units)
     {
-        ClientException refused = Assert.Throws<ClientException>(() => Amounts.Plain(key, value));
+        ClientException refused = Assert.Throws<ClientException>(() => Amounts.ToBrokerValue(key, value));
         Assert.True(refused.IsMisuse);
         Assert.Contains(units, refused.Message, StringComparison.Ordinal);
     }

@@ -37,7 +37,7 @@ public sealed class ForgivingTests(BrokerFixture chronik) : IClassFixture<Broker
             foreach (Option option in command.Options.Where(one => one.ValueType != typeof(bool)))
             {
                 string[] args = [.. path.Split(' '), .. command.Arguments.Select(_ => "1"), option.Name, "?"];
-                Assert.DoesNotMatch(@"System\.|Chronik\.|\n", Misuse.Of(CommandTree.Create(terminal).Parse(args), args) ?? "");
+                Assert.DoesNotMatch(@"System\.|Chronik\.|\n", Misuse.FindUsageError(CommandTree.Create(terminal).Parse(args), args) ?? "");
             }
         }
 

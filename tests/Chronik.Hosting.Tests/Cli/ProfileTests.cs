@@ -128,9 +128,9 @@ public sealed class ProfileTests(BrokerFixture chronik) : IClassFixture<BrokerFi
 
         isListening = false;
         local.Select("cluster", Brokers, _away);
-        Assert.False(local.Yields(Store.Selection!, Store.Get("local")));
+        Assert.False(local.YieldsToDefault(Store.Selection!, Store.Get("local")));
         isListening = true;
-        Assert.True(local.Yields(Store.Selection!, Store.Get("local")));
+        Assert.True(local.YieldsToDefault(Store.Selection!, Store.Get("local")));
     }
 
     [Fact]

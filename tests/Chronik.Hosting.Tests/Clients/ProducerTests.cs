@@ -21,7 +21,7 @@ public sealed class ProducerTests
 
         dialer.Refuses = true;
         await Assert.ThrowsAsync<ClientException>(producer.FlushAsync);
-        Assert.Equal((0, 1), (producer.Written, producer.Doubtful));
+        Assert.Equal((0, 1), (producer.Written, producer.RecordsInDoubt));
     }
 
     private sealed class RefusingDialer(IDialer inner) : IDialer

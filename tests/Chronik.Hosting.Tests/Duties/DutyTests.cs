@@ -134,7 +134,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
     {
         Reading[] readings = await BeginAsync(All);
         using KafkaCluster connections = Connect();
-        ClientConnection idle = await connections.AnyAsync();
+        ClientConnection idle = await connections.AnyBrokerAsync();
         await Task.Delay(DutyCluster.LoginMs + 500);
         Assert.NotEmpty((await idle.AskAsync(new MetadataRequest(), version: 7)).Brokers); // Readers would hide a new connection.
         await cluster.WriteAsync(_topic, 0, ["second"]);

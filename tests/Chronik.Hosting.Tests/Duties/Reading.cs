@@ -135,7 +135,7 @@ internal sealed class Reading
         PartitionReader<(long, string)> reader = new(cluster, _topic, 0, (_, in _, in record) => (record.Offset.Value + 1, TextOf(record)));
         for (long from = 0; ;)
         {
-            await foreach ((long next, string value) in reader.RangeAsync(from, long.MaxValue).SelectMany(page => page))
+            await foreach ((long next, string value) in reader.ReadRangeAsync(from, long.MaxValue).SelectMany(page => page))
             {
                 from = next;
                 Add(value);

@@ -100,7 +100,7 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
     public void Marks_hold_only_for_their_own_topic_and_version()
     {
         Guid id = Guid.NewGuid();
-        Assert.Equal(7, PartitionMarks.Parse(id, 7, $"1;{id:N};0+7")!.All.FirstMissing);
+        Assert.Equal(7, PartitionMarks.Parse(id, 7, $"1;{id:N};0+7")!.HandledOffsets.FirstMissing);
         Assert.True(PartitionMarks.Parse(Guid.NewGuid(), 7, $"1;{id:N};0+7")!.IsEmpty);
         Assert.Null(PartitionMarks.Parse(id, 7, $"2;{id:N};0+7"));
         Assert.Null(PartitionMarks.Parse(id, 7, $"1;{id:N};1+{long.MaxValue}"));
@@ -120,10 +120,10 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
             {
                 int from = Math.Max(0, random.Next(-10, letters.Length));
                 MarkWalk walk = new(marks, from);
-                foreach (DeadLetter letter in letters.Skip(from).Take(random.Next(50)).Where(one => !marks.All.Contains(one.Offset)))
+                foreach (DeadLetter letter in letters.Skip(from).Take(random.Next(50)).Where(one => !marks.HandledOffsets.Contains(one.Offset)))
                     walk.Pass(letter, random.Next(3) == 0 && handled.Add(letter));
-                marks = PartitionMarks.Parse(Guid.Empty, marks.All.FirstMissing, marks.Pack())!;
-                Assert.Equal(letters.Where(handled.Contains), letters.Where(marks.Has));
+                marks = PartitionMarks.Parse(Guid.Empty, marks.HandledOffsets.FirstMissing, marks.Pack())!;
+                Assert.Equal(letters.Where(handled.Contains), letters.Where(marks.IsMarked));
             }
         }
     }

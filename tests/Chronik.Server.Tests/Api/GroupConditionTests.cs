@@ -34,7 +34,7 @@ public sealed class GroupConditionTests(ConsoleBroker broker)
         string condition, string situation, long lag, long ageSeconds, long stillSeconds, double? rate, bool hasMembers)
     {
         LagPlace place = new(0, 0, lag, stillSeconds * 1000, 0, rate);
-        LagVerdict verdict = LagRules.Judge("t", place, new UnreadRecord(0, 1), hasMembers, ageSeconds * 1000);
+        LagVerdict verdict = LagRules.VerdictOf("t", place, new UnreadRecord(0, 1), hasMembers, ageSeconds * 1000);
         Assert.Equal($"{situation}: {condition}", $"{situation}: {verdict.Condition}");
     }
 
@@ -42,17 +42,17 @@ public sealed class GroupConditionTests(ConsoleBroker broker)
     public void Markers_are_no_trouble_and_a_timestamp_in_the_future_hides_none()
     {
         LagPlace standing = new(0, 0, 1, Hour, Hour, null);
-        Assert.Equal(LagCondition.Fine, LagRules.Judge("t", standing, new UnreadRecord(null, 1), true, Hour).Condition);
-        Assert.Equal(LagCondition.Stuck, LagRules.Judge("t", standing, new UnreadRecord(9 * Hour, 1), true, Hour).Condition);
+        Assert.Equal(LagCondition.Fine, LagRules.VerdictOf("t", standing, new UnreadRecord(null, 1), true, Hour).Condition);
+        Assert.Equal(LagCondition.Stuck, LagRules.VerdictOf("t", standing, new UnreadRecord(9 * Hour, 1), true, Hour).Condition);
     }
 
     [Fact]
     public void The_same_offset_again_is_no_move_and_new_members_start_anew()
     {
-        Pace pace = Pace.At(0, 0).Then(50, 5000).Then(50, 10_000);
+        Pace pace = Pace.At(0, 0).WithSample(50, 5000).WithSample(50, 10_000);
         Assert.Equal((5000, 10.0), (pace.SinceMs, pace.Rate));
-        Assert.Equal(Pace.At(50, 7000), pace.From(7000));
-        Assert.Null(pace.Then(0, 15_000).Rate);
+        Assert.Equal(Pace.At(50, 7000), pace.WithoutHistoryBefore(7000));
+        Assert.Null(pace.WithSample(0, 15_000).Rate);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class GroupConditionTests(ConsoleBroker broker)
         await broker.CreateAsync("timed");
         await broker.WriteAsync("timed", Record("k", "v", NowMs - Hour), Record("k", "v", 1234));
         Guid id = Node.Metadata.Topics["timed"].Id.Value;
-        UnreadRequest request = new(UnreadRecords.About, [new(id, 0, 1), new(id, 7, 0)]);
+        UnreadRequest request = new(UnreadRecords.RequestSubject, [new(id, 0, 1), new(id, 7, 0)]);
         JsonElement answer =
             await UnreadRecords.AnswerAsync(Node, JsonSerializer.SerializeToElement(request, UnreadJson.Default.UnreadRequest));
         Assert.Equal([1234, null], answer.Deserialize(UnreadJson.Default.UnreadAnswer)!.Unread!.Select(one => one?.Timestamp));

@@ -118,7 +118,7 @@ public sealed class ClusterConsoleTests(Browser browser)
             [("ANONYMOUS", KafkaError.None), ("alice", KafkaError.TopicAuthorizationFailed)])
         {
             using KafkaCluster kafka = Connect(host, user);
-            Assert.Equal([1, 2, 3], await kafka.BrokersAsync());
+            Assert.Equal([1, 2, 3], await kafka.BrokerIdsAsync());
             for (int id = 1; id <= 3; id++)
             {
                 MetadataResponse answer = await (await kafka.BrokerAsync(id))

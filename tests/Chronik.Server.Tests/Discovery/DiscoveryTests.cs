@@ -83,21 +83,21 @@ public sealed class DiscoveryTests
     {
         NodeDiscovery discovery = Discovery(hasSeeds: true);
         SrvAnswer failed = new([], TimeSpan.Zero, "no answer");
-        Assert.Equal([1, 2, 4, 8, 16, 30, 30], Enumerable.Range(0, 7).Select(_ => discovery.Take(failed).TotalSeconds));
+        Assert.Equal([1, 2, 4, 8, 16, 30, 30], Enumerable.Range(0, 7).Select(_ => discovery.HandleAnswer(failed).TotalSeconds));
         Assert.Equal(
             "chronik.discovery = _chronik._tcp.c1.test: no answer; the node uses its seed nodes, and keeps asking", Assert.Single(_log));
         Assert.Empty(_found);
-        discovery.Take(failed with { Problem = "another problem" });
+        discovery.HandleAnswer(failed with { Problem = "another problem" });
         Assert.Contains("another problem", _log[1], StringComparison.Ordinal);
         _log.RemoveAt(1);
 
-        Assert.Equal(90, discovery.Take(Answer(90, "a:1", "b:2")).TotalSeconds);
-        Assert.Equal(1, discovery.Take(Answer(0, "a:1", "b:2")).TotalSeconds);
+        Assert.Equal(90, discovery.HandleAnswer(Answer(90, "a:1", "b:2")).TotalSeconds);
+        Assert.Equal(1, discovery.HandleAnswer(Answer(0, "a:1", "b:2")).TotalSeconds);
         Assert.Equal("chronik.discovery = _chronik._tcp.c1.test: DNS names a:1, b:2", _log[1]);
-        Assert.Equal(1, discovery.Take(failed).TotalSeconds);
+        Assert.Equal(1, discovery.HandleAnswer(failed).TotalSeconds);
         Assert.EndsWith("its seed nodes and the last answer, a:1, b:2, and keeps asking", _log[2], StringComparison.Ordinal);
-        discovery.Take(Answer(5, "b:2"));
-        discovery.Take(Answer(5, "b:2"));
+        discovery.HandleAnswer(Answer(5, "b:2"));
+        discovery.HandleAnswer(Answer(5, "b:2"));
         Assert.Equal(4, _log.Count);
         Assert.Equal("akka.tcp://chronik@b:2", _found[^1]);
     }
@@ -107,10 +107,10 @@ public sealed class DiscoveryTests
     {
         NodeDiscovery discovery = Discovery(hasSeeds: false);
         SrvAnswer failed = new([], TimeSpan.Zero, "no answer");
-        discovery.Take(failed);
+        discovery.HandleAnswer(failed);
         Assert.EndsWith("no answer; the node knows no other nodes, and keeps asking", _log[0], StringComparison.Ordinal);
-        discovery.Take(Answer(90, "a:1"));
-        discovery.Take(failed);
+        discovery.HandleAnswer(Answer(90, "a:1"));
+        discovery.HandleAnswer(failed);
         Assert.EndsWith("no answer; the node uses the last answer, a:1, and keeps asking", _log[2], StringComparison.Ordinal);
     }
 

@@ -18,7 +18,7 @@ public sealed class HttpCommandLogTests
         DefaultHttpContext context = new() { Request = { Method = "POST", Path = "/cluster/restore" } };
         context.Response.ContentType = answerType;
 
-        new HttpCommandLog(new AuditLog(loggers.CreateLogger(AuditLog.Category), TimeProvider.System)).Note(context);
+        new HttpCommandLog(new AuditLog(loggers.CreateLogger(AuditLog.Category), TimeProvider.System)).AuditIfCommand(context);
 
         Assert.Contains($"sent the command POST /cluster/restore: {result}", log.ToString(), StringComparison.Ordinal);
     }

@@ -105,7 +105,7 @@ public sealed class BearerTests : IDisposable
         // Unknown keys do not make the node ask again and again.
         BearerKeys keys = new(_address, TimeProvider.System);
         int before = _asked;
-        for (int i = 0; i < 5; i++) keys.For($"invented {i}");
+        for (int i = 0; i < 5; i++) keys.GetOrWaitForKeys($"invented {i}");
         Assert.Equal(1, _asked - before);
     }
 
@@ -181,7 +181,7 @@ public sealed class BearerTests : IDisposable
         Assert.NotNull(exchange.Next(message, null!).Identity);
 
         _answer = new Answer(status, text);
-        await AfterRefreshAsync(() => keys.For("one").Problem is not null);
+        await AfterRefreshAsync(() => keys.GetOrWaitForKeys("one").Problem is not null);
         Assert.NotNull(exchange.Next(message, null!).Identity);
 
         using ECDsa next = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -208,7 +208,7 @@ public sealed class BearerTests : IDisposable
         Assert.NotNull(exchange.Next(message, null!).Identity);
         _answer = new Answer(200, """{"keys":[]}""");
         time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Empty(keys.For("unknown").Keys);
+        Assert.Empty(keys.GetOrWaitForKeys("unknown").Keys);
         Assert.Null(exchange.Next(message, null!).Identity);
     }
 

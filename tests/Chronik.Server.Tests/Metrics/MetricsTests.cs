@@ -84,10 +84,10 @@ public sealed class MetricsTests
             await MovedRecords.CauseAsync(host, recorder);
             before = (await Scrape.OfAsync(host)).Text;
             disk.Free = 1 << 20;
-            await Eventually.TrueAsync(() => host.Remark is not null);
+            await Eventually.TrueAsync(() => host.ServingProblemText is not null);
             recorder.Observe();
             disk.Free = 1 << 30;
-            await Eventually.TrueAsync(() => host.Remark is null);
+            await Eventually.TrueAsync(() => host.ServingProblemText is null);
             disk.SyncTime = TimeSpan.FromMilliseconds(100);
             Task created = CreateAsync(host, "alone", replicas: 1);
             await Eventually.TrueAsync(() =>

@@ -28,8 +28,8 @@ public sealed class ClusterSamplesTests
     {
         Run(steps: 10, (1, 100), (2, 50));
         _time.Advance(TimeSpan.FromSeconds(5));
-        _heard.Take(1, NowSeconds, Series(NowSeconds, Enumerable.Repeat(100.0, 11)));
-        _heard.Take(2, NowSeconds, Series(NowSeconds, [7]));
+        _heard.AddSamples(1, NowSeconds, Series(NowSeconds, Enumerable.Repeat(100.0, 11)));
+        _heard.AddSamples(2, NowSeconds, Series(NowSeconds, [7]));
         Assert.Equal([.. Enumerable.Repeat(150.0, 10), 107], Requests(11));
     }
 
@@ -39,8 +39,8 @@ public sealed class ClusterSamplesTests
         Run(steps: 10, (1, 100), (2, 50));
         Run(steps: 2, (1, 100));
         ClusterSamples late = new(_time);
-        late.Take(1, _heard.Tell());
-        Assert.Equal(_heard.Together().Requests, late.Together().Requests);
+        late.AddSamples(1, _heard.ExportSamples());
+        Assert.Equal(_heard.CombinedSeries().Requests, late.CombinedSeries().Requests);
         Assert.Equal(_heard.HeardAt(2), late.HeardAt(2));
     }
 
@@ -50,8 +50,8 @@ public sealed class ClusterSamplesTests
         for (int i = 0; i < 10; i++)
         {
             _time.Advance(TimeSpan.FromSeconds(5));
-            _heard.Take(1, NowSeconds, Series(NowSeconds, [1]));
-            _heard.Take(2, NowSeconds + 3_600, Series(NowSeconds + 3_600, [1]));
+            _heard.AddSamples(1, NowSeconds, Series(NowSeconds, [1]));
+            _heard.AddSamples(2, NowSeconds + 3_600, Series(NowSeconds + 3_600, [1]));
         }
 
         Assert.Equal(Enumerable.Repeat(2.0, 10), Requests(10));
@@ -61,9 +61,9 @@ public sealed class ClusterSamplesTests
     public void For_durations_the_slowest_node_counts()
     {
         _time.Advance(TimeSpan.FromSeconds(5));
-        _heard.Take(1, NowSeconds, Series(NowSeconds, [1]));
-        _heard.Take(2, NowSeconds, Series(NowSeconds, [30]));
-        Assert.Equal((31, 30), (_heard.Together().Requests[^1], _heard.Together().SyncHigh[^1]));
+        _heard.AddSamples(1, NowSeconds, Series(NowSeconds, [1]));
+        _heard.AddSamples(2, NowSeconds, Series(NowSeconds, [30]));
+        Assert.Equal((31, 30), (_heard.CombinedSeries().Requests[^1], _heard.CombinedSeries().SyncHigh[^1]));
     }
 
     [Fact]
@@ -78,11 +78,11 @@ public sealed class ClusterSamplesTests
     public void Busy_and_unknown_nodes_are_always_asked_and_idle_ones_in_turn()
     {
         Run(steps: 1, (1, 0), (2, 7), (3, 0), (4, 0), (5, 0), (6, 0));
-        List<int>[] steps = [.. Enumerable.Range(0, 5).Select(_ => _heard.Due(Enumerable.Range(1, 7)))];
+        List<int>[] steps = [.. Enumerable.Range(0, 5).Select(_ => _heard.ChoosePeersToAsk(Enumerable.Range(1, 7)))];
         Assert.All(steps, due => Assert.Equal(4, due.Distinct().Count()));
         Assert.Equal([2, 5, 2, 2, 2, 2, 5], steps.SelectMany(due => due).Order().CountBy(node => node).Select(count => count.Value));
-        Assert.Equal([1, 3], _heard.Due([1, 3]).Order());
-        Assert.Empty(_heard.Due([]));
+        Assert.Equal([1, 3], _heard.ChoosePeersToAsk([1, 3]).Order());
+        Assert.Empty(_heard.ChoosePeersToAsk([]));
     }
 
     private void Run(int steps, params (int Node, double Value)[] nodes)
@@ -90,11 +90,11 @@ public sealed class ClusterSamplesTests
         for (int i = 0; i < steps; i++)
         {
             _time.Advance(TimeSpan.FromSeconds(5));
-            foreach ((int node, double value) in nodes) _heard.Take(node, NowSeconds, Series(NowSeconds, [value]));
+            foreach ((int node, double value) in nodes) _heard.AddSamples(node, NowSeconds, Series(NowSeconds, [value]));
         }
     }
 
-    private IEnumerable<double> Requests(int newest) => _heard.Together().Requests[^newest..].Select(value => value ?? -1);
+    private IEnumerable<double> Requests(int newest) => _heard.CombinedSeries().Requests[^newest..].Select(value => value ?? -1);
 
     private static SampleSeries Series(long end, IEnumerable<double> values)
     {

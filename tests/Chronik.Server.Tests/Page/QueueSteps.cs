@@ -39,7 +39,7 @@ public abstract class QueueSteps(ConsoleBroker broker)
         const sbyte Reject = 3;
         ShareGroupHeartbeatRequest join = new() { GroupId = name, MemberId = Member, SubscribedTopicNames = [name] };
         using KafkaCluster kafka = ConsoleBroker.Connect(Broker.Host);
-        ClientConnection leader = await kafka.AnyAsync();
+        ClientConnection leader = await kafka.AnyBrokerAsync();
         ShareFetchRequest.FetchPartition partition = new() { PartitionIndex = 1 };
         ShareFetchRequest fetch = new() { GroupId = name, MemberId = Member, MaxRecords = 1, BatchSize = 1 };
         fetch.Topics.Add(new() { TopicId = Broker.Host.Node!.Metadata.Topics[name].Id.Value, Partitions = [partition] });

@@ -144,7 +144,7 @@ public sealed class TlsTests : IAsyncLifetime
         await using ChronikHost host = await StartAsync((KeyStore, file));
         using KafkaClient former = await ConnectAsync(host);
         Assert.Equal("CN=first", Subject(former));
-        Assert.Null(host.Remark);
+        Assert.Null(host.ServingProblemText);
 
         CertificateStore store = Assert.Single(host.Certificates);
         await ReplaceAsync("it is no certificate", "cannot be used");
@@ -152,7 +152,7 @@ public sealed class TlsTests : IAsyncLifetime
         await ReplaceAsync(PemOf("CN=second", days: 0, "localhost", "127.0.0.1"), "it expired on");
         await ReplaceAsync(PemOf("CN=second", days: 20, "localhost", "127.0.0.1"), "new connections use the new certificate");
         Assert.Contains("expires in 20 days", Log, StringComparison.Ordinal);
-        Assert.Contains("expires in 20 days", host.Remark, StringComparison.Ordinal);
+        Assert.Contains("expires in 20 days", host.ServingProblemText, StringComparison.Ordinal);
         using HttpClient http = new();
         string metrics = "";
         await Eventually.TrueAsync(async () => (metrics = await ScrapeAsync(http, host)).Length > 0);

@@ -105,7 +105,7 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
             await write.PrepareAsync();
             if (leader.HasEnded || leader.IsHanging || _stopped) return;
             leader.AppendBytes(batch, Finish, (bytes, sink) =>
-                new BatchAppend(bytes, RequiredAcks.All, sink, 0) { Unconfirmed = write.Delay, NotBeforeMs = write.NotBeforeMs });
+                new BatchAppend(bytes, RequiredAcks.All, sink, 0) { Unconfirmed = write.RetryReason, NotBeforeMs = write.NotBeforeMs });
         });
         return true;
 

@@ -160,7 +160,7 @@ internal sealed class GroupHost : CoordinatorHost
                 answers[i] = new ShareAnswer(error);
                 if (--open == 0) Later(_clients.Delay(), Report);
             });
-            Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.Share(input))));
+            Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.HandleShareInput(input))));
         }
 
         void Report() => Step(() => _core.SharesOrdered(request.Id, [.. answers]));

@@ -77,7 +77,7 @@ internal sealed class Growth(Simulation sim, SimRandom random)
             ImmutableArray<NodeId> voters =
                 MetadataVoters.Choose(image, [.. controller.View.Replicas], formedOf: 1, controller.Node.Contacts.IsAlive);
             TargetMembers members = new(voters, [.. sim.Nodes.Where(IsAdded).Select(node => node.Self).Except(voters)]);
-            controller.Input(() => controller.Replica.TargetMembers(members));
+            controller.Input(() => controller.Replica.SetTargetMembers(members));
             if (controller.Commands.IsIdle) controller.Commands.Balance();
         });
     }

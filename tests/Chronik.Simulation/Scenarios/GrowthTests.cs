@@ -72,7 +72,7 @@ public sealed class GrowthTests
         {
             scenario.Lead(controller, Metadata);
             ReplicaHost leader = scenario.AwaitLeader(Metadata);
-            leader.Node.Do(() => leader.Input(() => leader.Replica.TargetMembers(members)));
+            leader.Node.Do(() => leader.Input(() => leader.Replica.SetTargetMembers(members)));
             scenario.Sim.RunFor(2_000_000);
             Assert.Equal<NodeId>(members.Learners, leader.Core.Membership.Learners);
         }

@@ -60,7 +60,7 @@ internal sealed class OperatorBackup(Simulation sim, SimRandom random)
         int empty = sim.Topics.WithoutReplicas(sim.Leader(0)?.Metadata!.Image ?? image).Count();
         BackupStatus withoutReplicas = new("", 0, 0, 0, Problem: null) { KnownPartitions = empty };
         IEnumerable<BackupStatus?> answers = sim.Nodes.Where(node => !node.IsPaused).Select(node => node.Store?.Status?.Describe(""));
-        BackupStatus? status = BackupStatus.Of(answers.Append(withoutReplicas), image, uncopied: []);
+        BackupStatus? status = BackupStatus.Aggregate(answers.Append(withoutReplicas), image, uncopied: []);
         return sim.Plant.Shell == ShellFault.OverlookLeaderless && status is not null ? status with { UnknownPartitions = 0 } : status;
     }
 }

@@ -50,7 +50,7 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
         sim.Recovery.RequireProgress(sim.Groups[0], "after the take-over");
         NodeIdentity identity = heir.Storage!.Identity;
         if (StoreKeys.LatestOwner(store, default) == 0) return;
-        LastOwner last = LastOwner.Of(store, default);
+        LastOwner last = LastOwner.ReadFrom(store, default);
         sim.Used.Add(Feature.StoreTakenOver);
         if (last.Owner.ClusterId == identity.ClusterId) return;
         if (sim.Plant.Shell == ShellFault.InheritWithoutPlan)

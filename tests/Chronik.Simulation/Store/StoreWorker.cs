@@ -79,12 +79,12 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
     bool IReplicaCalls.Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
         long end = _sim.Now + (long)timeout.TotalMicroseconds;
-        if (!condition(partition.Published)) NodeThread.Current.Await(Look);
-        return condition(partition.Published);
+        if (!condition(partition.PublishedView)) NodeThread.Current.Await(Look);
+        return condition(partition.PublishedView);
 
         void Look(Action goOn) => _node.Plan(CheckMicros, () =>
         {
-            if (condition(partition.Published) || _sim.Now >= end) goOn();
+            if (condition(partition.PublishedView) || _sim.Now >= end) goOn();
             else Look(goOn);
         });
     }
@@ -178,7 +178,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
     {
         _scheduler ??= CreateScheduler();
         PlanRun((long)Math.Ceiling(_scheduler.Run().TotalMicroseconds) + 1);
-        HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && Status!.Measure().Bytes == 0;
+        HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && Status!.MeasureLag().Bytes == 0;
         if (!HasNothingPending) return;
         _sim.Store!.Check.ShowsNothingPending(_node);
         _sim.Store.Backup.CheckStatus(_node);
@@ -193,7 +193,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
     private BackupScheduler CreateScheduler()
     {
         NodeServices services = _node.Services!;
-        Status = new ObjectStoreStatus(services.Context.Storage.Meters) { Measure = services.Backups.Measure };
+        Status = new ObjectStoreStatus(services.Context.Storage.Meters) { MeasureLag = services.Backups.MeasureLag };
         services.Backups.Points.TellCoordinator = TellCoordinator;
         BackupContext context = new(services.Backups, this, Options, Status, new StoreLog(_sim, _node));
         return new BackupScheduler(context, this, new Random(_random.Next(int.MaxValue)));

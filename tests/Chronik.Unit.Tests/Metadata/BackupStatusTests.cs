@@ -9,7 +9,7 @@ public sealed class BackupStatusTests
     {
         BackupStatus answer = new("store", 0, 0, 0, Problem: null) { KnownPartitions = 1, AllPartitions = allPartitions };
 
-        BackupStatus cluster = BackupStatus.Of([answer], MetadataImage.Empty, uncopied: [])!;
+        BackupStatus cluster = BackupStatus.Aggregate([answer], MetadataImage.Empty, uncopied: [])!;
 
         Assert.Equal((BackupState.Unknown, 1), (cluster.State, cluster.UnknownPartitions));
     }

@@ -93,7 +93,7 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
         };
         for (int number = 1; !done.Task.IsCompleted && number < 10_000; number++) await log.WriteAsync(number, [bytes]);
         await done.Task.WaitAsync(Eventually.Timeout);
-        long highest = await log.HighestAsync();
+        long highest = await log.ReadHighestNumberAsync();
         await log.CheckpointAsync();
         Assert.Equal(highest, await CountAsync(log));
         await node.CrashAsync();
@@ -128,8 +128,8 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
     [Fact]
     public void Groups_of_persistence_ids_never_change()
     {
-        Assert.Equal("2c26b46b68ffc68ff99b453c1d304134--1", PersistenceGroup.Of("foo", PersistenceGroup.EventsPartition).ToString());
-        Assert.True(PersistenceGroup.Contains(PersistenceGroup.Of("foo", PersistenceGroup.SnapshotsPartition)));
+        Assert.Equal("2c26b46b68ffc68ff99b453c1d304134--1", PersistenceGroup.PartitionIdOf("foo", PersistenceGroup.EventsPartition).ToString());
+        Assert.True(PersistenceGroup.Contains(PersistenceGroup.PartitionIdOf("foo", PersistenceGroup.SnapshotsPartition)));
         Assert.False(PersistenceGroup.Contains(Model.PartitionId.Metadata));
     }
 

@@ -61,7 +61,7 @@ public sealed class CrashTests
         MemoryDisk after = disk.Crash();
         using NodeStorage recovered = TryOpen(after);
         EventLog found = new EventLogs(recovered, new BufferPool()).Of("p");
-        long highest = await found.HighestAsync();
+        long highest = await found.ReadHighestNumberAsync();
         Assert.True(highest == acknowledged || highest == attempted, $"{highest} is neither {acknowledged} nor {attempted}");
         List<long> numbers = [];
         await found.ReplayAsync(1, long.MaxValue, long.MaxValue, (number, bytes) =>

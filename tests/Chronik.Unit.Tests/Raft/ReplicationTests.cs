@@ -292,7 +292,7 @@ public sealed class ReplicationTests
         Assert.False(peer.IsOverdue(Timeout, Window, First - 1));
         Assert.True(peer.IsOverdue(Timeout, Window, First));
 
-        peer.Resend();
+        peer.RewindToMatch();
         peer.SentAlone(Bytes, First);
         Assert.False(peer.IsOverdue(Timeout, Window, First + (2 * First) - 1));
         Assert.True(peer.IsOverdue(Timeout, Window, First + (2 * First)));

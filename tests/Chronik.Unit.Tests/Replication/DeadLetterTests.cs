@@ -12,12 +12,12 @@ public sealed class DeadLetterTests : DeliveryRig
         Config = Config with { Schedule = null };
         _targets.Letters = new DeadLetterConfig(Target, CopiesRecords: true);
         LeadAlone();
-        _replica.Share(new CoordinatorOrder("g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
+        _replica.HandleShareInput(new CoordinatorOrder("g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
         foreach (string value in (string[])["a", "bad", "c"]) Write(value);
         Reader reader = new();
         FoundBatch[] found = [new(KafkaOffset.Zero, new KafkaOffset(3), HasRecords: true)];
-        _replica.Share(new AwaitShares("g", ShareTerms.Default with { HasDeadLetters = true }, reader));
-        _replica.Share(new AcquireShares("g", reader, Member, found, Most: 3, IsExact: true, _ => { }));
+        _replica.HandleShareInput(new AwaitShares("g", ShareTerms.Default with { HasDeadLetters = true }, reader));
+        _replica.HandleShareInput(new AcquireShares("g", reader, Member, found, Most: 3, IsExact: true, _ => { }));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class DeadLetterTests : DeliveryRig
     {
         List<KafkaError> answers = [];
         Acknowledgement second = new(new KafkaOffset(1), new KafkaOffset(2), AcknowledgeType.Reject);
-        _replica.Share(new AcknowledgeShares("g", Member, [second], answers.Add));
+        _replica.HandleShareInput(new AcknowledgeShares("g", Member, [second], answers.Add));
         Settle();
         Assert.Equal([KafkaError.None], answers);
     }

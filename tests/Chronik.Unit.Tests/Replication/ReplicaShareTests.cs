@@ -105,7 +105,7 @@ public sealed class ReplicaShareTests : ReplicaRig
         LeadAlone();
         for (int i = 0; i < Changes; i++)
         {
-            _replica.Share(new CoordinatorOrder("g", ShareOrderKind.Reset, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
+            _replica.HandleShareInput(new CoordinatorOrder("g", ShareOrderKind.Reset, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
             if (i % 50 != 0) continue;
             RunTasks();
             CompleteWrites();
@@ -130,7 +130,7 @@ public sealed class ReplicaShareTests : ReplicaRig
         List<KafkaOffset?> Read()
         {
             Reader reader = new();
-            _replica.Share(new AwaitShares("g", ShareTerms.Default, reader));
+            _replica.HandleShareInput(new AwaitShares("g", ShareTerms.Default, reader));
             return reader.Offers;
         }
     }
@@ -138,7 +138,7 @@ public sealed class ReplicaShareTests : ReplicaRig
     private List<KafkaError> AskAsCoordinator(ShareOrderKind kind, int epoch)
     {
         List<KafkaError> answers = [];
-        _replica.Share(new CoordinatorOrder("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));
+        _replica.HandleShareInput(new CoordinatorOrder("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));
         RunTasks();
         CompleteWrites();
         return answers;

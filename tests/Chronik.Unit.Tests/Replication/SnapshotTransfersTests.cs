@@ -16,8 +16,8 @@ public sealed class SnapshotTransfersTests
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits { SnapshotsAtOnce = 2 }, _time);
         List<int> begun = [];
-        List<SnapshotProgress> all = [.. Enumerable.Range(0, 4).Select(i => transfers.Send(Name, new NodeId(i), () => begun.Add(i)))];
-        transfers.Receive(Name, new NodeId(9)); // It had its turn on another node.
+        List<SnapshotProgress> all = [.. Enumerable.Range(0, 4).Select(i => transfers.RegisterOutgoing(Name, new NodeId(i), () => begun.Add(i)))];
+        transfers.RegisterIncoming(Name, new NodeId(9)); // It had its turn on another node.
         Assert.Equal([0, 1], begun);
         Assert.Equal([false, false, true, true, false], transfers.All.Select(transfer => transfer.IsWaiting));
 
@@ -32,7 +32,7 @@ public sealed class SnapshotTransfersTests
     public void A_transfer_reports_its_progress_and_remaining_time()
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
-        SnapshotProgress progress = transfers.Send(Name, new NodeId(2), () => { });
+        SnapshotProgress progress = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
         Assert.Null(Assert.Single(transfers.All).Remaining);
         progress.SetRemaining(1_000);
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -48,9 +48,9 @@ public sealed class SnapshotTransfersTests
     public void Disk_space_is_reserved_for_running_transfers()
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
-        SnapshotProgress first = transfers.Receive(Name, new NodeId(2));
-        SnapshotProgress second = transfers.Receive(Name, new NodeId(3));
-        transfers.Send(Name, new NodeId(3), () => { }).SetRemaining(5_000); // It needs no space on this node.
+        SnapshotProgress first = transfers.RegisterIncoming(Name, new NodeId(2));
+        SnapshotProgress second = transfers.RegisterIncoming(Name, new NodeId(3));
+        transfers.RegisterOutgoing(Name, new NodeId(3), () => { }).SetRemaining(5_000); // It needs no space on this node.
         Assert.True(transfers.TryReserve(first, 1_000, free: 1_000, out long reserved));
         Assert.Equal(0, reserved);
         first.Advance(300);
@@ -68,7 +68,7 @@ public sealed class SnapshotTransfersTests
     public async Task Only_one_of_many_transfers_gets_the_same_disk_space()
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
-        SnapshotProgress[] all = [.. Enumerable.Range(0, 8).Select(_ => transfers.Receive(Name, new NodeId(2)))];
+        SnapshotProgress[] all = [.. Enumerable.Range(0, 8).Select(_ => transfers.RegisterIncoming(Name, new NodeId(2)))];
         bool[] reserved = await Task.WhenAll(all.Select(one => Task.Run(() => transfers.TryReserve(one, 600, free: 1_000, out _))));
         Assert.Single(reserved, got => got);
     }
@@ -78,18 +78,18 @@ public sealed class SnapshotTransfersTests
     {
         using SnapshotTransfers transfers = new(
             new NodeMeters(), new PartitionLimits { SnapshotsAtOnce = 3, SnapshotWindow = 1_200_000 }, _time);
-        using SnapshotProgress first = transfers.Send(Name, new NodeId(2), () => { });
-        Assert.Equal(1_200_000, transfers.ShareOf(new NodeId(2)));
-        using SnapshotProgress elsewhere = transfers.Send(Name, new NodeId(3), () => { });
-        using SnapshotProgress received = transfers.Receive(Name, new NodeId(2));
-        Assert.Equal(1_200_000, transfers.ShareOf(new NodeId(2)));
-        SnapshotProgress second = transfers.Send(Name, new NodeId(2), () => { });
-        using SnapshotProgress waits = transfers.Send(Name, new NodeId(2), () => { });
-        Assert.Equal(600_000, transfers.ShareOf(new NodeId(2)));
+        using SnapshotProgress first = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
+        Assert.Equal(1_200_000, transfers.WindowShareOf(new NodeId(2)));
+        using SnapshotProgress elsewhere = transfers.RegisterOutgoing(Name, new NodeId(3), () => { });
+        using SnapshotProgress received = transfers.RegisterIncoming(Name, new NodeId(2));
+        Assert.Equal(1_200_000, transfers.WindowShareOf(new NodeId(2)));
+        SnapshotProgress second = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
+        using SnapshotProgress waits = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
+        Assert.Equal(600_000, transfers.WindowShareOf(new NodeId(2)));
         elsewhere.Dispose();
-        Assert.Equal(400_000, transfers.ShareOf(new NodeId(2)));
+        Assert.Equal(400_000, transfers.WindowShareOf(new NodeId(2)));
         second.Dispose();
-        Assert.Equal(600_000, transfers.ShareOf(new NodeId(2)));
+        Assert.Equal(600_000, transfers.WindowShareOf(new NodeId(2)));
     }
 
     [Fact]
@@ -107,8 +107,8 @@ public sealed class SnapshotTransfersTests
         listener.SetMeasurementEventCallback<int>((instrument, value, _, _) => Add(instrument, value));
         listener.SetMeasurementEventCallback<double>((instrument, value, _, _) => Add(instrument, value));
         listener.Start();
-        SnapshotProgress first = transfers.Send(Name, new NodeId(2), () => { });
-        transfers.Send(Name, new NodeId(3), () => { });
+        SnapshotProgress first = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
+        transfers.RegisterOutgoing(Name, new NodeId(3), () => { });
         first.SetRemaining(1_000);
         _time.Advance(TimeSpan.FromSeconds(1));
         first.Advance(250);
@@ -135,24 +135,24 @@ public sealed class SnapshotTransfersTests
         long passed = 0;
         for (int step = 0; step < 10_000; step++)
         {
-            while (bucket.Take(256 << 10) == TimeSpan.Zero) passed += 256 << 10;
+            while (bucket.TakeOrGetDelay(256 << 10) == TimeSpan.Zero) passed += 256 << 10;
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
         Assert.InRange(passed, 10_000_000, 10_000_000 + 100_000 + (256 << 10));
-        Assert.True(bucket.Take(1 << 20) is var wait && (wait > TimeSpan.Zero || bucket.Take(1) > TimeSpan.Zero));
-        Assert.Equal(TimeSpan.Zero, new TokenBucket(0, _time).Take(int.MaxValue));
+        Assert.True(bucket.TakeOrGetDelay(1 << 20) is var wait && (wait > TimeSpan.Zero || bucket.TakeOrGetDelay(1) > TimeSpan.Zero));
+        Assert.Equal(TimeSpan.Zero, new TokenBucket(0, _time).TakeOrGetDelay(int.MaxValue));
     }
 
     [Fact]
     public void A_token_bucket_has_tokens_after_the_announced_wait()
     {
         TokenBucket bucket = new(1_000, _time);
-        Assert.Equal(TimeSpan.Zero, bucket.Take(5_000));
-        TimeSpan wait = bucket.Take(1);
+        Assert.Equal(TimeSpan.Zero, bucket.TakeOrGetDelay(5_000));
+        TimeSpan wait = bucket.TakeOrGetDelay(1);
         Assert.InRange(wait, TimeSpan.FromSeconds(4.8), TimeSpan.FromSeconds(5));
         _time.Advance(wait);
-        Assert.Equal(TimeSpan.Zero, bucket.Take(5_000));
+        Assert.Equal(TimeSpan.Zero, bucket.TakeOrGetDelay(5_000));
     }
 
     [Fact]

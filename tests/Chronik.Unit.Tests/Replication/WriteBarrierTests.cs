@@ -47,7 +47,7 @@ public sealed class WriteBarrierTests
 
     private List<RaftMessage> CompleteWrite()
     {
-        _barrier.Complete();
+        _barrier.CompleteOldestWrite();
         List<RaftMessage> free = [];
         while (_barrier.TryTake(out RaftMessage message)) free.Add(message);
         return free;

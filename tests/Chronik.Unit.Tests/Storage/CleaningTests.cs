@@ -222,8 +222,8 @@ public class CleaningTests
             for (int i = 0; i < 1000; i++) Assert.True(map.TryPut(Encoding.UTF8.GetBytes($"key {i}"), (round * 1000) + i));
         Assert.False(map.TryPut("another"u8, 5000));
         Assert.True(map.TryPut("key 7"u8, 5000));
-        Assert.Equal(5000, map.LastOf("key 7"u8));
-        Assert.Equal(2999, map.LastOf("key 999"u8));
-        Assert.Equal(-1, map.LastOf("another"u8));
+        Assert.Equal(5000, map.LastOffsetOf("key 7"u8));
+        Assert.Equal(2999, map.LastOffsetOf("key 999"u8));
+        Assert.Equal(-1, map.LastOffsetOf("another"u8));
     }
 }

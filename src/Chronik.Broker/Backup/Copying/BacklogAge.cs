@@ -16,7 +16,7 @@ internal sealed class BacklogAge(long firstLook)
     /// <summary>Takes a sample. Returns the arrival time of the oldest uncopied record, or the present time if there is none.</summary>
     /// <param name="copiedTo">The store has the records before this offset.</param>
     /// <param name="end">The log's high watermark.</param>
-    public long Look(KafkaOffset copiedTo, KafkaOffset end, long now)
+    public long SampleOldestArrival(KafkaOffset copiedTo, KafkaOffset end, long now)
     {
         _marks.RemoveAll(mark => mark.End <= copiedTo);
         bool hasNewRecords = end > copiedTo && (_marks.Count == 0 || end > _marks[^1].End);

@@ -53,7 +53,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     public bool HasMissedRecords { get; private set; }
 
     /// <summary>The number of partitions that the barrier waits for, or has waited for.</summary>
-    public int Count => _all.Count;
+    public int PartitionCount => _all.Count;
 
     /// <summary>The partitions that the barrier still waits for.</summary>
     public IReadOnlyCollection<BarrierMark> Pending => _pending.Values;
@@ -76,7 +76,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
 
     private bool IncludesPositionsAndMetadata => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
 
-    public CopyDescribed? LastAnswerOf(PartitionId id) => _all.GetValueOrDefault(id)?.Last;
+    public CopyDescribed? LastAnswerOf(PartitionId id) => _all.GetValueOrDefault(id)?.LastAnswer;
 
     /// <summary>A barrier that has waited for long is asked seldom.</summary>
     public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
@@ -86,7 +86,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// Polls the leaders and updates the marks. True if no partition is pending any more. The barrier stops waiting for a topic's records
     /// once the topic is deleted or no longer copied.
     /// </summary>
-    public bool IsReached(CancellationToken cancellation)
+    public bool PollIsReached(CancellationToken cancellation)
     {
         _polledAt = _node.Time.GetTimestamp();
         if (!_hasMarks && !TryCreateMarks(cancellation)) return false;
@@ -104,7 +104,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// <param name="keepsWaiting">Called after each poll that has not reached the barrier. Returns false to give up.</param>
     public bool Await(TimeSpan interval, Func<bool> keepsWaiting, CancellationToken cancellation)
     {
-        while (!IsReached(cancellation))
+        while (!PollIsReached(cancellation))
         {
             if (!keepsWaiting()) return false;
             replicas.Pause(PauseWithin(interval / ShortestPausesInInterval, interval), cancellation);
@@ -201,14 +201,14 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     {
         if (!_pending.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
         if (copy.IsRestoring && mark.WantedEnd is not null) return; // Another leader has served the partition, so this answer is old.
-        if (mark.Last is { IsRestoring: false } last)
+        if (mark.LastAnswer is { IsRestoring: false } last)
         {
             // The log's start has passed records that were wanted, and not yet copied at the previous answer.
             HasMissedRecords |= copy.LogStart > last.CopiedTo && last.CopiedTo < mark.WantedEnd;
             if (copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
         }
 
-        mark.TakeAnswer(copy, waited);
+        mark.RecordAnswer(copy, waited);
         if (mark.Obstacle is not null) return;
         _pending.Remove(mark.Id);
         LostObjects += copy.LostObjects ?? 0;

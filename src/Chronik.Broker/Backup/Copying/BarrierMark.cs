@@ -23,7 +23,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     public bool HasLeader { get; set; }
 
     /// <summary>The latest answer; null before the first.</summary>
-    public CopyDescribed? Last { get; private set; }
+    public CopyDescribed? LastAnswer { get; private set; }
 
     /// <summary>The store must have the records before this offset; null until a leader has answered.</summary>
     public long? WantedEnd { get; private set; } = wantedEnd;
@@ -34,7 +34,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
         get
         {
             if (!NeedsRecords || id == PartitionId.Metadata) return 0;
-            return WantedEnd is { } end && Last is { } last ? Math.Max(0, end - last.CopiedTo) : 0;
+            return WantedEnd is { } end && LastAnswer is { } last ? Math.Max(0, end - last.CopiedTo) : 0;
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     {
         get
         {
-            if (!HasLeader || Last is not { } last) return "it has no leader that answers";
+            if (!HasLeader || LastAnswer is not { } last) return "it has no leader that answers";
             if (last.IsRestoring) return scope == BarrierScope.Everything ? "it is being restored" : null;
             bool lacksRecords = NeedsRecords && last.CopiedTo < WantedEnd;
             if (id == PartitionId.Metadata) return lacksRecords ? "the store lacks the last changes of topics or settings" : null;
@@ -59,7 +59,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     }
 
     /// <param name="barrierAge">The barrier's age when the poll was sent.</param>
-    public void TakeAnswer(CopyDescribed copy, TimeSpan barrierAge)
+    public void RecordAnswer(CopyDescribed copy, TimeSpan barrierAge)
     {
         if (!copy.IsRestoring)
         {
@@ -69,7 +69,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
             WantedEnd = Math.Min(WantedEnd ?? end, copy.End); // With relaxed durability, a log may come back shorter.
         }
 
-        Last = copy;
+        LastAnswer = copy;
         HasLeader = true;
         bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // A node before level 7 does not report positions.
         // Stored positions that are younger than the barrier include every change from before the barrier was created.

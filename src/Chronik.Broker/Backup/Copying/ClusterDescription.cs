@@ -22,7 +22,7 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     private long _writeCount;
 
     /// <summary>False while the restored topics are not in the metadata yet.</summary>
-    public bool IsPossible(MetadataImage image)
+    public bool CanDescribe(MetadataImage image)
     {
         if (image.ClusterId.Length == 0) return false;
 

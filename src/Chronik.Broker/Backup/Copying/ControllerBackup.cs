@@ -35,7 +35,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         if (context.Partitions.Find(PartitionId.Metadata) is not { View: { IsLeader: true } view } log)
         {
             // View also denies the leadership while the lease has expired, which only pauses the work. Published ignores the lease.
-            if (_term?.Log.Published is { IsLeader: false }) _term = null;
+            if (_term?.Log.PublishedView is { IsLeader: false }) _term = null;
             return;
         }
 
@@ -45,7 +45,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         // A deliberate bug that the simulator must find: the topics are released without waiting at the gate.
         if (context.Options.PlantedFault == BackupFault.DropTopicBeforeCopy) term.ReleasedTopics.UnionWith(term.DeletedTopics.Keys);
         foreach (Guid topic in term.DeletedTopics.Keys.Where(topic => !term.ReleasedTopics.Contains(topic)))
-            gate.Wait(() => term.ReleasedTopics.Add(topic), isUrgent: true);
+            gate.QueueDeletion(() => term.ReleasedTopics.Add(topic), isUrgent: true);
         // If the metadata has not changed since the last description, that description is still current now.
         if (context.Backups.Described is { } described && described.Epoch == view.Epoch && described.End >= view.HighWatermark)
             context.Backups.Described = described with { CurrentAt = _node.Time.GetTimestamp() };
@@ -60,7 +60,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         // When CheckedSince advances, the stored description must be read again: an operator may have deleted it.
         bool isRecheckDue = term.CheckedFor != checkedSince;
         bool hasChanged = term.DescribedTo != end || term.DeletedTopics.Keys.Any(term.ReleasedTopics.Contains);
-        bool isDescriptionDue = (isRecheckDue || hasChanged) && term.Description.IsPossible(image);
+        bool isDescriptionDue = (isRecheckDue || hasChanged) && term.Description.CanDescribe(image);
         if (!isDescriptionDue && !IsHeartbeatDue) return null;
         HashSet<Guid> released = [.. term.ReleasedTopics];
         WrittenDescription? written = null;
@@ -86,13 +86,13 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     public Job? NextCleaning()
     {
         if (_term is not { HasPassedCheck: true, Log.View.IsLeader: true } || !deletions.MayTry) return null;
-        if (heartbeat.IsCleaningDue) return new Job(cancellation => deletions.Try(() => heartbeat.Clean(cancellation)));
+        if (heartbeat.IsCleaningDue) return new Job(cancellation => deletions.TryDelete(() => heartbeat.Clean(cancellation)));
         if (_nextCleaning is not { } due || _node.Time.GetElapsedTime(due.Since) < due.Wait) return null;
         TimeSpan? wait = null;
         return new Job(Clean) { Succeeded = TakeResult };
 
         bool Clean(CancellationToken cancellation) =>
-            context.Ownership.Confirm(cancellation) && deletions.Try(() => wait = _cleaner.Clean(cancellation));
+            context.Ownership.Confirm(cancellation) && deletions.TryDelete(() => wait = _cleaner.Clean(cancellation));
 
         void TakeResult()
         {
@@ -112,7 +112,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         if (term.HasPassedCheck) return true;
         bool isOutdated = _node.Level >= FeatureLevel.Recoverable
             && ControllerCheck.IsOutdated(context.Store, context.Ownership.Number, term.Log, term.View, cancellation);
-        if (isOutdated) context.Ownership.Close("it has a newer state of the cluster than the brokers", cancellation);
+        if (isOutdated) context.Ownership.CloseStore("it has a newer state of the cluster than the brokers", cancellation);
         term.HasPassedCheck = !isOutdated;
         return !isOutdated;
     }
@@ -122,7 +122,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     {
         if (written.Key != term.DescriptionKey) _nextCleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
         term.DescriptionKey = written.Key;
-        term.Points.Described = written.Topics;
+        term.Points.DescribedTopics = written.Topics;
         IEnumerable<Guid> deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)));
         // A newly deleted topic gets the end of the previous description, which DescribedTo still holds.
         term.DeletedTopics = deleted.ToDictionary(id => id, id => term.DeletedTopics.GetValueOrDefault(id, term.DescribedTo));

@@ -22,7 +22,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     public static bool LacksTombstones(NodeContext node, PartitionView view)
     {
         if (node.Level < FeatureLevel.Recoverable) return false;
-        KafkaOffset copiedTo = PartitionBackup.EndOf(view);
+        KafkaOffset copiedTo = PartitionBackup.CopyEndOf(view);
         return copiedTo < view.Log.Cleaning.TombstonesTo && copiedTo < view.LastStableOffset;
     }
 
@@ -33,7 +33,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     }
 
     /// <summary>Begins a rewrite, or does its next step. False if it has to wait.</summary>
-    public bool Continue(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    public bool TryRunNextStep(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
         if (backup.Rewrite is null) backup.BeginRewrite(Begin(backup, view));
         RunningRewrite rewrite = backup.Rewrite!;
@@ -86,14 +86,14 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     /// </summary>
     private IEnumerable<RemoteRange> FindKeepable(PartitionBackup backup, PartitionView view)
     {
-        bool isOnlyErasure = HasErased(backup, view) && backup.Missing.IsEmpty && !LacksTombstones(context.Node, view)
+        bool isOnlyErasure = HasErased(backup, view) && backup.MissingRanges.IsEmpty && !LacksTombstones(context.Node, view)
             && !IsTooLarge(backup, view);
         if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
         long joinedUpToBytes = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
 
         // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.
         int rewrittenAtEnd = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
-        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(backup.Lost);
+        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(backup.LostRanges);
     }
 
     /// <summary>Compares or writes one object. False if the rewrite must begin again.</summary>

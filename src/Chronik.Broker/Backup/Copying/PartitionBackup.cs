@@ -69,10 +69,10 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public long CheckedAt { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Ranges whose objects are gone, and which the local log has.</summary>
-    public ImmutableList<RemoteRange> Missing => _missing;
+    public ImmutableList<RemoteRange> MissingRanges => _missing;
 
     /// <summary>Ranges whose objects are damaged, or gone although only the store had them.</summary>
-    public ImmutableList<RemoteRange> Lost => _lost;
+    public ImmutableList<RemoteRange> LostRanges => _lost;
 
     /// <summary>Not null in the phases <see cref="BackupPhase.Rewriting"/> and <see cref="BackupPhase.Replacing"/>.</summary>
     public RunningRewrite? Rewrite { get; private set; }
@@ -93,7 +93,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public KafkaOffset WantedTo => new(Volatile.Read(ref _wantedTo));
 
     /// <summary>Positions and deletions from before this request do not wait for the upload interval.</summary>
-    public FlushRequest Flush { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = FlushRequest.None;
+    public FlushRequest LastFlushRequest { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = FlushRequest.None;
 
     public PendingPositions Positions { get; } = new();
 
@@ -113,7 +113,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public IReadOnlyList<string> DamagedKeys { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>An object that is written, but not in the log.</summary>
-    public RemoteRange? Unconfirmed { get; set; }
+    public RemoteRange? UnconfirmedRange { get; set; }
 
     public BackupStep LastStep { get; set; }
 
@@ -124,12 +124,12 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// Where the next range begins. The log of a standby that took over during a snapshot may begin after the last range. Records that were
     /// deleted before their upload leave a gap.
     /// </summary>
-    public static KafkaOffset EndOf(PartitionView view) =>
+    public static KafkaOffset CopyEndOf(PartitionView view) =>
         new(Math.Max(view.Remote.End.Value, Math.Max(view.LogStartOffset.Value, view.LocalStartOffset.Value)));
 
     /// <summary>The first record that the store lacks. A copy that was turned off and on again begins with the local log.</summary>
     public static KafkaOffset UncopiedFrom(PartitionView view) =>
-        view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : EndOf(view);
+        view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : CopyEndOf(view);
 
     /// <summary>False if some of a range's records are only in the store.</summary>
     public static bool IsLocal(RemoteRange range, PartitionView view) =>
@@ -151,14 +151,14 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         KafkaOffset from = view.Config.IsCopied ? UncopiedFrom(view) : view.HighWatermark;
         bool isInherited = _backlog.InheritedTo == KafkaOffset.Unknown || !view.Config.IsCopied;
         KafkaOffset inheritedTo = isInherited ? view.HighWatermark : _backlog.InheritedTo;
-        long since = _age.Look(from, view.HighWatermark, now);
+        long since = _age.SampleOldestArrival(from, view.HighWatermark, now);
         if (_measuredOffsets != (from, view.HighWatermark)) _backlogBytes = from < view.HighWatermark ? BytesFrom(from, view) : 0;
         _measuredOffsets = (from, view.HighWatermark);
         _backlog = new Backlog(_backlogBytes, since, inheritedTo);
     }
 
     /// <summary>Makes the records before an offset due for upload at once. False if they were due already.</summary>
-    public bool Hurry(KafkaOffset end)
+    public bool TryHurryUploadTo(KafkaOffset end)
     {
         lock (_lock)
         {
@@ -185,13 +185,13 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     }
 
     /// <summary>The store has the first missing object again, or the log no longer needs it.</summary>
-    public void Repaired() => _missing = _missing.RemoveAt(0);
+    public void CompleteRepair() => _missing = _missing.RemoveAt(0);
 
     /// <summary>The first missing object cannot be made again.</summary>
     public void GiveUpRepair()
     {
         _lost = _lost.Add(_missing[0]);
-        Repaired();
+        CompleteRepair();
     }
 
     public void ForgetLost(Predicate<RemoteRange> isUnneeded)
@@ -208,7 +208,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public void BeginReplacing() => _phase = BackupPhase.Replacing;
 
     /// <summary>Allows the store to learn of the deletions up to this state of the log.</summary>
-    public void Settle(SettledLog log)
+    public void ReleaseDeletions(SettledLog log)
     {
         lock (_lock)
         {
@@ -230,7 +230,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     /// <summary>Records that the store has this log start, or that a restore does not need it. The start is also settled.</summary>
     public void AdvanceStoredStart(KafkaOffset start)
     {
-        Settle(new SettledLog(start, null));
+        ReleaseDeletions(new SettledLog(start, null));
         if (start > StoredStart) Volatile.Write(ref _storedStart, start.Value);
     }
 

@@ -18,13 +18,13 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     private long _checkWantedAt = long.MinValue;
 
     /// <summary>Raised when a request has made work due.</summary>
-    public event Action? Hurried;
+    public event Action? WorkBecameDue;
 
     public NodeContext Node => node;
 
     public LocalPartitions Partitions => partitions;
 
-    public NodePoints Points => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => Hurried?.Invoke()));
+    public NodePoints Points => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => WorkBecameDue?.Invoke()));
 
     /// <summary>Checks before this timestamp are out of date.</summary>
     public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
@@ -41,7 +41,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !NeedsRecheck(backup, view) && backup.IsWhole;
 
     /// <summary>The backup for the view's epoch; it is created if needed. Only the scheduler calls this.</summary>
-    public PartitionBackup Of(Partition partition, PartitionView view)
+    public PartitionBackup GetOrCreate(Partition partition, PartitionView view)
     {
         if (Find(partition, view) is { } known) return known;
         PartitionBackup created = new(partition, view.Epoch, node.Time.GetTimestamp());
@@ -57,15 +57,15 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     }
 
     /// <summary>What the store lacks of all partitions that this node leads.</summary>
-    public BackupLag Measure()
+    public BackupLag MeasureLag()
     {
         BackupLag sum = default;
         foreach (Partition partition in partitions.All)
         {
             PartitionView view = partition.View;
             if (!IsLed(view)) continue;
-            sum = sum.Plus(partition.Id == PartitionId.Metadata ? MeasureMetadata(view) : Measure(Find(partition, view), view));
-            sum = sum.Plus(Points.Published.Measure(partition, view));
+            sum = sum.Plus(partition.Id == PartitionId.Metadata ? MeasureMetadata(view) : MeasureLag(Find(partition, view), view));
+            sum = sum.Plus(Points.Published.MeasureLag(partition, view));
         }
 
         return sum;
@@ -79,7 +79,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         if (request.Damaged is { Count: > 0 } keys)
             foreach (PartitionBackup backup in _backups.Values) backup.DamagedKeys = keys;
         // After any verification, lost objects are looked for again: an operator may have put them back.
-        bool wantsCheck = request.Checks || (request.Damaged is not null && Measure().LostObjects > 0);
+        bool wantsCheck = request.Checks || (request.Damaged is not null && MeasureLag().LostObjects > 0);
         if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
         bool isHurried = wantsCheck || request.Flushes;
         List<CopyDescribed> copies = [];
@@ -93,12 +93,12 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
                 copies.Add(DescribeRestoring(id));
             if (!IsLed(view)) continue;
             PartitionBackup? backup = Find(partition, view);
-            if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
-            if (request.Hurries) isHurried |= backup is null || backup.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
+            if (request.Flushes) backup?.LastFlushRequest = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
+            if (request.Hurries) isHurried |= backup is null || backup.TryHurryUploadTo(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
             copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
         }
 
-        if (isHurried) Hurried?.Invoke();
+        if (isHurried) WorkBecameDue?.Invoke();
         return new CopiesDescribed(copies);
     }
 
@@ -124,16 +124,16 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     {
         // A request with Ends comes from a barrier, which needs no gaps. It asks often, and a partition may have thousands of ranges.
         long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
-        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
+        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.CopyEndOf(view);
         bool isStartStored = backup?.HasPendingDeletion(view) == false;
         return new CopyDescribed(
             id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value, view.HighWatermark.Value,
-            gaps, IsWhole(backup, view), Measure(backup, view).Age.TotalSeconds)
+            gaps, IsWhole(backup, view), MeasureLag(backup, view).Age.TotalSeconds)
         {
             StableEnd = view.LastStableOffset.Value,
             StoredStart = isStartStored ? view.LogStartOffset.Value : backup?.StoredStart.Value ?? 0,
             PositionsAge = PositionsAgeOf(backup, view)?.TotalSeconds,
-            LostObjects = backup?.Lost.Count ?? 0,
+            LostObjects = backup?.LostRanges.Count ?? 0,
         };
     }
 
@@ -156,7 +156,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     }
 
     /// <summary>Positions and deletions have no size. They count as one byte, so that 0 means that the store has everything.</summary>
-    private BackupLag Measure(PartitionBackup? backup, PartitionView view)
+    private BackupLag MeasureLag(PartitionBackup? backup, PartitionView view)
     {
         if (backup is null) return BackupLag.Unknown;
         Backlog backlog = backup.Backlog;
@@ -166,8 +166,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             && (NeedsRecheck(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
         TimeSpan? positionsAge = PositionsAgeOf(backup, view);
         bool isKnown = !isUnchecked && positionsAge is not null;
-        bool isWhole = isKnown && backup.Missing.IsEmpty;
-        long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.Missing.Concat(backup.Lost).Sum(range => range.Bytes);
+        bool isWhole = isKnown && backup.MissingRanges.IsEmpty;
+        long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.MissingRanges.Concat(backup.LostRanges).Sum(range => range.Bytes);
         bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || backup.HasPendingDeletion(view);
         TimeSpan recordsAge = hasBacklog ? node.Time.GetElapsedTime(backlog.Since) : TimeSpan.Zero;
         TimeSpan incompleteAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
@@ -176,7 +176,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             Bytes = Math.Max(bytes, lacksAnything ? 1 : 0),
             Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, incompleteAge.Ticks), positionsAge?.Ticks ?? 0)),
             HasUnknownAge = !isWhole || (hasBacklog && from < backlog.InheritedTo),
-            LostObjects = backup.Lost.Count,
+            LostObjects = backup.LostRanges.Count,
             KnownPartitions = isKnown ? 1 : 0,
             UnknownPartitions = isKnown ? 0 : 1,
         };

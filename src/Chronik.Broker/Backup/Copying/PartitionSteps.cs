@@ -63,7 +63,7 @@ internal sealed class PartitionSteps
     }
 
     /// <summary>Null if nothing is due, or if the leadership has ended.</summary>
-    public Job? Next(PartitionBackup backup)
+    public Job? NextJob(PartitionBackup backup)
     {
         PartitionView view = backup.Partition.View;
         if (!PartitionBackups.IsLed(view) || view.Epoch != backup.Epoch || backup.Partition.HasStopped) return null;
@@ -108,7 +108,7 @@ internal sealed class PartitionSteps
         if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;
         if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
         if (_upload.IsDue(backup, view)) return BackupStep.Upload;
-        if (!backup.Missing.IsEmpty) return BackupStep.Repair;
+        if (!backup.MissingRanges.IsEmpty) return BackupStep.Repair;
         return MayRecheck(backup, view) ? BackupStep.Recheck : CleaningOf(backup, view);
     }
 
@@ -134,7 +134,7 @@ internal sealed class PartitionSteps
             BackupStep.NoteDeletion => NoteDeletion(backup, cancellation),
             BackupStep.Upload => _upload.Upload(backup, view, cancellation),
             BackupStep.Repair => Repair(backup, view, cancellation),
-            BackupStep.Rewrite => _rewrite.Continue(backup, view, cancellation),
+            BackupStep.Rewrite => _rewrite.TryRunNextStep(backup, view, cancellation),
             _ => _cleaner.Clean(backup, view, cancellation),
         };
     }
@@ -157,8 +157,8 @@ internal sealed class PartitionSteps
     {
         if (_upload.TryRepair(backup, view, cancellation)) return true;
         if (view.Log.LogStartOffset != view.LocalStartOffset) return false; // Records were deleted meanwhile. The next view shows that.
-        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && PartitionBackup.IsLocal(backup.Missing[0], view);
-        if (mayRewrite) return _rewrite.Continue(backup, view, cancellation);
+        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && PartitionBackup.IsLocal(backup.MissingRanges[0], view);
+        if (mayRewrite) return _rewrite.TryRunNextStep(backup, view, cancellation);
         backup.GiveUpRepair();
         return true;
     }

@@ -30,7 +30,7 @@ internal sealed class PendingPositions
     public IEnumerable<string>? StoredGroups { get; set; }
 
     /// <summary>The positions that are written next; null if their time has not come.</summary>
-    public PositionWrite? Next { get; set; }
+    public PositionWrite? PendingWrite { get; set; }
 
     /// <summary>True once this leader has seen its positions in the store. Thread-safe.</summary>
     public bool IsKnown => _saved is not null;

@@ -45,7 +45,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         long now = _node.Time.GetTimestamp();
         Update(positions, SourcesOf(backup.Partition.Id, view));
         if (positions.StoredChecksum is null) _unlisted.Add(backup);
-        else if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum) positions.MarkCurrent(view, now);
+        else if (positions.PendingWrite is null && positions.StoredChecksum == positions.CurrentChecksum) positions.MarkCurrent(view, now);
         else PrepareWrite(backup, view, now);
     }
 
@@ -77,7 +77,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
 
         bool Poll(CancellationToken cancellation)
         {
-            reached.UnionWith(due.Where(barrier => barrier.IsReached(cancellation)));
+            reached.UnionWith(due.Where(barrier => barrier.PollIsReached(cancellation)));
             return reached.Count > 0;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     /// <summary>A job for the partition's lane.</summary>
     public Job? NextWrite(PartitionBackup backup)
     {
-        if (backup.Positions.Next is not { Barriers.Count: 0 } next) return null;
+        if (backup.Positions.PendingWrite is not { Barriers.Count: 0 } next) return null;
         string? key = null;
         return new Job(Write) { Succeeded = () => NoteWrite(backup.Positions, next, key!) };
 
@@ -106,7 +106,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
 
         bool Delete(CancellationToken cancellation)
         {
-            deletions.Try(() => context.Store.Delete(keys, cancellation));
+            deletions.TryDelete(() => context.Store.Delete(keys, cancellation));
             return true;
         }
     }
@@ -128,8 +128,8 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         PendingPositions positions = backup.Positions;
         // The stored positions keep their timestamp, but no longer count as current.
         if (positions.SavedAt is { } at) positions.MarkStoredAsOf(at);
-        if (positions.Next is null && IsWriteDue(backup)) positions.Next = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
-        if (positions.Next is not { } next) return;
+        if (positions.PendingWrite is null && IsWriteDue(backup)) positions.PendingWrite = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
+        if (positions.PendingWrite is not { } next) return;
         if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Deliveries, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
         if (next.Barriers.Count > 0) _awaitingBarriers.Add(next);
@@ -142,7 +142,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         if (positions.SavedAt is not { } savedAt) return true;
         bool hasSameGroups = positions.StoredGroups is { } stored && stored.SequenceEqual(GroupsOf(positions.Current));
         if (!hasSameGroups) return true;
-        return savedAt <= backup.Flush.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
+        return savedAt <= backup.LastFlushRequest.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         positions.StoredKey = key;
         positions.StoredChecksum = written.Positions.Checksum();
         positions.StoredGroups = GroupsOf(written.Positions);
-        positions.Next = null;
+        positions.PendingWrite = null;
         positions.MarkStoredAsOf(written.TakenAt);
     }
 

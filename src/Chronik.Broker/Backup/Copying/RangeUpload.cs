@@ -18,7 +18,7 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
     /// <summary>True when enough bytes wait, or for long enough. Schemas never wait, because records refer to them.</summary>
     public bool IsDue(PartitionBackup backup, PartitionView view)
     {
-        KafkaOffset from = PartitionBackup.EndOf(view);
+        KafkaOffset from = PartitionBackup.CopyEndOf(view);
         if (!view.Config.IsCopied || from >= view.LastStableOffset) return false;
         Backlog backlog = backup.Backlog;
         if (from < backlog.InheritedTo || from < backup.WantedTo || backup.Partition.Name.Topic == TopicNames.Schemas) return true;
@@ -34,30 +34,30 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
     public bool Upload(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
         KafkaOffset expected = view.Remote.End;
-        KafkaOffset from = PartitionBackup.EndOf(view);
+        KafkaOffset from = PartitionBackup.CopyEndOf(view);
         // An object that is written but not in the log is proposed again, so that a leader writes only one object for each start offset.
-        if (backup.Unconfirmed is not { } range || range.First < expected || range.Next <= from)
+        if (backup.UnconfirmedRange is not { } range || range.First < expected || range.Next <= from)
         {
             using RangeWriter writer = new(context, buffers, backup, view);
             if (writer.Read(from, view.LastStableOffset) is not { } read) return false;
             if (CopyRewrite.LacksTombstones(context.Node, view)) return false; // Compaction has removed them during the read.
             writer.Write(read, cancellation);
             range = read;
-            backup.Unconfirmed = range;
+            backup.UnconfirmedRange = range;
         }
 
         RemoteLogChange change = new() { ExpectedEnd = expected, End = range.Next, Added = [range] };
         IReplicaCalls replicas = context.Replicas;
         bool isInLog = replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
             && replicas.Await(backup.Partition, published => published.Remote.End != expected, CommitTimeout, cancellation);
-        if (isInLog) backup.Unconfirmed = null;
+        if (isInLog) backup.UnconfirmedRange = null;
         return isInLog;
     }
 
     /// <summary>Writes the next missing object under its old name. False if compaction has changed its records.</summary>
     public bool TryRepair(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
-        RemoteRange range = backup.Missing[0];
+        RemoteRange range = backup.MissingRanges[0];
         if (view.Remote.Lists(range))
         {
             using RangeWriter writer = new(context, buffers, backup, view);
@@ -67,7 +67,7 @@ internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
             writer.Write(range, cancellation);
         }
 
-        backup.Repaired();
+        backup.CompleteRepair();
         return true;
     }
 }

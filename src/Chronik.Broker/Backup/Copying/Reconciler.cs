@@ -131,7 +131,7 @@ internal sealed class Reconciler(BackupContext context)
             if (!stillLeads) return true;
         }
 
-        _ownership.Close($"it has newer records of {backup.Partition.Name} than the brokers", cancellation);
+        _ownership.CloseStore($"it has newer records of {backup.Partition.Name} than the brokers", cancellation);
         return true;
     }
 

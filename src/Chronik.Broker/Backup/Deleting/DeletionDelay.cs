@@ -15,7 +15,7 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
     private volatile TopicRestores? _restores;
 
     /// <summary>How long the store keeps a partition's unneeded objects. A topic with key.erase.ms may keep them for less time.</summary>
-    public static TimeSpan KeepOf(long? eraseMs, ObjectStoreOptions options)
+    public static TimeSpan KeepTimeOf(long? eraseMs, ObjectStoreOptions options)
     {
         // An object must go within a quarter of key.erase.ms. Two heartbeat intervals are subtracted: the store's time, which is read from
         // the last heartbeat, is late by up to one, and LeftAfter adds another.
@@ -47,14 +47,14 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
     }
 
     /// <summary>The rest of the delay that began when an object, such as a deletion note, was written; zero if it is over.</summary>
-    public TimeSpan LeftAfter(StoredObject written, CancellationToken cancellation) =>
-        LeftAfter(written, options.KeepDeleted, cancellation);
+    public TimeSpan TimeLeftAfter(StoredObject written, CancellationToken cancellation) =>
+        TimeLeftAfter(written, options.KeepDeleted, cancellation);
 
     /// <summary>The same for a partition's objects.</summary>
-    public TimeSpan LeftAfter(StoredObject written, TopicConfig config, CancellationToken cancellation) =>
-        LeftAfter(written, KeepOf(config.EraseMs, options), cancellation);
+    public TimeSpan TimeLeftAfter(StoredObject written, TopicConfig config, CancellationToken cancellation) =>
+        TimeLeftAfter(written, KeepTimeOf(config.EraseMs, options), cancellation);
 
-    private TimeSpan LeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
+    private TimeSpan TimeLeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
     {
         if (!Applies || keep <= TimeSpan.Zero) return TimeSpan.Zero;
         if (heartbeat.ReadStoreTime(cancellation) is not { } now) return options.HeartbeatInterval;

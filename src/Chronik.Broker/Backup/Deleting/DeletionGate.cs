@@ -43,18 +43,18 @@ internal sealed class DeletionGate(BackupContext context)
     public void Observe(PartitionBackup backup, PartitionView view)
     {
         bool isErasureUrgent = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
-        if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasureUrgent);
+        if (backup.Pinned is { IsReleased: false } pinned) QueueDeletion(pinned.Release, isUrgent: isErasureUrgent);
         if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
         SettledLog log = new(view.LogStartOffset, view.Remote);
         // A deliberate bug that the simulator must find: the deletion is released without waiting.
-        if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.Settle(log);
+        if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.ReleaseDeletions(log);
         if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
-        Wait(() => backup.Settle(log), isUrgent: isErasureUrgent || backup.Settled.Start < backup.Flush.LogStart);
+        QueueDeletion(() => backup.ReleaseDeletions(log), isUrgent: isErasureUrgent || backup.Settled.Start < backup.LastFlushRequest.LogStart);
     }
 
     /// <summary>Queues a deletion, and does not block. Call it in each scan until the action has run.</summary>
     /// <param name="isUrgent">True to make all partitions upload at once.</param>
-    public void Wait(Action release, bool isUrgent)
+    public void QueueDeletion(Action release, bool isUrgent)
     {
         _waiting.Add(release);
         IsUrgent |= isUrgent;
@@ -72,7 +72,7 @@ internal sealed class DeletionGate(BackupContext context)
         ObjectStoreOptions options = context.Options;
         if (_round is not { } round) return null;
         if (!round.Barrier.IsPollDue(options.CheckInterval / 2, options.UploadInterval / PollsInInterval)) return null;
-        return new Job(round.Barrier.IsReached) { Succeeded = () => End(round) };
+        return new Job(round.Barrier.PollIsReached) { Succeeded = () => End(round) };
     }
 
     private Round Begin(List<Action> releases, bool hurries, int number) =>

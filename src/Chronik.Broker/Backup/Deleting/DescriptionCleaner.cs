@@ -19,7 +19,7 @@ internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay de
         StoredObject[] all = [.. _store.List(prefix, cancellation).OrderBy(found => found.Key, StringComparer.Ordinal)];
         // A description is no longer needed from the moment when the next one is written. So left[i], the time for which all[i]
         // must still stay, is measured from all[i + 1].
-        TimeSpan[] left = [.. all.Skip(1).Select(found => delay.LeftAfter(found, cancellation))];
+        TimeSpan[] left = [.. all.Skip(1).Select(found => delay.TimeLeftAfter(found, cancellation))];
         int expiredCount = left.TakeWhile(time => time == TimeSpan.Zero).Count();
         // The keys of the expired descriptions, followed by the key of the oldest description that stays.
         string[] keys = [.. all.Take(expiredCount + 1).Select(found => found.Key)];

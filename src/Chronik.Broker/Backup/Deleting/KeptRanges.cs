@@ -58,7 +58,7 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         if (hasNewNote) return (keys, TimeSpan.Zero); // Only the next listing has the timestamp of a new note.
         return (keys, notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
 
-        TimeSpan LeftAfter(StoredObject written) => delay.LeftAfter(written, view.Config, cancellation);
+        TimeSpan LeftAfter(StoredObject written) => delay.TimeLeftAfter(written, view.Config, cancellation);
 
         // Until the store has the new log start, a restore begins at the stored one. If a list begins later, the older lists are needed.
         bool CoversStoredStart(RangeList list) =>

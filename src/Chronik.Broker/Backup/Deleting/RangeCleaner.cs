@@ -53,7 +53,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     {
         Partition partition = backup.Partition;
         KafkaOffset end = view.Remote.End;
-        if (end == KafkaOffset.Zero) return deletions.Try(() => SearchLeftovers(backup, view, cancellation));
+        if (end == KafkaOffset.Zero) return deletions.TryDelete(() => SearchLeftovers(backup, view, cancellation));
         if (MustForget(view))
         {
             // First the log forgets its ranges. After that commit, the next call deletes the objects.
@@ -64,7 +64,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
 
         if (!IsWantedAgain(view))
         {
-            if (!deletions.Try(() => DeleteUnreferenced(backup, view, cancellation))) return false;
+            if (!deletions.TryDelete(() => DeleteUnreferenced(backup, view, cancellation))) return false;
             if (!IsCopyTurnedOff(view) || _cleaned[partition.Id].Wait is not null) return true;
         }
 
@@ -113,7 +113,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         awaitsGate |= TryPin(backup, view, keys);
         bool isPostponed = keys.Count > 0 && !TryDelete(partition.Id, keys, cancellation);
         if (isPostponed) wait = context.Options.PauseAfterFailure;
-        if (!isPostponed && !awaitsGate) partition.Erasure.Deleted(_time, wait);
+        if (!isPostponed && !awaitsGate) partition.Erasure.OnObjectsDeleted(_time, wait);
         // Only a listing shows that the operator has deleted a leftover.
         bool hasLeftovers = ReportLeftovers(partition, view, ranges, cancellation);
         bool isDueSoon = wait is { } left && left < context.Options.PauseAfterFailure;

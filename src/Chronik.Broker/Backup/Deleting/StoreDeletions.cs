@@ -14,7 +14,7 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
     public bool MayTry => Volatile.Read(ref _failure) is not { } failure || time.GetElapsedTime(failure.At) >= pauseAfterFailure;
 
     /// <summary>False when the deletion failed, or when deletions pause.</summary>
-    public bool Try(Action delete)
+    public bool TryDelete(Action delete)
     {
         if (!MayTry) return false;
         try

@@ -33,5 +33,5 @@ internal sealed class JobLane(Func<Job?> next)
     /// <summary>The failures since the last success.</summary>
     public int Failures { get; set; }
 
-    public Job? Next() => next();
+    public Job? NextJob() => next();
 }

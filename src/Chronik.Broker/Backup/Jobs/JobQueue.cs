@@ -53,7 +53,7 @@ internal sealed class JobQueue(
     {
         while (_transfers < limits.Transfers && NextQueue() is { } queue)
         {
-            Job? job = queue.Peek().Next(); // The partition may have changed while its lane waited.
+            Job? job = queue.Peek().NextJob(); // The partition may have changed while its lane waited.
             bool lacksMemory = job is not null && _bytes > 0 && _bytes + job.Bytes > limits.MemoryBytes;
             if (lacksMemory) return;
             JobLane lane = queue.Dequeue();
@@ -63,7 +63,7 @@ internal sealed class JobQueue(
     }
 
     /// <summary>Takes the results of the jobs that have ended. True if a job that was started at once has advanced.</summary>
-    public bool Collect()
+    public bool CollectResults()
     {
         bool hasUnqueuedJobAdvanced = false;
         while (_ended.TryDequeue(out Outcome? outcome))
@@ -88,7 +88,7 @@ internal sealed class JobQueue(
     /// <summary>Forgets the problems of lanes that have no job left, for example because their partitions have moved.</summary>
     public void ForgetIdleProblems()
     {
-        foreach (JobLane lane in _problems.Keys.Where(lane => lane.State == LaneState.BackingOff && lane.Next() is null).ToList())
+        foreach (JobLane lane in _problems.Keys.Where(lane => lane.State == LaneState.BackingOff && lane.NextJob() is null).ToList())
             MakeIdle(lane);
     }
 
@@ -97,7 +97,7 @@ internal sealed class JobQueue(
         bool mayTry = lane.State == LaneState.Idle
             || (lane.State == LaneState.BackingOff && time.GetElapsedTime(lane.Since) >= lane.Backoff);
         if (!mayTry) return null;
-        if (lane.Next() is { } job) return job;
+        if (lane.NextJob() is { } job) return job;
         MakeIdle(lane);
         return null;
     }

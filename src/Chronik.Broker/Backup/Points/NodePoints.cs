@@ -23,7 +23,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
     public PublishedPoint Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new(node, null);
 
     /// <summary>The controller's last report: the newest restore point, and what delays the next one.</summary>
-    public PointReport News { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointReport.None;
+    public PointReport ControllerReport { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointReport.None;
 
     public bool NeedsPoint
     {
@@ -35,7 +35,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
     }
 
     /// <summary>Asks for a point at once. Returns the timestamp that it must cover.</summary>
-    public long Request()
+    public long RequestPoint()
     {
         long now = node.Time.GetTimestamp();
         lock (_lock) _requestedAt = Math.Max(_requestedAt, now);
@@ -66,7 +66,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
 
     private PointAnswer AnswerPoll(PointReport news)
     {
-        News = news;
+        ControllerReport = news;
         // If the controller names the running attempt as its newest point, that attempt has been published.
         if (IsRunning(news.Id))
         {

@@ -70,7 +70,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
 
     private bool TryNotePositions()
     {
-        PointRequest request = new(PointStep.NotePositions, id) { Topics = _topics.Counts };
+        PointRequest request = new(PointStep.NotePositions, id) { Topics = _topics.PartitionCounts };
         for (int check = 1; ; check++)
         {
             IReadOnlyList<PointAnswer> answers = context.Replicas.AskForPoint(request, _leaders, cancellation);
@@ -121,7 +121,7 @@ internal sealed class PointAttempt(BackupContext context, Partition metadata, Po
         PartitionView view = metadata.View;
         bool isCurrent = view.IsLeader && view.Epoch.Value == id.Epoch
             && context.Replicas.Await(metadata, _ => _node.Metadata.Latest.End >= view.HighWatermark, HoldLimit, cancellation);
-        if (isCurrent && new PointTopics(_node).Counts.SequenceEqual(_topics.Counts)) return true;
+        if (isCurrent && new PointTopics(_node).PartitionCounts.SequenceEqual(_topics.PartitionCounts)) return true;
         Fail(PartitionId.Metadata, "the topics or the controller have just changed");
         return false;
     }

@@ -34,7 +34,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     private long _attempts;
 
     /// <summary>The topics in the last description of the cluster.</summary>
-    public IReadOnlyList<StoredTopic> Described { get; set; } = [];
+    public IReadOnlyList<StoredTopic> DescribedTopics { get; set; } = [];
 
     /// <summary>
     /// A job that reports the newest point to all nodes, and asks whether any needs the next one; null if no poll is due.
@@ -99,7 +99,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     {
         _attempts++;
         PointId id = new(epoch.Value, _attempts);
-        IReadOnlyList<StoredTopic> described = Described;
+        IReadOnlyList<StoredTopic> described = DescribedTopics;
         long began = _time.GetTimestamp();
         RestorePoint? point = null;
         TimeSpan heldFor = TimeSpan.Zero;
@@ -114,7 +114,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
             if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return true;
             noted!.Write(context.Store, context.Ownership.Number, cancellation);
-            deletions.Try(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
+            deletions.TryDelete(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
             point = noted;
             return true;
         }
@@ -123,7 +123,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     private bool KeepsWaiting(PointObstacle? awaited)
     {
         _obstacle = awaited;
-        return metadata.Published is { IsLeader: true } view && view.Epoch == epoch && context.Ownership.IsOwner;
+        return metadata.PublishedView is { IsLeader: true } view && view.Epoch == epoch && context.Ownership.IsOwner;
     }
 
     /// <param name="point">Null if the attempt has failed.</param>

@@ -15,14 +15,14 @@ internal sealed class PointTopics
     {
         _image = node.Metadata.Image;
         _topics = [.. _image.Topics.Values.Where(IsNeeded).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
-        Counts = _topics.ToDictionary(IdOf, topic => topic.Partitions.Length);
+        PartitionCounts = _topics.ToDictionary(IdOf, topic => topic.Partitions.Length);
 
         bool IsNeeded(TopicImage topic) =>
             topic.Name == TopicNames.TransactionState || RemoteConfigs.IsRemote(_image, topic, node.Self, node.Settings);
     }
 
     /// <summary>The number of partitions, by topic id.</summary>
-    public Dictionary<Guid, int> Counts { get; }
+    public Dictionary<Guid, int> PartitionCounts { get; }
 
     public IEnumerable<TopicImage> Copied => _topics.Where(topic => topic.Name != TopicNames.TransactionState);
 

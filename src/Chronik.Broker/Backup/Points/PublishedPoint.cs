@@ -48,12 +48,12 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
     }
 
     /// <summary>The lag that only the next point can remove. Its size is not measured: 1 byte stands for any amount.</summary>
-    public BackupLag Measure(Partition partition, PartitionView view) => RestoreWouldLoseChanges(partition, view)
+    public BackupLag MeasureLag(Partition partition, PartitionView view) => RestoreWouldLoseChanges(partition, view)
         ? new BackupLag { Bytes = 1, Age = Age, HasUnknownAge = note?.Find(partition.Id) is null }
         : default;
 
     /// <summary>Sets <see cref="IsOutdated"/> if the next point is due. The scheduler calls it in each scan.</summary>
-    public void Observe(IEnumerable<Partition> led, DeletionGate gate, ObjectStoreOptions options)
+    public void MarkOutdatedIfDue(IEnumerable<Partition> led, DeletionGate gate, ObjectStoreOptions options)
     {
         long now = node.Time.GetTimestamp();
         // The gate holds deletions back until the next point, so a waiting deletion counts as a change.
@@ -61,7 +61,7 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         bool hasNewcomer = false;
         foreach (Partition partition in led)
         {
-            PartitionView view = partition.Published;
+            PartitionView view = partition.PublishedView;
             bool wouldLoseChanges = RestoreWouldLoseChanges(partition, view);
             hasChanged |= wouldLoseChanges || HasNewRecords(partition, view);
             hasNewcomer |= wouldLoseChanges && IsNew(partition, view);

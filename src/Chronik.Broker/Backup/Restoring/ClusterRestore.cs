@@ -138,7 +138,7 @@ public sealed class ClusterRestore
         if (StoreLocation.Refusal(location) is { } refusal)
             throw new ObjectStoreException($"the store {StoreLocation.WithoutSecrets(location)} {refusal}");
         using IObjectStore store = StoreLocation.Open(location);
-        RestorePlanner planner = new(store, LastOwner.Of(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
+        RestorePlanner planner = new(store, LastOwner.ReadFrom(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
         RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
         return isRepeated ? result.With(RepeatedTrial) : result;
     }
@@ -147,7 +147,7 @@ public sealed class ClusterRestore
     {
         if (_options is null) throw new ObjectStoreException(NoStore);
         string ownClusterId = _metadata.Image.ClusterId;
-        LastOwner last = LastOwner.Of(_options.Store, Stopping);
+        LastOwner last = LastOwner.ReadFrom(_options.Store, Stopping);
         bool isOurs = last.Owner.ClusterId == ownClusterId;
         // A cluster that finds newer records than its own closes the store, with an object that takes the next owner number.
         bool isClosed = last.Next > last.Number + 1;
@@ -178,7 +178,7 @@ public sealed class ClusterRestore
         // The cluster may be lost again before its controller has published a restore point, so the first point is written here. The
         // restore's command raises NextProducerId, so a lower value shows that the command has not been applied yet.
         bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
-        if (needsFirstPoint) RestorePoint.Before(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
+        if (needsFirstPoint) RestorePoint.InitialFor(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
         RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
         return isOurs ? result.With(RepeatedRestore) : result;
     }
@@ -188,8 +188,8 @@ public sealed class ClusterRestore
     /// only in the store, so the plan must ask for neither.
     /// </summary>
     private RestorePlan FitToCluster(RestorePlan plan) => _metadata.Image.Level < FeatureLevel.Recoverable
-        ? plan.Change((_, partition) => partition with { Skipped = null })
-        : plan.Change((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults));
+        ? plan.MapPartitions((_, partition) => partition with { Skipped = null })
+        : plan.MapPartitions((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults));
 
     /// <summary>The surviving node has the topics, so only the store changes its owner.</summary>
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)

@@ -12,7 +12,7 @@ namespace Chronik.Broker.Backup;
 internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Owner, int Next)
 {
     /// <exception cref="ObjectStoreException">The store is empty, or does not answer.</exception>
-    public static LastOwner Of(IObjectStore store, CancellationToken cancellation)
+    public static LastOwner ReadFrom(IObjectStore store, CancellationToken cancellation)
     {
         int latest = StoreKeys.LatestOwner(store, cancellation);
         for (int number = latest; number > 0; number--)

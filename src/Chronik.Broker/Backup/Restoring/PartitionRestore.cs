@@ -38,7 +38,7 @@ internal sealed class PartitionRestore(
     private int _nextRange; // The first range that the log does not have.
     private long _bytesLeft = objects.Plan.Chosen().Sum(range => range.Bytes);
 
-    private LeaderEpoch LastEpoch => partition.Published.Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
+    private LeaderEpoch LastEpoch => partition.PublishedView.Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
 
     /// <summary>The size of the ranges after the log's end.</summary>
     public long BytesAfter(KafkaOffset end)
@@ -87,10 +87,10 @@ internal sealed class PartitionRestore(
     /// <summary>Ends the log as a take-over does: first the skipped offsets, then the markers of open transactions.</summary>
     private void AppendJumpAndComplete(KafkaOffset end)
     {
-        LeaderEpoch epoch = partition.Published.Epoch;
+        LeaderEpoch epoch = partition.PublishedView.Epoch;
         end = AppendHole(end, _plan.Resume, epoch);
         foreach (byte[] marker in BuildEndMarkers(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
-        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, _node.NowMs))
+        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.PublishedView, planOf, _node.NowMs))
             end = AppendAt(end, commits, epoch);
         Complete();
     }
@@ -101,7 +101,7 @@ internal sealed class PartitionRestore(
     /// </summary>
     private void Complete()
     {
-        RemoteLog remote = partition.Published.Remote;
+        RemoteLog remote = partition.PublishedView.Remote;
         IReadOnlyList<RemoteRange> ranges = [];
         KafkaOffset end = remote.End;
         if (remote.IsEmpty) (ranges, end) = objects.FindReferenced();
@@ -118,7 +118,7 @@ internal sealed class PartitionRestore(
 
         if (_plan.LocalStart is { } local) change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)) };
         if (!TryChangeRemoteLog(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
-        PartitionView view = partition.Published;
+        PartitionView view = partition.PublishedView;
         context.Logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
     }
 
@@ -138,7 +138,7 @@ internal sealed class PartitionRestore(
                 .. (_plan.Positions?.ShareStarts ?? [])
                     .Select(group => (group.Key, group.Value < end ? new KafkaOffset(group.Value) : _plan.Resume)),
             ],
-            Cursor = _ranges.Count == 0 && partition.Published.Config.Schedule is not null ? ScheduleCursor.Start : cursor,
+            Cursor = _ranges.Count == 0 && partition.PublishedView.Config.Schedule is not null ? ScheduleCursor.Start : cursor,
         };
     }
 
@@ -236,7 +236,7 @@ internal sealed class PartitionRestore(
     /// <param name="areCutOff">True to abort all, because the operator does not want their later records.</param>
     private IEnumerable<byte[]> BuildEndMarkers(bool areCutOff)
     {
-        TransactionIndex transactions = partition.Published.Transactions;
+        TransactionIndex transactions = partition.PublishedView.Transactions;
         RemoteRange range = default;
         IReadOnlyList<StoredAbort>? aborts = null;
         foreach ((long producerId, short epoch) in transactions.Open.OrderBy(open => transactions.OpenSince(open.ProducerId).Value))

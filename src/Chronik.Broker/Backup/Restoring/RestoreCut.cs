@@ -27,7 +27,7 @@ internal static class RestoreCut
             // All batches may be wanted after all: the MaxTimestamp of an object without records is the time of its upload.
             if (cut >= range.Next) continue;
             int keptRangeCount = cut > range.First ? i + 1 : i;
-            RestoredPartition shorter = plan.With(ranges.Take(keptRangeCount));
+            RestoredPartition shorter = plan.WithRanges(ranges.Take(keptRangeCount));
             // New records must begin no earlier than in the uncut plan. ResumingAfter adds one jump, so one is subtracted here.
             return (shorter with { Cut = cut.Value }).ResumingAfter(plan.Resume.Value - RecoveryGaps.Offsets);
         }

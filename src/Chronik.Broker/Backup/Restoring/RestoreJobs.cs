@@ -23,7 +23,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
     private readonly Dictionary<Partition, JobLane> _lanes = [];
 
     /// <summary>The cluster's own store; null if only trials are restored.</summary>
-    public BackupContext? Own { get; init; }
+    public BackupContext? OwnBackup { get; init; }
 
     /// <summary>True if the partition's topic comes from the store of another cluster.</summary>
     public static bool IsTrial(NodeContext node, Partition partition) =>
@@ -56,7 +56,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
 
         Job? NextJob()
         {
-            PartitionView view = partition.Published;
+            PartitionView view = partition.PublishedView;
             if (view.Leader.IsSome) partition.Restore = null; // Another node leads.
             if (!view.IsRestoring || view.Leader.IsSome || partition.HasStopped) return null;
             return new Job(cancellation => TryContinue(partition, ref restore, cancellation))
@@ -101,13 +101,13 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
         if (!node.Metadata.Image.TopicsById.TryGetValue(partition.Id.Topic, out TopicImage? topic)) return null;
         if (topic.RestoreSource is not { } source)
         {
-            if (Own?.Ownership.Plan is not { } plan) return null;
-            return RestoreOf(new OwnObjects(Own.Store, partition.Id, plan.Find(partition.Id), cancellation), plan.TryFind);
+            if (OwnBackup?.Ownership.Plan is not { } plan) return null;
+            return RestoreOf(new OwnObjects(OwnBackup.Store, partition.Id, plan.Find(partition.Id), cancellation), plan.TryFind);
         }
 
-        IObjectStore store = source.Store is { } name ? GetOrOpenStore(name) : Own!.Store;
+        IObjectStore store = source.Store is { } name ? GetOrOpenStore(name) : OwnBackup!.Store;
         PartitionId from = new(source.Topic, partition.Id.Partition);
-        RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).FillIn(store, from, cancellation);
+        RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).CompleteOutline(store, from, cancellation);
         SourceObjects objects = source.Store is null
             ? new OtherTopicObjects(store, from, filled, partition.Id, cancellation)
             : new SourceObjects(store, from, filled, cancellation) { FailsIfRewritten = true };

@@ -23,7 +23,7 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
         // A failed request begins the watch again, because the old cluster may not reach the store either.
         Watch? watch = _watch;
         _watch = null;
-        LastOwner last = watch?.Last ?? LastOwner.Of(store, cancellation);
+        LastOwner last = watch?.Last ?? LastOwner.ReadFrom(store, cancellation);
         HashSet<string> heartbeats = [.. store.List(StoreKeys.HeartbeatsOf(last.Number), cancellation).Select(found => found.Key)];
         watch ??= new Watch(last, heartbeats, node.Time.GetTimestamp());
 

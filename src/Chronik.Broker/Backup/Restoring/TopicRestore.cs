@@ -144,7 +144,7 @@ internal sealed class TopicRestore(
     }
 
     /// <summary>How long the store keeps the topic's deleted records. The leaders delete objects by the same rule.</summary>
-    private TimeSpan KeepTimeOf(KeptTopic topic) => DeletionDelay.KeepOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
+    private TimeSpan KeepTimeOf(KeptTopic topic) => DeletionDelay.KeepTimeOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
 
     /// <summary>Records that were deleted up to the returned time are not restored, even if the store still has them.</summary>
     private DateTimeOffset ExpiredUntil(KeptTopic topic)

@@ -31,7 +31,7 @@ internal sealed class TrialScheduler
     /// <inheritdoc cref="BackupScheduler.Run"/>
     public TimeSpan Run()
     {
-        _jobs.Collect();
+        _jobs.CollectResults();
         if (_scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= ScanInterval)
         {
             _scannedAt = _node.Time.GetTimestamp();

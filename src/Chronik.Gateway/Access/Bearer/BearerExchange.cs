@@ -50,7 +50,7 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
     {
         if (!Handler.CanReadToken(text)) return SaslStep.Fail(NoToken);
         JsonWebToken token = new(text);
-        BearerKeys.Loaded known = keys.For(token.Kid ?? "");
+        BearerKeys.Loaded known = keys.GetOrWaitForKeys(token.Kid ?? "");
         TokenValidationParameters wanted = new()
         {
             ValidIssuer = rules.Issuer,

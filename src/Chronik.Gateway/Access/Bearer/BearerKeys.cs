@@ -69,7 +69,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     }
 
     /// <summary>All keys. Waits a few seconds for new ones if a key is not known, unless the issuer is known to fail.</summary>
-    public Loaded For(string keyId)
+    public Loaded GetOrWaitForKeys(string keyId)
     {
         Loaded before = _loaded;
         if (before.Keys.Any(key => key.KeyId == keyId)) return before;

@@ -32,11 +32,11 @@ internal static class HoconMerge
     }
 
     /// <summary>
-    /// Sets <see cref="HoconValue.Lost"/> of a value that replaces an old one: to the old value if exactly one of the two is an object, and
+    /// Sets <see cref="HoconValue.ReplacedValue"/> of a value that replaces an old one: to the old value if exactly one of the two is an object, and
     /// otherwise to the value that the old one remembered.
     /// </summary>
     public static void Replace(HoconValue old, HoconValue value) =>
-        value.Lost = (old.Object is null) != (value.Object is null) ? old : old.Lost;
+        value.ReplacedValue = (old.Object is null) != (value.Object is null) ? old : old.ReplacedValue;
 
     /// <summary>Returns a new object: <paramref name="older"/>, overridden by <paramref name="newer"/>.</summary>
     public static HoconObject Merge(HoconObject older, HoconObject newer)
@@ -89,7 +89,7 @@ internal static class HoconMerge
         foreach ((string? key, HoconValue? value) in source.Members)
         {
             copy.Members.Add(key, value.State == HoconState.Plain && value.Object is { } child
-                ? new HoconValue([Copy(child)], value.Place) { Lost = value.Lost }
+                ? new HoconValue([Copy(child)], value.Place) { ReplacedValue = value.ReplacedValue }
                 : value);
         }
 

@@ -26,7 +26,7 @@ internal sealed class HoconValue(List<HoconPiece> pieces, string? place = null)
     /// The object that this text or list has replaced, or the other way round. HOCON discards it, but Kafka has pairs of keys such as a.b
     /// and a.b.c, and needs both values.
     /// </summary>
-    public HoconValue? Lost { get; set; }
+    public HoconValue? ReplacedValue { get; set; }
 
     public HoconState State { get; set; }
 

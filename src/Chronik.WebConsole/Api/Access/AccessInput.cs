@@ -9,7 +9,7 @@ internal static class AccessInput
     private const int NameMax = 1000;
 
     /// <summary>The name, if it can stand in a rule, a command and the log.</summary>
-    public static string Name(string field, string? name)
+    public static string RequireValidName(string field, string? name)
     {
         if (string.IsNullOrEmpty(name)) throw ApiException.BadRequest($"{field} is missing or empty");
         if (name.Length > NameMax) throw ApiException.BadRequest($"{field} has more than {Words.Count(NameMax, "character")}");

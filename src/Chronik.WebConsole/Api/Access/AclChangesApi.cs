@@ -29,8 +29,8 @@ internal static class AclChangesApi
     {
         RequireAcls(call);
         RuleRow row = new(
-            call.Required("principal"), call.Required("permission"), call.Required("operation"), call.Required("type"),
-            call.Required("pattern"), call.Required("name"), call.Required("host"));
+            call.RequiredText("principal"), call.RequiredText("permission"), call.RequiredText("operation"), call.RequiredText("type"),
+            call.RequiredText("pattern"), call.RequiredText("name"), call.RequiredText("host"));
         AclRule rule = call.Metadata.Security.Acls.Select(new AclFilter(Principal: row.Principal, ResourceName: row.Name))
             .FirstOrDefault(one => RuleRow.Of(one) == row)
             ?? throw new ApiException(StatusCodes.Status404NotFound, "There is no such ACL.", KafkaError.ResourceNotFound);

@@ -15,7 +15,7 @@ internal static class AclRequests
     /// <exception cref="ApiException">The request is incomplete, or would make a rule that has no effect.</exception>
     public static AclRule[] RulesOf(AclRequest request)
     {
-        string principal = AclSets.PrincipalOf(AccessInput.Name("user", AclSets.NameOf(request.User)));
+        string principal = AclSets.PrincipalOf(AccessInput.RequireValidName("user", AclSets.NameOf(request.User)));
         string host = request.Host is null or AclRule.AnyName ? AclRule.AnyName : AccessInput.AclHost(request.Host);
         AclPermission permission = request.Deny ? AclPermission.Deny : AclPermission.Allow;
         RequireComplete(request);
@@ -46,9 +46,9 @@ internal static class AclRequests
 
     private static IEnumerable<AclResource> ResourcesOf(AclRequest request)
     {
-        if (request.Topic is { } topic) yield return AclResource.Topic(AccessInput.Name("topic", topic));
-        if (request.Group is { } group) yield return AclResource.Group(AccessInput.Name("group", group));
-        if (request.TransactionalId is { } id) yield return AclResource.TransactionalId(AccessInput.Name("transactionalId", id));
+        if (request.Topic is { } topic) yield return AclResource.Topic(AccessInput.RequireValidName("topic", topic));
+        if (request.Group is { } group) yield return AclResource.Group(AccessInput.RequireValidName("group", group));
+        if (request.TransactionalId is { } id) yield return AclResource.TransactionalId(AccessInput.RequireValidName("transactionalId", id));
         if (request.Cluster) yield return AclResource.Cluster;
     }
 
@@ -67,7 +67,7 @@ internal static class AclRequests
         if (request.Operation is { } operation) return [OperationOn(type, operation)];
         IReadOnlyList<AclOperation> set = request.Role == Producer ? AclSets.OfProducer(type) : AclSets.OfConsumer(type);
         if (set.Count == 0) throw ApiException.BadRequest($"a {request.Role} needs no ACL on a {type.Word()}");
-        return AclSets.For(permission, set);
+        return AclSets.OperationsFor(permission, set);
     }
 
     private static AclOperation OperationOn(AclResourceType type, string text)

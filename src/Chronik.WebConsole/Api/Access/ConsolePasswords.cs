@@ -42,7 +42,7 @@ internal static class ConsolePasswords
             byte[] salt = Encoding.ASCII.GetBytes(Scram.TextOf(RandomNumberGenerator.GetBytes(SaltBytes)));
             CredentialChange change = new(new ScramUser(user, mechanism), Scram.CredentialOf(mechanism, password, salt));
             ItemResult result = (await call.Api.Node.SubmitAsync(new AlterCredentials([change]), call.Timeout))[0];
-            Refusal.Require(user, (short)result.Error, result.Message);
+            Refusal.ThrowIfError(user, (short)result.Error, result.Message);
             call.Audit($"set the {Scram.NameOf(mechanism)} password of user {user}");
         }
     }

@@ -33,8 +33,8 @@ internal static class QuotaChangesApi
         // Kafka's tools may have stored any name, and such a quota must not become impossible to change.
         if (call.Metadata.Security.Quotas.ContainsKey(entity)) return entity;
         return new QuotaEntity(
-            string.IsNullOrEmpty(entity.User) ? entity.User : AccessInput.Name("user", AclSets.NameOf(entity.User)),
-            string.IsNullOrEmpty(entity.ClientId) ? entity.ClientId : AccessInput.Name("clientId", entity.ClientId),
+            string.IsNullOrEmpty(entity.User) ? entity.User : AccessInput.RequireValidName("user", AclSets.NameOf(entity.User)),
+            string.IsNullOrEmpty(entity.ClientId) ? entity.ClientId : AccessInput.RequireValidName("clientId", entity.ClientId),
             string.IsNullOrEmpty(entity.Address) ? entity.Address : AccessInput.Address(entity.Address));
     }
 

@@ -37,7 +37,7 @@ internal static class UserChangesApi
     public static async Task<Change> DeleteAsync(ApiCall call)
     {
         AccessFacts.RequireAlter(call, Subject);
-        string user = Existing(call, AclSets.NameOf(call.Required("name")));
+        string user = Existing(call, AclSets.NameOf(call.RequiredText("name")));
         Change change = new($"Delete the user {user}. It can no longer log in.", call.CommandAbout(["user", "delete"], user, []))
         {
             Warnings = [.. WarningsOfDeleting(call, user)],
@@ -54,7 +54,7 @@ internal static class UserChangesApi
             throw new ApiException(StatusCodes.Status403Forbidden, refusal, KafkaError.PolicyViolation);
         bool hasPassword = request.Password is null ? call.IsDry : request.Password.Length > 0;
         if (!hasPassword) throw ApiException.BadRequest("password is missing or empty");
-        return AccessInput.Name("name", AclSets.NameOf(request.Name));
+        return AccessInput.RequireValidName("name", AclSets.NameOf(request.Name));
     }
 
     private static string Existing(ApiCall call, string user) => AccessFacts.HasPassword(call, user)

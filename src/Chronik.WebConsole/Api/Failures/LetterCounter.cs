@@ -26,10 +26,10 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
     /// <summary>The last count of each topic that has one.</summary>
     public IEnumerable<OpenLetters> Counts => _counted.Values.Select(one => one.Letters).OfType<OpenLetters>();
 
-    public bool IsComplete => _extents?.Keys.All(Knows) == true;
+    public bool IsComplete => _extents?.Keys.All(IsFullyCounted) == true;
 
     /// <summary>False if the topic may have letters that its count lacks.</summary>
-    public bool Knows(string topic)
+    public bool IsFullyCounted(string topic)
     {
         if (_extents?.GetValueOrDefault(topic) is not { } current) return false;
         return current.IsEmpty || _counted.GetValueOrDefault(topic)?.Extent == current;
@@ -60,7 +60,7 @@ internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
     private bool IsDue(string topic)
     {
         if (_counted.GetValueOrDefault(topic) is not { } last) return true;
-        bool isStable = Knows(topic) && last.Letters is { Count: 0 } or { Doubt: not null };
+        bool isStable = IsFullyCounted(topic) && last.Letters is { Count: 0 } or { Doubt: not null };
         return Environment.TickCount64 >= last.NextCountAtMs + (isStable ? PauseMaxMs : 0);
     }
 

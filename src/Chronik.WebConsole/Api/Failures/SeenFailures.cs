@@ -69,7 +69,7 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
     private string? UncountedTopicOf(string group)
     {
         if (QueueSettings.LetterTopicOf(image, group) is not { } topic || !image.Topics.ContainsKey(topic)) return null;
-        bool isFullyCounted = MayRead(topic) && counter.Knows(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
+        bool isFullyCounted = MayRead(topic) && counter.IsFullyCounted(topic) && !Letters.Any(row => row.IsPartial && row.Topic == topic);
         return isFullyCounted ? null : topic;
     }
 

@@ -78,8 +78,8 @@ internal static class GroupFindings
     {
         Dictionary<string, string> names = group.Members.DistinctBy(one => one.Id).ToDictionary(one => one.Id, NameOf);
         MemberRow[] waiting = [.. group.Members.Where(member => member.WaitsFor.Count > 0)];
-        string waits = waiting.Length == 0 ? "" : $" {Words.Some(waiting.Select(NameOf))} {(waiting.Length == 1 ? "waits" : "wait")} for "
-            + $"{Words.Some(waiting.SelectMany(member => member.WaitsFor).Distinct().Select(id => names[id]))}.";
+        string waits = waiting.Length == 0 ? "" : $" {Words.FirstFew(waiting.Select(NameOf))} {(waiting.Length == 1 ? "waits" : "wait")} for "
+            + $"{Words.FirstFew(waiting.SelectMany(member => member.WaitsFor).Distinct().Select(id => names[id]))}.";
         const string Slow = "If this lasts, a member does not poll. It is removed after max.poll.interval.ms.";
         return group.State switch
         {
@@ -157,10 +157,10 @@ internal static class GroupFindings
         string[] idle = [.. group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf)];
         if (idle.Length == 0) return null;
         return new Finding(
-            Note, $"Without a partition: {Words.Some(idle)}.", "Only one member reads a partition. More members need more partitions.");
+            Note, $"Without a partition: {Words.FirstFew(idle)}.", "Only one member reads a partition. More members need more partitions.");
     }
 
     private static string NameOf(MemberRow member) => $"{member.Client}{member.Host}";
 
-    private static string NamesOf(IEnumerable<LagRow> rows) => Words.Some(rows.Select(row => $"{row.Topic}-{row.Partition}"));
+    private static string NamesOf(IEnumerable<LagRow> rows) => Words.FirstFew(rows.Select(row => $"{row.Topic}-{row.Partition}"));
 }

@@ -14,7 +14,7 @@ internal static class GroupsApi
     {
         GroupPage page = await call.Api.View.Groups.PageAsync(
             call.List with { Order = call.Choice("order", otherwise: "name", "name", "lag", "condition") },
-            call.Text("topic"), call.Caller.Sees);
+            call.QueryText("topic"), call.Caller.Sees);
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
         return page with { Rows = [.. page.Rows.Select(row => row with { Failures = failures.OfGroup(row.Id) })] };
     }
@@ -72,7 +72,7 @@ internal static class GroupsApi
 
         List<string> warnings = ["You cannot undo this. A consumer that uses this id again starts like a new one."];
         long unread = group.Partitions.Sum(row => row.Lag ?? 0);
-        string topics = Words.Some(group.Partitions.Where(row => row.Lag > 0).Select(row => row.Topic).Distinct());
+        string topics = Words.FirstFew(group.Partitions.Where(row => row.Lag > 0).Select(row => row.Topic).Distinct());
         if (unread > 0) warnings.Add($"The group has {Words.Count(unread, "record")} left to read in {topics}.");
         return new Change($"Delete the group {id} with its offsets. The records stay.", call.Command("group", "delete", id))
         {
@@ -137,7 +137,7 @@ internal static class GroupsApi
 
     private static string IdOf(ApiCall call, AclOperation needed)
     {
-        string id = call.Context.Request.Query.ContainsKey("id") ? call.Text("id") ?? "" : call["group"];
+        string id = call.Context.Request.Query.ContainsKey("id") ? call.QueryText("id") ?? "" : call["group"];
         call.Require(needed, AclResource.Group(id));
 
         // Without __consumer_offsets there is no group, and asking for a coordinator would create that topic.
@@ -154,7 +154,7 @@ internal static class GroupsApi
                 // Within a range, the number minus its place in the list is the same.
                 IEnumerable<string> ranges = topic.Order().Index().GroupBy(one => one.Item - one.Index, one => one.Item)
                     .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}–{range.Last()}");
-                return $"{topic.Key} {Words.Some(ranges, RangesMax)}";
+                return $"{topic.Key} {Words.FirstFew(ranges, RangesMax)}";
             });
         string[] all = [.. topics];
         return string.Join("; ", all.Take(RangesMax)) + (all.Length > RangesMax ? $"; {all.Length - RangesMax} more topics" : "");

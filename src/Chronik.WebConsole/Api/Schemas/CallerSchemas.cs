@@ -51,11 +51,11 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     public static async Task<SchemaEncoder?> EncoderAsync(ApiCall call, string topic, bool isKey)
     {
         string part = isKey ? "key" : "value";
-        string? message = call.Text($"{part}-message");
-        if (call.Text($"{part}-schema") is not { } version)
+        string? message = call.QueryText($"{part}-message");
+        if (call.QueryText($"{part}-schema") is not { } version)
             return message is null ? null : throw ApiException.BadRequest($"{part}-message needs {part}-schema");
         CallerSchemas schemas = await OfAsync(call);
-        string subject = schemas.Image.Resolve(schemas.SubjectOf(topic, isKey));
+        string subject = schemas.Image.ResolveAlias(schemas.SubjectOf(topic, isKey));
         StoredSchema stored = schemas.Version(subject, version);
         foreach (string referenced in schemas.Image.ReferencedSubjects(stored)) schemas.DemandRead(referenced);
         return new SchemaEncoder(schemas.Parse(stored), message, isKey);
@@ -69,7 +69,7 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         string own = RecordSchemas.SubjectOf(topic, isKey);
         TopicImage? seen = call.Caller.SeesTopic(topic) ? call.Metadata.Topics.GetValueOrDefault(topic) : null;
         if (seen is null || QueueSettings.ScheduleTargetOf(seen) is not { } target) return own;
-        bool hasOwnSubject = image.Latest(image.Resolve(own)) is not null;
+        bool hasOwnSubject = image.Latest(image.ResolveAlias(own)) is not null;
         return hasOwnSubject ? own : RecordSchemas.SubjectOf(target, isKey);
     }
 
@@ -98,9 +98,9 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     /// </summary>
     private NamedSchema? Find(SchemaId id, string subject)
     {
-        string resolved = image.Resolve(subject);
+        string resolved = image.ResolveAlias(subject);
         StoredSchema? own = id.Guid is null ? Subjects.WithId(image, resolved, id.Number) : image.FindLive(subject, id);
-        IEnumerable<StoredSchema> uses = image.Uses(id, own?.Context ?? SubjectName.Parse(resolved).Context);
+        IEnumerable<StoredSchema> uses = image.VersionsWithId(id, own?.Context ?? SubjectName.Parse(resolved).Context);
         if (own is not null) uses = uses.Prepend(own);
         if (uses.FirstOrDefault(MayRead) is not { } stored) return null;
         if (!image.ReferencedSubjects(stored).All(referenced => SubjectAccess.MayRead(call.Caller, referenced))) return null;

@@ -38,7 +38,7 @@ internal static class SchemasApi
         CallerSchemas schemas = await CallerSchemas.OfAsync(call);
         RegistryImage image = schemas.Image;
         ListQuery query = call.List;
-        IEnumerable<StoredSchema> latest = call.Text("topic") is { } topic
+        IEnumerable<StoredSchema> latest = call.QueryText("topic") is { } topic
             ? ((bool[])[true, false]).Select(isKey => image.Latest(schemas.SubjectOf(topic, isKey))).OfType<StoredSchema>()
             : image.Contexts.SelectMany(context => image.InContext(context)).Where(one => !one.IsDeleted).DistinctBy(one => one.Subject);
         StoredSchema[] shown = [.. latest.Where(one => query.Matches(one.Subject) && schemas.MayRead(one))];
@@ -50,10 +50,10 @@ internal static class SchemasApi
     private static async Task<SubjectAnswer> DescribeAsync(ApiCall call)
     {
         CallerSchemas schemas = await CallerSchemas.OfAsync(call);
-        string subject = SubjectName.Qualify(call.Required("subject"));
-        StoredSchema shown = schemas.Version(subject, call.Text("version") ?? CallerSchemas.Latest);
+        string subject = SubjectName.Qualify(call.RequiredText("subject"));
+        StoredSchema shown = schemas.Version(subject, call.QueryText("version") ?? CallerSchemas.Latest);
         StoredSchema[] versions = [.. schemas.Image.LiveVersions(subject)];
-        StoredSchema other = call.Text("against") is { } against
+        StoredSchema other = call.QueryText("against") is { } against
             ? schemas.Version(subject, against)
             : versions.FirstOrDefault(one => one.Version < shown.Version, shown);
         return new SubjectAnswer(

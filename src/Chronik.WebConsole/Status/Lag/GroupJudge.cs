@@ -32,7 +32,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         VerdictsOf(group).MaxBy(verdict => (verdict.Condition, verdict.AgeMs ?? 0, verdict.Place.Lag));
 
     /// <summary>The report as the API shows it.</summary>
-    public GroupReport Shown(GroupReport group)
+    public GroupReport ToApiReport(GroupReport group)
     {
         LagVerdict? verdict = VerdictOf(group);
         return group with
@@ -68,7 +68,7 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         (group.Topics ?? []).SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
 
     private IEnumerable<LagVerdict> VerdictsOf(GroupReport group) => PlacesOf(group)
-        .Select(one => LagRules.Judge(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs));
+        .Select(one => LagRules.VerdictOf(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs));
 
     private IEnumerable<Backlog> BacklogsOf(IEnumerable<GroupReport> groups) =>
         groups.SelectMany(PlacesOf).Select(BacklogOf).OfType<Backlog>();

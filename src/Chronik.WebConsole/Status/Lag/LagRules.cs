@@ -31,7 +31,7 @@ internal static class LagRules
 
     /// <summary>Judges one partition of a group.</summary>
     /// <param name="first">The oldest unread record; null if it is unknown.</param>
-    public static LagVerdict Judge(string topic, LagPlace place, UnreadRecord? first, bool hasMembers, long nowMs)
+    public static LagVerdict VerdictOf(string topic, LagPlace place, UnreadRecord? first, bool hasMembers, long nowMs)
     {
         long? ageMs = AgeMs(first, nowMs);
         LagCondition condition = HasRecords(place, first) ? ConditionOf(place, ageMs, hasMembers) : LagCondition.Fine;
@@ -68,7 +68,7 @@ internal static class LagRules
         if (!hasMembers && !IsMoving(place)) return LagCondition.Stopped;
         if (place.StillMs >= StandstillMs) return LagCondition.Stuck;
         if (ageMs is not { } age || age < BehindMs) return LagCondition.Fine;
-        if (place.NeedsMs() is not { } needsMs) return LagCondition.Watching;
+        if (place.TimeToConsumeMs() is not { } needsMs) return LagCondition.Watching;
         if (needsMs > Math.Max(BehindMs, age / CatchUpFactor)) return LagCondition.Behind;
         return place.StillMs > CommitGapMs ? LagCondition.Watching : LagCondition.CatchingUp;
     }

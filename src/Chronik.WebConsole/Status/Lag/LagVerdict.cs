@@ -23,7 +23,7 @@ internal enum LagCondition
 internal sealed record LagPlace(int Partition, long Offset, long Lag, long StillMs, long WatchedMs, double? Rate)
 {
     /// <summary>How long the group needs for the records that wait now; null if unknown.</summary>
-    public double? NeedsMs() => Lag * 1000.0 / Rate;
+    public double? TimeToConsumeMs() => Lag * 1000.0 / Rate;
 }
 
 /// <summary>The condition of a group, and the partition that decides it.</summary>
@@ -57,7 +57,7 @@ internal sealed record LagVerdict(LagCondition Condition, string Topic, LagPlace
 
     private string Records => Words.Count(Place.Lag, "record");
 
-    private string Needed => Time(Place.NeedsMs() ?? 0);
+    private string Needed => Time(Place.TimeToConsumeMs() ?? 0);
 
     private static string Time(double ms) => Words.Duration(TimeSpan.FromSeconds(Math.Min(ms / 1000, int.MaxValue)));
 }

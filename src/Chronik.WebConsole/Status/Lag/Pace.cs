@@ -13,7 +13,7 @@ internal readonly record struct Pace(long Offset, long SinceMs, long EarlierOffs
     public static Pace At(long offset, long timeMs) => new(offset, timeMs, offset, timeMs);
 
     /// <summary>The pace after the group was seen at an offset.</summary>
-    public Pace Then(long offset, long timeMs)
+    public Pace WithSample(long offset, long timeMs)
     {
         if (offset == Offset) return this;
         if (offset < Offset) return At(offset, timeMs);
@@ -22,5 +22,5 @@ internal readonly record struct Pace(long Offset, long SinceMs, long EarlierOffs
     }
 
     /// <summary>The pace without the history before a time at which the group's members changed.</summary>
-    public Pace From(long timeMs) => timeMs >= SinceMs ? At(Offset, timeMs) : this with { EarlierMs = Math.Max(EarlierMs, timeMs) };
+    public Pace WithoutHistoryBefore(long timeMs) => timeMs >= SinceMs ? At(Offset, timeMs) : this with { EarlierMs = Math.Max(EarlierMs, timeMs) };
 }

@@ -26,7 +26,7 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
     /// Remembers a partition with lag for the next round. Returns the group's rate there, and how long it has stood still.
     /// </summary>
     /// <param name="committed">Null if the group has no offset there.</param>
-    public LagPlace Note(MeasuredGroup measured, TopicPartition partition, long? committed, long end, long lag)
+    public LagPlace TrackPartition(MeasuredGroup measured, TopicPartition partition, long? committed, long end, long lag)
     {
         (string group, bool isShared, int membersHash) = measured;
 
@@ -38,7 +38,7 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         if (!hasSameMembers || seen.Pace.Offset != offset)
         {
             Pace? fromLog = _isAfterPause && !isShared ? LogOf(group)?.PaceOf(group, partition, offset) : null;
-            Pace fromRounds = hasSameMembers && seen.Pace.Offset >= 0 ? seen.Pace.Then(offset, nowMs) : Pace.At(offset, nowMs);
+            Pace fromRounds = hasSameMembers && seen.Pace.Offset >= 0 ? seen.Pace.WithSample(offset, nowMs) : Pace.At(offset, nowMs);
             long firstSeenMs = wasSeen && seen.Pace.Offset == offset ? seen.FirstSeenMs : nowMs;
             seen = new Observation(fromLog ?? fromRounds, firstSeenMs, membersHash);
         }
@@ -53,7 +53,7 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
     }
 
     /// <summary>Frees what the next round does not need.</summary>
-    public PaceRound End()
+    public PaceRound TrimForNextRound()
     {
         _logs.Clear();
         _previousRound = [];

@@ -44,7 +44,7 @@ internal sealed class RecentCommits
 
         // Without a commit in the records that were read, the group has stood still at least since the first of these records.
         if (!_paces.TryGetValue((group, partition), out Pace pace)) pace = Pace.At(offset, firstRecordMs);
-        return pace.Offset == offset ? pace.From(_membersChangedMs.GetValueOrDefault(group)) : null;
+        return pace.Offset == offset ? pace.WithoutHistoryBefore(_membersChangedMs.GetValueOrDefault(group)) : null;
     }
 
     private static bool IsCommitted(in RecordBatchView batch, PartitionView view)
@@ -81,7 +81,7 @@ internal sealed class RecentCommits
 
         OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(record.Value.ToArray());
         _paces[(group, partition)] = _paces.TryGetValue((group, partition), out Pace before)
-            ? before.Then(commit.Offset, commit.CommitTimestamp)
+            ? before.WithSample(commit.Offset, commit.CommitTimestamp)
             : Pace.At(commit.Offset, commit.CommitTimestamp);
     }
 }

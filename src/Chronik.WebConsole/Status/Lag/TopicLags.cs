@@ -56,6 +56,6 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         long? committed = progress.Committed.TryGetValue(partition, out long offset) ? offset : null;
         if (committed is null && commitsInTopic) return null;
         MeasuredGroup measured = new(group, IsShared: roster.Kind == GroupRoster.Share, _membersHash);
-        return round.Note(measured, partition, committed, figures.End, lag);
+        return round.TrackPartition(measured, partition, committed, figures.End, lag);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class UnreadCache(ChronikNode node)
 
     private async Task<IReadOnlyList<UnreadRecord?>> AskAsync(NodeId holder, ReadPosition[] positions)
     {
-        UnreadRequest request = new(UnreadRecords.About, positions);
+        UnreadRequest request = new(UnreadRecords.RequestSubject, positions);
         JsonElement json = JsonSerializer.SerializeToElement(request, UnreadJson.Default.UnreadRequest);
         (JsonElement? answer, _) = await node.AskAsync(holder, json, RequestTimeout).ConfigureAwait(false);
         return answer?.Deserialize(UnreadJson.Default.UnreadAnswer)?.Unread ?? [];

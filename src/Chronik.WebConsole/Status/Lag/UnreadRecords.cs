@@ -32,7 +32,7 @@ internal sealed partial class UnreadJson : JsonSerializerContext;
 internal static class UnreadRecords
 {
     /// <summary>The subject of the request between nodes.</summary>
-    public const string About = "unread";
+    public const string RequestSubject = "unread";
 
     private const int ReadBytes = 8 << 10;
     private const int ReadsMax = 8; // Markers and aborted records may come first.

@@ -34,7 +34,7 @@ public sealed class OperatorCommandTests(BrokerFixture chronik) : IClassFixture<
     {
         using SocketDialer dialer = new(chronik.Broker.BootstrapServers, null);
         using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None);
-        Uri http = (await HttpPortQuestion.AskAsync(await cluster.AnyAsync()))!;
+        Uri http = (await HttpPortQuestion.AskAsync(await cluster.AnyBrokerAsync()))!;
         using SocketDialer wrong = new("127.0.0.1:none", null);
         using StringWriter notes = new();
         using ClusterClient client = await HttpFinder.OpenOrAsync(http.Authority, wrong, null, notes, CancellationToken.None);

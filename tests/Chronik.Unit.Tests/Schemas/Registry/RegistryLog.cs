@@ -44,13 +44,13 @@ internal sealed class RegistryLog
 
     public void Delete(string subject, bool isPermanent = false) => Write(Deletion.DeleteSubject(Image, subject, isPermanent));
 
-    public void Skip(int ids) => Image = Image.Skipping(ids);
+    public void Skip(int ids) => Image = Image.WithSkippedIds(ids);
 
     /// <summary>Keeps the last record of each key, drops the tombstones, and reads the rest again.</summary>
     public void CompactAndRestart()
     {
         IEnumerable<SchemaRecord> last = Enumerable.Reverse(Records).DistinctBy(one => Convert.ToHexString(one.Key));
         Records = [.. last.Where(one => one.Value is not null).Reverse()];
-        Image = RegistryImage.Empty.Apply(Records, Warnings.Add).Skipping(Image.SkippedIds);
+        Image = RegistryImage.Empty.Apply(Records, Warnings.Add).WithSkippedIds(Image.SkippedIds);
     }
 }
