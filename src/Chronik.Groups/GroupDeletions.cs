@@ -159,7 +159,8 @@ internal sealed class GroupDeletions(GroupTable table)
             if (group.IsDead) continue;
             List<TopicPartition> expired = ExpiredOffsetsOf(group);
             bool isUnused = group.Membership is { IsEmpty: true, Expires: true };
-            bool mayDelete = isUnused && group.WritesInFlight == 0 && group.PendingOffsets.Count == 0 && expired.Count == group.Offsets.Count;
+            bool mayDelete =
+                isUnused && group.WritesInFlight == 0 && group.PendingOffsets.Count == 0 && expired.Count == group.Offsets.Count;
             if (mayDelete) Delete(group, _ => { });
             else if (expired.Count > 0) AppendTombstones(group, expired, trailing: [], _ => { });
         }

@@ -107,7 +107,8 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         if (!_groupsByProducer.Remove(producerId, out HashSet<string>? groups)) return;
         foreach (string groupId in groups)
         {
-            if (!table.TryFind(groupId, out Group? group) || group.PendingOffsets.RemoveTransaction(producerId) is not { } transaction) continue;
+            if (!table.TryFind(groupId, out Group? group) || group.PendingOffsets.RemoveTransaction(producerId) is not { } transaction)
+                continue;
             if (isCommit)
             {
                 foreach ((TopicPartition partition, CommittedOffset offset) in transaction.Offsets)

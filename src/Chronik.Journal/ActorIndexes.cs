@@ -15,7 +15,8 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
     private readonly ActorQueues _queues = new();
 
     public async Task<ActorIndex> ReadAsync(string persistenceId) =>
-        await topic.ReadLastRecordAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record)) ?? ActorIndex.Empty;
+        await topic.ReadLastRecordAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record))
+            ?? ActorIndex.Empty;
 
     /// <summary>
     /// Reads an index for a recovery. After a standby's take-over, its snapshots and its deletion may cover events that were lost. They

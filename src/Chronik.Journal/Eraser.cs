@@ -63,7 +63,8 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     {
         long end = await store.Snapshots.ReadEndOffsetAsync();
         await PauseAsync(); // Standbys get the records before that end meanwhile.
-        Position saved = await store.Snapshots.ReadLastRecordAsync(PositionKey, Position.Read) ?? new Position(Next: 0, Version: 0, Offset: -1);
+        Position saved =
+            await store.Snapshots.ReadLastRecordAsync(PositionKey, Position.Read) ?? new Position(Next: 0, Version: 0, Offset: -1);
         _next = Math.Max(_next, saved.Next);
         // Skip the record that stores the position. Otherwise each save would advance the position, and cause another save.
         if (_next == saved.Offset) _next++;

@@ -19,7 +19,8 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private readonly RestoredPartition _latest = planner.PlanLatestPartition(id, objects);
 
     // The plan with which the lost cluster once restored this partition; empty if that cluster did not begin with a restore.
-    private readonly RestoredPartition _former = planner.PreviousPlan is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
+    private readonly RestoredPartition _former =
+        planner.PreviousPlan is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
 
     /// <summary>The partition when the lost cluster began.</summary>
     private PartitionPoint Initial => new(Start: 0, StableEnd: _former.StableEnd ?? _former.End.Value, End: _former.End.Value)

@@ -28,7 +28,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         RestorePlan? plan = isLatest ? Plan(point: null) : PlanAtPoint();
         if (plan is null) throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
-        return plan.MapPartitions((_, partition) => partition with { Epoch = null }); // A restore uses the plan's one epoch for all partitions.
+        // A restore uses the plan's one epoch for all partitions.
+        return plan.MapPartitions((_, partition) => partition with { Epoch = null });
     }
 
     /// <summary>The plan for a surviving node that has taken the cluster over; null if the store has nothing.</summary>
@@ -178,7 +179,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
         RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
             PlanPartitions(
-                topic, objects, point is null ? PlanLatestPartition : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
+                topic, objects,
+                point is null ? PlanLatestPartition : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
     }
 
     /// <summary>

@@ -133,7 +133,8 @@ public sealed record RestoredPartition
     /// <summary>Leaves out the records before an offset.</summary>
     internal RestoredPartition StartingAt(long start)
     {
-        RestoredPartition later = WithRanges(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
+        RestoredPartition later =
+            WithRanges(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
         bool isAllDeleted = Cut is { } cut && start >= cut;
         return isAllDeleted ? later with { Ranges = [], Cut = null, StableEnd = null } : later;
     }

@@ -32,7 +32,9 @@ internal sealed class Snapshots
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<StoredSnapshot> Of(string persistenceId) =>
-        _sets.TryGetValue(PersistenceGroup.PartitionIdOf(persistenceId, PersistenceGroup.SnapshotsPartition), out SnapshotSet? set) ? set.Stored : [];
+        _sets.TryGetValue(PersistenceGroup.PartitionIdOf(persistenceId, PersistenceGroup.SnapshotsPartition), out SnapshotSet? set)
+            ? set.Stored
+            : [];
 
     /// <summary>Saves a snapshot, in place of one with the same sequence number. Completes when it is durable.</summary>
     public Task SaveAsync(string persistenceId, StoredSnapshot snapshot) => ChangeAsync(

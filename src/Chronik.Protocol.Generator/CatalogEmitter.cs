@@ -22,7 +22,9 @@ internal static class CatalogEmitter
         foreach (Schema api in apis)
         {
             string flexible = api.Flexible.IsEmpty ? "ApiInfo.NeverFlexible" : $"{api.Flexible.Low}";
-            code.Line($"    new(ApiKey.{api.Name}, \"{api.Name}\", {api.Versions.Low}, {api.Versions.High}, {api.MinServedVersion}, {flexible}),");
+            code.Line(
+                $"    new(ApiKey.{api.Name}, \"{api.Name}\", {api.Versions.Low}, {api.Versions.High}, {api.MinServedVersion}, {flexible}),"
+            );
         }
 
         return code.Line("];").Close().ToString();

@@ -124,5 +124,7 @@ internal static class ReadEmitter
     }
 
     private static string FlexibleArgument(Message message, Field field) =>
-        field.IsNeverCompact || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.Intersect(field.Versions).IsEmpty ? "false" : "flexible";
+        field.IsNeverCompact || message.Schema.Flexible.IsEmpty || message.Schema.Flexible.Intersect(field.Versions).IsEmpty
+            ? "false"
+            : "flexible";
 }

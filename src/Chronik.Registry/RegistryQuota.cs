@@ -41,5 +41,6 @@ internal sealed class RegistryQuota(HttpContext http, QuotaManager? quotas)
     public void CountRequestTime(TimeSpan time) => Count(QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
 
     /// <summary>Adds to the user's usage, and returns the pause that is due, in milliseconds. An amount of 0 only asks.</summary>
-    private long Count(string key, double amount) => quotas is { IsUsed: true } ? quotas.RecordAndGetThrottleMs(key, _client.Principal.Name, "", amount) : 0;
+    private long Count(string key, double amount) =>
+        quotas is { IsUsed: true } ? quotas.RecordAndGetThrottleMs(key, _client.Principal.Name, "", amount) : 0;
 }

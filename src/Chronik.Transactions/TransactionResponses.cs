@@ -38,7 +38,8 @@ public static class TransactionResponses
         error == KafkaError.ProducerFenced && version < fencedSince ? KafkaError.InvalidProducerEpoch : error;
 
     /// <summary>The response for version 4 and later, with an error per partition.</summary>
-    internal static AddPartitionsToTxnResponse ForAddPartitions(AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) => new()
+    internal static AddPartitionsToTxnResponse ForAddPartitions(
+        AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) => new()
     {
         ResultsByTransaction =
         [

@@ -194,7 +194,8 @@ public sealed class NodeTests
         partition.Waiters.Add(stopped, new KafkaOffset(long.MaxValue));
         await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
         await stopped.Task.WaitAsync(Eventually.Timeout);
-        await Eventually.TrueAsync(() => !partition.PublishedView.IsLeader); // The waiter may have been woken by the start of the leadership.
+        // The waiter may have been woken by the start of the leadership.
+        await Eventually.TrueAsync(() => !partition.PublishedView.IsLeader);
         AppendResult result = await node.AppendAsync(partition, "late");
         Assert.Contains(result.Error, new[] { KafkaError.NotLeaderOrFollower, KafkaError.UnknownTopicOrPartition });
     }

@@ -67,7 +67,8 @@ public sealed class FetchTests
         ((MemoryDisk)host.Disk).Kill();
         FetchResponse.PartitionData data = (await client.CallAsync(KafkaClient.Fetch("t", 0), 12)).Responses[0].Partitions[0];
         Assert.Equal(((short)KafkaError.KafkaStorageError, 0), (data.ErrorCode, data.Records!.Length));
-        await host.Node.FindLocalPartition("t", 0).Partition!.DeleteRecordsAsync(KafkaOffset.Zero); // Earlier messages to the replica are processed.
+        // Earlier messages to the replica are processed.
+        await host.Node.FindLocalPartition("t", 0).Partition!.DeleteRecordsAsync(KafkaOffset.Zero);
         Assert.Equal(0, host.Node.Damages);
     }
 

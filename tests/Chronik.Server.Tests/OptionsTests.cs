@@ -260,7 +260,8 @@ public sealed class OptionsTests : IDisposable
                 Environment.MachineName],
             name => Assert.True(names.IsKnownHost(name), name));
         Assert.All(
-            ["", "evil.example", "kafka1.example.evil.example", "localhost.evil.example"], name => Assert.False(names.IsKnownHost(name), name));
+            ["", "evil.example", "kafka1.example.evil.example", "localhost.evil.example"],
+            name => Assert.False(names.IsKnownHost(name), name));
         Assert.Contains("without port", Refused("--set", "chronik.http-hosts=[\"a.example:9644\"]"), StringComparison.Ordinal);
         Assert.Contains("must be a list of names", Refused("--set", "chronik.http-hosts=a.example"), StringComparison.Ordinal);
     }

@@ -53,7 +53,8 @@ public sealed class ResourceTests : IDisposable
 
         new OpenFiles(650, new MemoryDisk()).RequireEnoughFor(_data); // Empty partitions need no files.
         new OpenFiles(300, new MemoryDisk()).RequireEnoughFor(Path.Combine(_data, "new"));
-        ChronikStartException refused = Assert.Throws<ChronikStartException>(() => new OpenFiles(600, new MemoryDisk()).RequireEnoughFor(_data));
+        ChronikStartException refused =
+            Assert.Throws<ChronikStartException>(() => new OpenFiles(600, new MemoryDisk()).RequireEnoughFor(_data));
         Assert.Contains("170 partitions", refused.Message, StringComparison.Ordinal);
         Assert.Contains("the limit of this process is 600. Raise it: ulimit -n", refused.Message, StringComparison.Ordinal);
     }

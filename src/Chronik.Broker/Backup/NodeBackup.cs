@@ -65,7 +65,8 @@ internal sealed class NodeBackup
     }
 
     /// <summary>The status of the cluster, from those of its nodes.</summary>
-    public BackupStatus? CombineStatuses(IEnumerable<BackupStatus?> nodes) => BackupStatus.Aggregate(nodes, _node.Metadata.Image, UncopiedTopics);
+    public BackupStatus? CombineStatuses(IEnumerable<BackupStatus?> nodes) =>
+        BackupStatus.Aggregate(nodes, _node.Metadata.Image, UncopiedTopics);
 
     /// <summary>Starts to verify the backup. Returns the result, and a function for the progress until then.</summary>
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)

@@ -16,7 +16,8 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
     /// <param name="image">The metadata with the records.</param>
     /// <param name="records">The records.</param>
     /// <param name="leads">True on the controller, which logs new and deleted topics.</param>
-    public void ApplyChanges(MetadataImage before, MetadataImage image, List<(KafkaOffset Offset, MetadataRecord Record)> records, bool leads)
+    public void ApplyChanges(
+        MetadataImage before, MetadataImage image, List<(KafkaOffset Offset, MetadataRecord Record)> records, bool leads)
     {
         List<ReplicaAssigned> assign = [];
         Dictionary<PartitionId, PartitionImage> moved = [];

@@ -154,7 +154,8 @@ internal sealed class MetadataFollower(
     private void Apply(PartitionView view)
     {
         MetadataImage before = Image;
-        List<(KafkaOffset Offset, MetadataRecord Record)> records = NextOffset < view.HighWatermark ? MetadataLog.Read(view, NextOffset) : [];
+        List<(KafkaOffset Offset, MetadataRecord Record)> records =
+            NextOffset < view.HighWatermark ? MetadataLog.Read(view, NextOffset) : [];
         KafkaOffset? restatedAt = null; // Where a copy of the whole state begins, which replaces all earlier records.
         MetadataIsrChanged? isrChanged;
         foreach ((KafkaOffset offset, MetadataRecord record) in records)

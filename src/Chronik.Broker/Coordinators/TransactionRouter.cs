@@ -62,7 +62,8 @@ internal sealed class TransactionRouter(
     /// <summary>As <see cref="JoinAsync"/>, for a transaction that this node coordinates.</summary>
     public async Task<TransactionJoined> JoinHereAsync(JoinTransaction join)
     {
-        if (FindLocalCoordinator(join.TransactionalId) is not { } coordinator) return new([.. join.Partitions.Select(_ => KafkaError.NotCoordinator)]);
+        if (FindLocalCoordinator(join.TransactionalId) is not { } coordinator)
+            return new([.. join.Partitions.Select(_ => KafkaError.NotCoordinator)]);
         // Each partition gets a topic entry of its own, so each topic in the answer has exactly one result.
         AddPartitionsToTxnRequest request = new()
         {

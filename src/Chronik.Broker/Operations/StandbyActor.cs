@@ -113,7 +113,9 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
     }
 
     private KafkaOffset EndOf(PartitionId partitionId) =>
-        _partitions.Find(partitionId)?.PublishedView is { IsRecovering: false, Failure: null } view ? view.HighWatermark : KafkaOffset.Unknown;
+        _partitions.Find(partitionId)?.PublishedView is { IsRecovering: false, Failure: null } view
+            ? view.HighWatermark
+            : KafkaOffset.Unknown;
 
     private void Save(StandbyCopy? progress)
     {

@@ -111,7 +111,8 @@ internal sealed class Compactor : IDisposable
     private void Erase()
     {
         bool hasErasingTopics = Volatile.Read(ref _shortestEraseMs) != long.MaxValue;
-        Partition[] erasing = hasErasingTopics ? [.. _partitions.All.Where(replica => replica.PublishedView.Config.EraseMs is not null)] : [];
+        Partition[] erasing =
+            hasErasingTopics ? [.. _partitions.All.Where(replica => replica.PublishedView.Config.EraseMs is not null)] : [];
         _node.Compaction.Erasing = erasing;
         foreach (Partition partition in erasing.Where(replica => !HasJustFailed(replica))) Try(partition, () => Erase(partition));
         _purges.Step(Volatile.Read(ref _shortestEraseMs));

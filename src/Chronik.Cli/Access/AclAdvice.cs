@@ -20,7 +20,8 @@ internal static class AclAdvice
         }
 
         AclRule[] missing = [.. refused.Where(need => !repaired.Decide(need).IsAllowed).Select(RuleFor)];
-        return commands.Concat(Grants(selection, missing).Select(options => ShellCommand.LineWithName(["acl", "allow"], principal.Name, options)));
+        return commands.Concat(Grants(selection, missing)
+            .Select(options => ShellCommand.LineWithName(["acl", "allow"], principal.Name, options)));
 
         AclRule RuleFor(AclNeed need) =>
             new(need.Type, need.Name, AclPatternType.Literal, principal.Text, check.Client.Host, need.Operation, AclPermission.Allow);

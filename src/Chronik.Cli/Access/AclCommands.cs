@@ -73,7 +73,8 @@ internal static class AclCommands
             AclSelection selection = options.Read(session);
             AclRule[] rules = [.. (await AclChanges.ListAsync(session.Cluster, filter)).Where(selection.MatchesExactly)];
             if (rules.Length == 0)
-                throw new CommandException($"no ACL matches. `{ShellCommand.LineWithName(["acl", "list"], session.Get(user))}` shows the user's.");
+                throw new CommandException(
+                    $"no ACL matches. `{ShellCommand.LineWithName(["acl", "list"], session.Get(user))}` shows the user's.");
             await DeleteAsync(session, rules);
         });
         return command;

@@ -41,8 +41,9 @@ internal sealed record AclSelection(
     /// <summary>The rules that --producer, --consumer and --operation stand for.</summary>
     public IReadOnlyList<AclRule> RulesFor(string principal, AclPermission permission) =>
     [
-        .. Targets.SelectMany(target => AclSets.OperationsFor(permission, RoleOperationsFor(target.Type)).Union(Operations).Select(operation =>
-            new AclRule(target.Type, target.Name, target.Pattern, principal, Host ?? AclRule.AnyName, operation, permission))),
+        .. Targets.SelectMany(target => AclSets.OperationsFor(permission, RoleOperationsFor(target.Type)).Union(Operations)
+            .Select(operation =>
+                new AclRule(target.Type, target.Name, target.Pattern, principal, Host ?? AclRule.AnyName, operation, permission))),
     ];
 
     /// <summary>Whether a rule has the selected host, operations and exact resources. An empty part matches every rule.</summary>

@@ -44,7 +44,8 @@ internal static class UserCommands
             await UserChanges.SetPasswordAsync(session.Cluster, name, password, mechanisms);
             session.PrintSuccess($"{name} is created");
             if (session.Terminal.IsOutputRead)
-                session.PrintSuccess($"With ACLs, give it access: {ShellCommand.LineWithName(["acl", "allow"], name, "--producer", "--topic", "TOPIC")}");
+                session.PrintSuccess(
+                    $"With ACLs, give it access: {ShellCommand.LineWithName(["acl", "allow"], name, "--producer", "--topic", "TOPIC")}");
         });
         return command;
     }

@@ -58,7 +58,8 @@ internal static class GroupCommands
                 if (session.Terminal.IsOutputRead)
                 {
                     string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
-                    session.PrintSuccess($"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
+                    session.PrintSuccess(
+                        $"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
                 }
 
                 Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");

@@ -43,7 +43,8 @@ internal sealed class GroupReading(
         // A temporary ClientException has already been retried until --timeout, so it is not retried again.
         catch (Exception e) when (e.IsRetriable() && e is not ClientException { IsTemporary: true })
         {
-            _retries.ThrowIfExpired(e.Message); // Throws when the time is up. Until then, retry: the group may have another coordinator now.
+            // Throws when the time is up. Until then, retry: the group may have another coordinator now.
+            _retries.ThrowIfExpired(e.Message);
             return false;
         }
     }

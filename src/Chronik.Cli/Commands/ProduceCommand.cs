@@ -83,7 +83,8 @@ internal static class ProduceCommand
             catch (ClientException e)
             {
                 string reason = e.Message[^1] is '.' or '?' ? e.Message : $"{e.Message}.";
-                string uncertain = producer.RecordsInDoubt > 0 ? $"; the next {producer.RecordsInDoubt} may be written or not" : string.Empty;
+                string uncertain =
+                    producer.RecordsInDoubt > 0 ? $"; the next {producer.RecordsInDoubt} may be written or not" : string.Empty;
                 throw new CommandException($"{reason} Records written: {producer.Written}{uncertain}.", CommandException.ExitCodeOf(e));
             }
 

@@ -36,7 +36,8 @@ internal static class ScheduleCommands
             if (session.IsJson) return;
             if (waiting.Total > waiting.Rows.Count)
                 session.PrintNote($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
-            if (waiting.IsIncomplete) session.PrintNote("it is not known how many records wait: some partitions are not counted at the moment");
+            if (waiting.IsIncomplete)
+                session.PrintNote("it is not known how many records wait: some partitions are not counted at the moment");
             foreach (string problem in waiting.Problems) session.PrintNote(TerminalText.Escape(problem));
         });
         return command;

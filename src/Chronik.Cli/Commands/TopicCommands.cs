@@ -11,8 +11,8 @@ internal static class TopicCommands
     public static Command Create(Runner run, ClusterCommands cluster, BackupCommands backup) => new(
         "topic", "Lists, describes and changes topics")
     {
-        List(run), Describe(run), Add(run), TopicDeletion.EmptyCommand(run), TopicDeletion.DeleteCommand(run), ConfigCommand.Create(run), Grow(run),
-        ReplicasCommand.Create(cluster), backup.List(), backup.Restore(),
+        List(run), Describe(run), Add(run), TopicDeletion.EmptyCommand(run), TopicDeletion.DeleteCommand(run),
+        ConfigCommand.Create(run), Grow(run), ReplicasCommand.Create(cluster), backup.List(), backup.Restore(),
     };
 
     private static Command List(Runner run)

@@ -70,7 +70,8 @@ internal static class MoveCommand
         if (rate is not null && !waits && started.Length > 0)
             await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {ThrottleAdvice}");
         CommandException.ThrowIfAny(failures);
-        if (session.Terminal.IsOutputRead) session.PrintSuccess(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
+        if (session.Terminal.IsOutputRead)
+            session.PrintSuccess(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
     }
 
     private static async Task<Dictionary<TopicPartition, string>> StartAsync(

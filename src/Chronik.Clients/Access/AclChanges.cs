@@ -40,7 +40,8 @@ internal static class AclChanges
         foreach (AclRule[] chunk in rules.Chunk(ItemsPerRequest))
         {
             CreateAclsRequest request = new() { Creations = [.. chunk.Select(CreationOf)] };
-            foreach (CreateAclsResponse.AclCreationResult result in (await (await cluster.AnyBrokerAsync()).AskAsync(request, Version)).Results)
+            foreach (CreateAclsResponse.AclCreationResult result in
+                (await (await cluster.AnyBrokerAsync()).AskAsync(request, Version)).Results)
                 AccessRefusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage, AclOperation.Alter);
         }
     }

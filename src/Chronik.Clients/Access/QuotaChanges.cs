@@ -41,8 +41,10 @@ internal static class QuotaChanges
         foreach (QuotaChange change in changes)
             entry.Ops.Add(new() { Key = change.Key, Value = change.Value ?? 0, Remove = change.Value is null });
         AlterClientQuotasResponse answer =
-            await (await cluster.AnyBrokerAsync()).AskAsync(new AlterClientQuotasRequest { Entries = [entry], ValidateOnly = isDry }, Version);
-        AccessRefusal.ThrowIfError(entity.ToString(), answer.Entries[0].ErrorCode, answer.Entries[0].ErrorMessage, AclOperation.AlterConfigs);
+            await (await cluster.AnyBrokerAsync())
+                .AskAsync(new AlterClientQuotasRequest { Entries = [entry], ValidateOnly = isDry }, Version);
+        AccessRefusal.ThrowIfError(
+            entity.ToString(), answer.Entries[0].ErrorCode, answer.Entries[0].ErrorMessage, AclOperation.AlterConfigs);
     }
 
     /// <summary>Reads a limit as people write it. Byte rates may have a unit, such as 1MB.</summary>
@@ -60,7 +62,8 @@ internal static class QuotaChanges
         if (isForAddresses && entity.Address is null) throw Misuse($"{key} limits only IP addresses");
         if (!isForAddresses && entity.Address is not null) throw Misuse($"an IP address can have only {QuotaKeys.ConnectionCreationRate}");
         if (value is null) return new QuotaChange(key, null);
-        bool isNumber = double.TryParse(Amounts.ToBrokerValue(key, value), NumberStyles.Float, CultureInfo.InvariantCulture, out double limit);
+        bool isNumber =
+            double.TryParse(Amounts.ToBrokerValue(key, value), NumberStyles.Float, CultureInfo.InvariantCulture, out double limit);
         if (isNumber && double.IsFinite(limit) && limit > 0) return new QuotaChange(key, limit);
         string example = key is QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate ? "500kB, 1MB or 1MiB" : "50";
         throw Misuse($"{key}={value}: must be a number above 0, such as {example}");

@@ -122,7 +122,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>The address of a group's coordinator.</summary>
     public Task<string> FindCoordinatorAsync(string group) => RetryAsync(group, async () =>
     {
-        FindCoordinatorResponse found = await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
+        FindCoordinatorResponse found =
+            await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
         return (found.ErrorCode == 0 ? dialer.AddressOf(found.NodeId, found.Host, found.Port) : "", (KafkaError)found.ErrorCode);
     });
 
@@ -178,8 +179,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     }
 
     /// <summary>
-    /// Closes the connection of <see cref="AnyBrokerAsync"/>, so that the next metadata comes from another broker. A broker that is cut off from
-    /// the others would never report a new leader.
+    /// Closes the connection of <see cref="AnyBrokerAsync"/>, so that the next metadata comes from another broker. A broker that is cut off
+    /// from the others would never report a new leader.
     /// </summary>
     /// <param name="suspect">If given, the connection is closed only if it goes to this address.</param>
     public void ChangeBroker(string? suspect = null)

@@ -12,7 +12,8 @@ internal static class LetterDismissal
         editor.RequirePermission();
         await choice.RequireNamedAsync(cluster, editor.Marks);
         // A sweep reads the letters of a range, and marks those for which the function returns true.
-        (long marked, long unmarked) = await editor.MarkMatchingAsync(choice.Range, (letter, in _) => choice.Includes(letter, editor.Marks));
+        (long marked, long unmarked) =
+            await editor.MarkMatchingAsync(choice.Range, (letter, in _) => choice.Includes(letter, editor.Marks));
         // Marks are stored as spans of offsets. This second sweep selects no letter: it only joins the new spans with those outside the
         // range.
         if (!isDry) await editor.MarkMatchingAsync(range: null, (_, in _) => false);

@@ -67,5 +67,6 @@ internal sealed class LetterMarks(Guid topicId)
     public LetterRange Narrow(LetterRange range) => range with { Parts = [.. range.Parts.SelectMany(UnmarkedPartsOf)] };
 
     private IEnumerable<PartitionRange> UnmarkedPartsOf(PartitionRange part) =>
-        this[part.Partition].HandledOffsets.GapsIn(part.From, part.End).Select(gap => new PartitionRange(part.Partition, gap.From, gap.End));
+        this[part.Partition].HandledOffsets.GapsIn(part.From, part.End)
+            .Select(gap => new PartitionRange(part.Partition, gap.From, gap.End));
 }

@@ -142,7 +142,8 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     {
         (_, long unmarked) = MayMark ? await editor.MarkMatchingAsync(range: null, _tally.HasSent) : (0, 0);
         if (unmarked > 0)
-            _tally.Problems.Add($"{Words.Count(unmarked, "other letter")} about the sent records cannot be marked: {PartitionMarks.FullMessage}");
+            _tally.Problems.Add(
+                $"{Words.Count(unmarked, "other letter")} about the sent records cannot be marked: {PartitionMarks.FullMessage}");
         _tally.ForgetRecords();
     }
 }

@@ -52,7 +52,8 @@ internal sealed class MarkWalk(PartitionMarks marks, long start)
     }
 
     // A range from offset 0 counts as widened even if it is new: there is only one such range.
-    private bool WidensCommonRange(DeadLetter letter) => _afterAnyOpen == 0 || marks.HandledOffsets.Touches(_afterAnyOpen, letter.Offset + 1);
+    private bool WidensCommonRange(DeadLetter letter) =>
+        _afterAnyOpen == 0 || marks.HandledOffsets.Touches(_afterAnyOpen, letter.Offset + 1);
 
     private bool WidensGroupRange(DeadLetter letter) => marks.OfGroup(letter)?.Touches(StartOf(letter), letter.Offset + 1) == true;
 

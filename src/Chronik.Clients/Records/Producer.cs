@@ -139,7 +139,8 @@ internal sealed class Producer
     private void TrackResultsOrThrow(IReadOnlyList<BatchResult> results)
     {
         _isInDoubt |= results.Any(result => result.MayBeWritten);
-        if (results.LastOrDefault(result => result.Outcome == BatchOutcome.Written) is { } last) LastBatchStart = (last.Partition, last.Offset);
+        if (results.LastOrDefault(result => result.Outcome == BatchOutcome.Written) is { } last)
+            LastBatchStart = (last.Partition, last.Offset);
         if (results.FirstOrDefault(result => result.Outcome == BatchOutcome.Refused) is { } refused)
             throw refused.Error == KafkaError.MessageTooLarge ? TooLarge("a record") : RefusalOf(refused);
         if (results.FirstOrDefault(result => result.Outcome == BatchOutcome.TimedOut) is { } late)

@@ -22,7 +22,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         {
             // The answer has the allowed groups first, in the order of the request.
             if (group.Topics is null) access.AmendAnswer(answer => HideTopics(answer.Groups[index], access));
-            else if (access.RemoveDenied(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName)) is [_, ..] denied)
+            else if (access.RemoveDenied(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName))
+                is [_, ..] denied)
                 access.AmendAnswer(answer => AddRefused(answer.Groups[index], denied));
         }
     }
@@ -32,7 +33,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
     {
         DescribeShareGroupOffsetsResponse response = new();
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group in body.Groups)
-            response.Groups.AddRange((await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
+            response.Groups.AddRange(
+                (await AskCoordinatorAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
         return response;
     }
 

@@ -29,7 +29,8 @@ internal sealed class DescribeTransactionsHandler(GatewayServices services)
         foreach (string id in body.TransactionalIds)
         {
             DescribeTransactionsRequest forId = new() { TransactionalIds = [id] };
-            response.TransactionStates.AddRange((await AskCoordinatorAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
+            response.TransactionStates.AddRange(
+                (await AskCoordinatorAsync(id, forId, request.Version).ConfigureAwait(false)).TransactionStates);
         }
 
         return response;

@@ -15,7 +15,8 @@ internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices servic
     /// <summary>The group of a request. Not called when <see cref="HandleAsync"/> is overridden.</summary>
     protected virtual string GroupIdOf(TRequest body) => throw new NotSupportedException();
 
-    protected override ValueTask<TResponse> HandleAsync(TRequest body, Request request) => AskCoordinatorAsync(GroupIdOf(body), body, request);
+    protected override ValueTask<TResponse> HandleAsync(TRequest body, Request request) =>
+        AskCoordinatorAsync(GroupIdOf(body), body, request);
 
     protected sealed override TResponse Failure(TRequest body, Request request, KafkaError error) =>
         (TResponse)GroupResponses.Error(body, request.Version, error);

@@ -105,7 +105,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         if (group.Topics is null) return;
         bool hasIds = access.Version >= FirstVersionWithTopicIds;
         List<OffsetFetchResponse.OffsetFetchResponseTopics> refused = access
-            .RemoveDenied(group.Topics, AclOperation.Describe, topic => hasIds ? access.Topic(topic.TopicId) : AclResource.Topic(topic.Name))
+            .RemoveDenied(group.Topics, AclOperation.Describe,
+                topic => hasIds ? access.Topic(topic.TopicId) : AclResource.Topic(topic.Name))
             .ConvertAll(denied => Refused(denied.Item, denied.Error));
         access.AmendAnswer(answer =>
         {

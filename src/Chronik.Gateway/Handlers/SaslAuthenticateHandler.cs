@@ -12,7 +12,8 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class SaslAuthenticateHandler(GatewayServices services)
     : AuthorizingHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(services, ApiKey.SaslAuthenticate)
 {
-    protected override void Authorize(SaslAuthenticateRequest body, RequestAccess<SaslAuthenticateResponse> access) => access.RequireNothing();
+    protected override void Authorize(SaslAuthenticateRequest body, RequestAccess<SaslAuthenticateResponse> access) =>
+        access.RequireNothing();
 
     protected override void Serve(SaslAuthenticateRequest body, Request request, RequestAccess<SaslAuthenticateResponse>? access)
     {

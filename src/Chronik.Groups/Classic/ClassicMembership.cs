@@ -318,7 +318,8 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
         return ProtocolType is null || isStable ? offset.CommittedAtMs : null;
     }
 
-    public override IEnumerable<CoordinatorRecord> LiveRecords() => CommittedMetadata is null ? [] : [GroupRecords.Metadata(Id, CommittedMetadata)];
+    public override IEnumerable<CoordinatorRecord> LiveRecords() =>
+        CommittedMetadata is null ? [] : [GroupRecords.Metadata(Id, CommittedMetadata)];
 
     public override long EstimateLiveBytes() => CommittedMetadata?.Length ?? 0;
 

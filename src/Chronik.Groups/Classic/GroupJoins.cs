@@ -76,7 +76,8 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
 
         KafkaError memoryError = table.Limits.Memory.CheckRoom(group, BytesNeeded(group, join), out string? refusal);
         if (memoryError != KafkaError.None) Refuse(join, memberId, memoryError, refusal);
-        else if (!group.SupportsProtocols(join.Request.ProtocolType, join.Protocols)) Refuse(join, memberId, KafkaError.InconsistentGroupProtocol);
+        else if (!group.SupportsProtocols(join.Request.ProtocolType, join.Protocols))
+            Refuse(join, memberId, KafkaError.InconsistentGroupProtocol);
         else if (memberId.Length == 0) JoinNew(group, join);
         else if (group.PendingMembers.Contains(memberId)) JoinPending(group, join);
         else Rejoin(group, join);

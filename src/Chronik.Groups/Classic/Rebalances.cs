@@ -98,7 +98,8 @@ internal sealed class Rebalances(GroupTable table)
     private void CompleteJoin(ClassicMembership group)
     {
         table.Timers.Cancel(GroupTimerKey.JoinOf(group));
-        foreach (GroupMember member in group.Members.Values.Where(member => member.WaitingJoin is null && member.InstanceId is null).ToList())
+        foreach (GroupMember member in group.Members.Values
+            .Where(member => member.WaitingJoin is null && member.InstanceId is null).ToList())
         {
             table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
             group.Remove(member.Id);

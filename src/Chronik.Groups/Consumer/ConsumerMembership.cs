@@ -96,7 +96,8 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     /// </summary>
     protected override void OnSettled()
     {
-        if (_isDowngradeDue && PendingTombstones.Count == 0 && Config.Migration.HasFlag(GroupMigration.Downgrade)) Downgrade.Run(this, Table);
+        if (_isDowngradeDue && PendingTombstones.Count == 0 && Config.Migration.HasFlag(GroupMigration.Downgrade))
+            Downgrade.Run(this, Table);
     }
 
     /// <summary>

@@ -58,7 +58,8 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     private void HandleHeartbeat(GroupCall call, TRequest request, Group group)
     {
         // Memory.Refuse only checks the memory limits: it returns an error, and sends no answer.
-        KafkaError error = table.Limits.Memory.CheckRoom(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
+        KafkaError error =
+            table.Limits.Memory.CheckRoom(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
         if (error != KafkaError.None) Refuse(call, request, error, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
         else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");

@@ -19,7 +19,8 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     where TImage : GroupImage<TImage, TMember>, new()
     where TMember : ImageMember
 {
-    public bool HasRecordType(short type) => type == types.Group || type == types.Assignment || type == types.Other || types.OfMember.Contains(type);
+    public bool HasRecordType(short type) =>
+        type == types.Group || type == types.Assignment || type == types.Other || types.OfMember.Contains(type);
 
     /// <summary>The records that lead from one image to another.</summary>
     public List<CoordinatorRecord> Changes(string groupId, TImage before, TImage after)

@@ -39,7 +39,8 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
             _messages = new MessageReader(system, topic, group, messages);
             _runInStage = GetAsyncCallback<Action>(action => action());
             _cluster = IActorCluster.Of(system);
-            ReadProblems problems = ReadProblems.ForActorSystem(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
+            ReadProblems problems =
+                ReadProblems.ForActorSystem(system, Log, topic, group, failed => _runInStage(() => FailStage(failed.Cause)));
             _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight, problems);
             _consumer.Start(_cluster.Subscriptions.NextSourcePath());
 

@@ -24,7 +24,8 @@ internal sealed class ReadProblems(string topic, string group, Action<string> wa
     private Deadline _nextFailure;
 
     /// <summary>For a reader in an actor system. Its failures also reach the log and the health check.</summary>
-    public static ReadProblems ForActorSystem(ActorSystem system, ILoggingAdapter log, string topic, string group, Action<SubscriptionFailed> fail) =>
+    public static ReadProblems ForActorSystem(
+        ActorSystem system, ILoggingAdapter log, string topic, string group, Action<SubscriptionFailed> fail) =>
         new(topic, group, problem => log.Warning("{0}", problem), cause =>
         {
             string problem = $"{topic} cannot be read in the group {group}: {cause.Message}";

@@ -36,7 +36,8 @@ internal sealed class ActorImport(
         await writer.FlushAsync();
         if (source.HasSnapshots) await CopySnapshotsAsync(actor, newest, index.Snapshots);
         if (index.DeletedTo < deletedTo) await target.DeleteEventsAsync(actor.Id, deletedTo);
-        if (await store.Reader.ReadHighestNumberAsync(actor.Id) != highest) throw actor.DivergenceError("has written to the target during the import");
+        if (await store.Reader.ReadHighestNumberAsync(actor.Id) != highest)
+            throw actor.DivergenceError("has written to the target during the import");
     }
 
     private async Task<bool> HasNewEventsAsync(ImportedActor actor, long highestInSource)

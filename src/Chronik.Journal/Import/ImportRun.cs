@@ -28,7 +28,8 @@ internal sealed class ImportRun(
         string snapshotStoreId = $"akka.persistence.snapshot-store.{options.Target}";
         PluginClient sourcePlugin = new(system, options.Journal, options.SnapshotStore, options.Timeout, cancel);
         PluginClient targetPlugin = new(
-            system, ChronikImport.JournalPathOf(options.Target), sourcePlugin.HasSnapshots ? snapshotStoreId : null, options.Timeout, cancel);
+            system, ChronikImport.JournalPathOf(options.Target), sourcePlugin.HasSnapshots ? snapshotStoreId : null,
+            options.Timeout, cancel);
         ImportSource source = new(system, sourcePlugin, options, cancel);
         source.RequireStoredForm();
 

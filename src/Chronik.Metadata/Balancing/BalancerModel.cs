@@ -93,7 +93,8 @@ internal sealed class BalancerModel
         .. Partitions
             .Where(partition => partition.Reason is not null && !partition.Replicas.AsSpan().SequenceEqual(partition.OriginalReplicas))
             .Select(partition => new BalancerMove(
-                _topics[partition.Topic], partition.Index, Ids(partition.OriginalReplicas), Ids(LeaderCenterFirst(partition)), partition.Reason!)),
+                _topics[partition.Topic], partition.Index, Ids(partition.OriginalReplicas), Ids(LeaderCenterFirst(partition)),
+                partition.Reason!)),
     ];
 
     /// <summary>Returns the replicas that are still on draining brokers.</summary>

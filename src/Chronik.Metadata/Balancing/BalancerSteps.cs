@@ -179,7 +179,8 @@ internal sealed class BalancerSteps(BalancerModel model)
             if (PathFrom(source) is not { } path) continue;
 
             // Start at the end of the path, so that no broker on it has one more leader for a while.
-            for (int i = path.Count - 2; i >= 0; i--) model.SetPreferredLeader(PartitionToTransfer(path[i], path[i + 1]), path[i + 1], "leaders");
+            for (int i = path.Count - 2; i >= 0; i--)
+                model.SetPreferredLeader(PartitionToTransfer(path[i], path[i + 1]), path[i + 1], "leaders");
             return true;
         }
 
@@ -240,7 +241,8 @@ internal sealed class BalancerSteps(BalancerModel model)
         .First();
 
     private IEnumerable<BalancerBroker> PossibleTargets(BalancerPartition partition) =>
-        model.Brokers.Where(broker => broker.AcceptsReplicas && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
+        model.Brokers.Where(
+            broker => broker.AcceptsReplicas && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.Index));
 
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
     private BalancerBroker? BestTarget(BalancerPartition partition, int from) => PossibleTargets(partition)

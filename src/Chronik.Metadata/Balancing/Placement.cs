@@ -70,7 +70,8 @@ internal static class Placement
     /// Chooses which replicas stay when a partition gets fewer: first those that are reachable and in sync, then those on brokers that do
     /// not drain, then those in other data centres and racks. They keep their order.
     /// </summary>
-    public static ImmutableArray<NodeId> ChooseKeptReplicas(MetadataImage image, PartitionImage partition, int factor, Func<BrokerImage, bool> isAway)
+    public static ImmutableArray<NodeId> ChooseKeptReplicas(
+        MetadataImage image, PartitionImage partition, int factor, Func<BrokerImage, bool> isAway)
     {
         List<NodeId> kept = [];
         while (kept.Count < factor) kept.Add(partition.Target.Except(kept).MinBy(Rank));

@@ -14,7 +14,8 @@ internal static class RestoreCommands
     /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
     public static ItemResult Restore(Draft draft, RestoreTopics restore)
     {
-        if (draft.RefuseBelowLevel(restore.Since, "To restore topics") is { } refusal) return new ItemResult(refusal.Error, refusal.Message);
+        if (draft.RefuseBelowLevel(restore.Since, "To restore topics") is { } refusal)
+            return new ItemResult(refusal.Error, refusal.Message);
         // A repeated command does nothing. One topic proves the repetition, because all are restored together.
         if (draft.Image.Topics.Values.Any(topic => WasCreatedBy(restore, topic))) return new ItemResult(KafkaError.None, null);
         bool isUndo = restore.Topics is [{ Source: { Store: null } }];

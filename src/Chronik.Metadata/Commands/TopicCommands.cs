@@ -78,7 +78,8 @@ internal static class TopicCommands
         }
 
         int partitionCount = Math.Max(topic.PartitionCount, topic.Assignments.Count);
-        refusal = TopicRules.FindRefusal(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = partitionCount });
+        refusal = TopicRules.FindRefusal(
+            new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = partitionCount });
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
 
         ImmutableArray<PartitionImage> partitions = [];

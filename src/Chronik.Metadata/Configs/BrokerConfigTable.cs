@@ -18,14 +18,16 @@ internal static class BrokerConfigTable
     private const string FirstAuthorizer = "kafka.security.auth.SimpleAclAuthorizer";
 
     public static readonly ConfigKey[] Keys = [.. DefaultsOfTopics().Concat(CoarserUnits.Keys).Concat(GroupConfigTable.BrokerKeys).Concat([
-        ReadOnlyKey("advertised.listeners", ConfigType.String, "", null, "Where clients are told to connect; empty: where the broker listens."),
+        ReadOnlyKey("advertised.listeners", ConfigType.String, "", null,
+            "Where clients are told to connect; empty: where the broker listens."),
         ReadOnlyKey(
             "allow.everyone.if.no.acl.found", ConfigType.Boolean, "false", null,
             "Whether every client may use resources that no ACL covers."),
         ReadOnlyKey(
             "authorizer.class.name", ConfigType.String, "", OneOf("", StandardAuthorizer, ZooKeeperAuthorizer, FirstAuthorizer),
             "Whether clients need ACLs for what they do; empty: they do not."),
-        ReadOnlyKey("auto.create.topics.enable", ConfigType.Boolean, "true", null, "Whether a Metadata request that allows it creates topics."),
+        ReadOnlyKey("auto.create.topics.enable", ConfigType.Boolean, "true", null,
+            "Whether a Metadata request that allows it creates topics."),
         ReadOnlyKey("broker.id", ConfigType.Int, "0", Range(0), "This broker's id."),
         ReadOnlyKey("broker.rack", ConfigType.String, "", null, "The rack this broker stands in; empty: none."),
         ReadOnlyKey("connections.max.idle.ms", ConfigType.Long, "600000", Range(1), "A connection that is idle for longer is closed."),
@@ -52,10 +54,13 @@ internal static class BrokerConfigTable
         ReadOnlyKey(
             GroupConfig.MigrationKey, ConfigType.String, "bidirectional", OneOf("bidirectional", "upgrade", "downgrade", "disabled"),
             "Whether groups with members may change to the consumer protocol (upgrade) and back to the classic one (downgrade)."),
-        ReadOnlyKey("group.initial.rebalance.delay.ms", ConfigType.Int, "3000", Range(0), "How long a new group waits for more members to join."),
-        ReadOnlyKey("group.max.session.timeout.ms", ConfigType.Int, "1800000", Range(1), "The longest session timeout that a member may ask for."),
+        ReadOnlyKey("group.initial.rebalance.delay.ms", ConfigType.Int, "3000", Range(0),
+            "How long a new group waits for more members to join."),
+        ReadOnlyKey("group.max.session.timeout.ms", ConfigType.Int, "1800000", Range(1),
+            "The longest session timeout that a member may ask for."),
         ReadOnlyKey("group.max.size", ConfigType.Int, "2147483647", Range(1), "How many members a group may have."),
-        ReadOnlyKey("group.min.session.timeout.ms", ConfigType.Int, "6000", Range(1), "The shortest session timeout that a member may ask for."),
+        ReadOnlyKey("group.min.session.timeout.ms", ConfigType.Int, "6000", Range(1),
+            "The shortest session timeout that a member may ask for."),
         RateLimit(
             LeaderThrottledRate,
             "How fast this broker sends to replicas that catch up, in bytes a second, where leader.replication.throttled.replicas names "
@@ -69,16 +74,19 @@ internal static class BrokerConfigTable
             "The protocol of each listener, as NAME:PROTOCOL. The four protocols are also names."),
         ReadOnlyKey("listeners", ConfigType.String, "PLAINTEXT://127.0.0.1:9092", null, "Where the broker listens for clients."),
         ReadOnlyKey("log.dirs", ConfigType.String, "data", null, "Where the data is."),
-        ReadOnlyKey("log.retention.check.interval.ms", ConfigType.Long, "300000", Range(1), "How often to look for old segments, in milliseconds."),
+        ReadOnlyKey("log.retention.check.interval.ms", ConfigType.Long, "300000", Range(1),
+            "How often to look for old segments, in milliseconds."),
         ReadOnlyKey("max.connections", ConfigType.Int, "2147483647", Range(0), "Open connections; further ones are closed."),
-        ReadOnlyKey("max.connections.per.ip", ConfigType.Int, "2147483647", Range(0), "Open connections of each address; further ones are closed."),
+        ReadOnlyKey("max.connections.per.ip", ConfigType.Int, "2147483647", Range(0),
+            "Open connections of each address; further ones are closed."),
         ReadOnlyKey(
             "max.connections.per.ip.overrides", ConfigType.String, "", null,
             "Other limits of single addresses, such as 10.0.0.1:100,10.0.0.2:200."),
         ReadOnlyKey("max.incremental.fetch.session.cache.slots", ConfigType.Int, "1000", Range(0), "How many fetch sessions are kept."),
         ReadOnlyKey("node.id", ConfigType.Int, "0", Range(0), "This broker's id."),
         ReadOnlyKey("num.partitions", ConfigType.Int, "1", Range(1), "Partitions of a topic that is created without a number."),
-        ReadOnlyKey("offset.metadata.max.bytes", ConfigType.Int, "4096", Range(0), "How much metadata may come with a committed offset, in bytes."),
+        ReadOnlyKey("offset.metadata.max.bytes", ConfigType.Int, "4096", Range(0),
+            "How much metadata may come with a committed offset, in bytes."),
         ReadOnlyKey("offsets.retention.minutes", ConfigType.Int, "10080", Range(1), "How long an empty group's offsets are kept."),
         ReadOnlyKey("offsets.topic.num.partitions", ConfigType.Int, "50", Range(1), "Partitions of __consumer_offsets when it is created."),
         ReadOnlyKey(
@@ -96,7 +104,8 @@ internal static class BrokerConfigTable
         ReadOnlyKey(
             "sasl.enabled.mechanisms", ConfigType.List, "SCRAM-SHA-512,SCRAM-SHA-256", null,
             "How clients may log in: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER."),
-        ReadOnlyKey("sasl.jaas.config", ConfigType.Password, "", null, "The user and the password with which brokers log in to each other."),
+        ReadOnlyKey("sasl.jaas.config", ConfigType.Password, "", null,
+            "The user and the password with which brokers log in to each other."),
         ReadOnlyKey(
             "sasl.mechanism.inter.broker.protocol", ConfigType.String, "",
             OneOf("", "SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN", "OAUTHBEARER", "GSSAPI"),

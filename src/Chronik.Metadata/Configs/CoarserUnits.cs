@@ -24,7 +24,8 @@ internal static class CoarserUnits
 
     public static ConfigKey[] Keys =>
     [
-        ReadOnlyKey(RetentionHours, ConfigType.Int, "168", CheckRetention, "As log.retention.ms, in hours, where that and minutes are not set."),
+        ReadOnlyKey(RetentionHours, ConfigType.Int, "168", CheckRetention,
+            "As log.retention.ms, in hours, where that and minutes are not set."),
         ReadOnlyKey(RetentionMinutes, ConfigType.Int, "10080", CheckRetention, "As log.retention.ms, in minutes, where that is not set."),
         ReadOnlyKey(RollHours, ConfigType.Int, "168", Range(1), "As log.roll.ms, in hours, where that is not set."),
     ];

@@ -21,7 +21,8 @@ internal static class TokenCommands
 
     public static TokenResult Extend(Draft draft, ExtendToken extend)
     {
-        if (draft.RefuseBelowLevel(FeatureLevel.Secured, "A delegation token") is { } tooLow) return new(tooLow.Error, tooLow.Message, NoExpiry);
+        if (draft.RefuseBelowLevel(FeatureLevel.Secured, "A delegation token") is { } tooLow)
+            return new(tooLow.Error, tooLow.Message, NoExpiry);
         if (!draft.Image.Security.Tokens.TryGetValue(extend.Id, out DelegationToken? token))
             return new(KafkaError.DelegationTokenNotFound, "Delegation Token is not found on server.", NoExpiry);
         if (!token.MayChange(extend.Principal))

@@ -167,7 +167,8 @@ public static class RecordBatchValidator
 
             if (record.BytesBesideValue > RecordLimits.RecordBytes)
             {
-                message = RecordLimits.DescribeExcess($"key and headers of record {index}", record.BytesBesideValue, RecordLimits.RecordBytes);
+                message = RecordLimits.DescribeExcess(
+                    $"key and headers of record {index}", record.BytesBesideValue, RecordLimits.RecordBytes);
                 return KafkaError.InvalidRecord;
             }
 

@@ -94,7 +94,8 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         foreach (RecordView record in batch.BoundedRecords())
         {
             long version = VersionHeader.Read(record);
-            if (VersionedRecords.WhyInvalid(group, record, version, request.Acks) is { } flaw) return BatchRefusal.ForRecord(recordIndex, flaw);
+            if (VersionedRecords.WhyInvalid(group, record, version, request.Acks) is { } flaw)
+                return BatchRefusal.ForRecord(recordIndex, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
             KeyState? known = StateOf(key);
             KeyState current = known ?? default;

@@ -39,7 +39,8 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         _index = core.AppliedIndex;
         // Only a checkpoint that covers all entries may free the purged segments.
         if (_index == core.LastIndex) machine.Log.Removed.ReleasePurged();
-        Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.SerializeState(core));
+        Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset),
+            machine.SerializeState(core));
     }
 
     public void Want() => _isWanted = true;

@@ -29,8 +29,8 @@ internal static class ShownOffsets
         BeforeJump(new WholeLog(machine.LogStartOffset, machine.Log, machine.Remote, machine.Epochs), start);
 
     /// <summary>
-    /// As <see cref="StartKeepingJump"/>, for retention. The name of an object does not say whether records or only markers follow its jump. So
-    /// if only the store has that object, it expires with the next records.
+    /// As <see cref="StartKeepingJump"/>, for retention. The name of an object does not say whether records or only markers follow its
+    /// jump. So if only the store has that object, it expires with the next records.
     /// </summary>
     public static KafkaOffset? StartKeepingStoredJump(this StateMachine machine, KafkaOffset start)
     {

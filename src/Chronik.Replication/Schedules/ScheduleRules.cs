@@ -49,7 +49,8 @@ internal static class ScheduleRules
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
             if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.ForRecord(recordIndex, flaw);
             if (level < FeatureLevel.ExtendedSchedules && headers.NewerPart is { } part)
-                return BatchRefusal.ForRecord(recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
+                return BatchRefusal.ForRecord(
+                    recordIndex, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.ExtendedSchedules, level)}");
             if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;
             if (headers.IsCancellation) continue;
             if (record.IsValueSkipped) return BatchRefusal.ForRecord(recordIndex, record.WhySkipped);

@@ -303,7 +303,8 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
         records.SearchAgain();
-        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ProposeSoon(records); // Deleted dead records would hold up retention.
+        // Deleted dead records would hold up retention.
+        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ProposeSoon(records);
     }
 
     private void ProposeSoon(GroupDelivery? changed = null)

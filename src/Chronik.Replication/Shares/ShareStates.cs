@@ -43,7 +43,8 @@ public sealed class ShareStates
     }
 
     private ShareStates With(string groupId, ShareState state) =>
-        new(Groups.SetItem(groupId, state), state.FirstDead is null ? GroupsWithDeadRecords.Remove(groupId) : GroupsWithDeadRecords.Add(groupId));
+        new(Groups.SetItem(groupId, state),
+            state.FirstDead is null ? GroupsWithDeadRecords.Remove(groupId) : GroupsWithDeadRecords.Add(groupId));
 
     internal void WriteTo(BinaryWriter writer)
     {

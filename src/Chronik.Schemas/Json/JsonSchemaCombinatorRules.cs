@@ -63,7 +63,8 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
                 $"has {reader}", "has parts that do not all fit it", "Change each part only in compatible ways.");
 
             // The likeliest partner shows which field is the cause.
-            if (matching.UnmatchedPartners().Select(partner => Pair(part, partner)).FirstOrDefault(IsAlike) is { } cause) yield return cause;
+            if (matching.UnmatchedPartners().Select(partner => Pair(part, partner)).FirstOrDefault(IsAlike) is { } cause)
+                yield return cause;
             yield break;
         }
     }
@@ -81,5 +82,6 @@ internal sealed class JsonSchemaCombinatorRules(JsonSchemaComparer comparer, Jso
     }
 
     private JsonSchemaConflict Conflict(string rule) =>
-        new(rule, $"has {reader} (parts: {_readerParts.Length})", $"has {writer} (parts: {_writerParts.Length})", AdviceToKeep("the combination"));
+        new(rule, $"has {reader} (parts: {_readerParts.Length})", $"has {writer} (parts: {_writerParts.Length})",
+            AdviceToKeep("the combination"));
 }

@@ -89,6 +89,7 @@ internal sealed class JsonSchemaComparer(Comparison comparison)
     private IEnumerable<JsonSchemaFinding> Negations(JsonSchemaNode reader, JsonSchemaNode writer)
     {
         if (CanRead(JsonSchemaShape.Of(writer), JsonSchemaShape.Of(reader))) yield break;
-        yield return new JsonSchemaConflict("NOT_TYPE_EXTENDED", "forbids some values", "allows them", JsonSchemaConflict.AdviceToKeep("\"not\""));
+        yield return new JsonSchemaConflict(
+            "NOT_TYPE_EXTENDED", "forbids some values", "allows them", JsonSchemaConflict.AdviceToKeep("\"not\""));
     }
 }

@@ -132,7 +132,13 @@ internal sealed class JsonSchemaMemberRules(JsonSchemaComparer comparer)
         string verb = reader.Verdict is null ? "restricts" : "forbids";
         string rule = $"{kind}_{members}_{change}".ToUpperInvariant();
         string words = $"{kind} {members.ToLowerInvariant()}";
-        return [new JsonSchemaConflict(rule, $"{verb} {words}", "does not", AdviceToKeep($"the rule for {words}")) { PassesIfLenient = isObject }];
+        return
+        [
+            new JsonSchemaConflict(rule, $"{verb} {words}", "does not", AdviceToKeep($"the rule for {words}"))
+            {
+                PassesIfLenient = isObject
+            }
+        ];
     }
 
     private enum Presence

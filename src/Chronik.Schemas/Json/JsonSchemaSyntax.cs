@@ -38,5 +38,6 @@ internal static class JsonSchemaSyntax
     };
 
     public static string AsKey(this JsonNode? json) =>
-        JsonSchemaText.EqualityKey(JsonElement.Parse(json?.ToJsonString() ?? "null", new JsonDocumentOptions { MaxDepth = SchemaLimits.Depth }));
+        JsonSchemaText.EqualityKey(
+            JsonElement.Parse(json?.ToJsonString() ?? "null", new JsonDocumentOptions { MaxDepth = SchemaLimits.Depth }));
 }

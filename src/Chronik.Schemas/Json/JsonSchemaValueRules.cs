@@ -24,7 +24,8 @@ internal sealed class JsonSchemaValueRules(JsonSchemaBudget budget, JsonSchemaNo
 
     /// <remarks>Confluent's registry looks at contains only from draft 2019-09 on.</remarks>
     public IEnumerable<JsonSchemaConflict> CompareItemCounts() =>
-        CompareBounds(JsonSchemaMeasure.Items).Concat(reader.Resource.Draft < JsonSchemaDraft.Draft2019 ? [] : CompareBounds(JsonSchemaMeasure.Contains));
+        CompareBounds(JsonSchemaMeasure.Items)
+            .Concat(reader.Resource.Draft < JsonSchemaDraft.Draft2019 ? [] : CompareBounds(JsonSchemaMeasure.Contains));
 
     public IEnumerable<JsonSchemaConflict> CompareStrings()
     {

@@ -56,7 +56,8 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
         foreach (ProtoField field in data.Numbers.Order().Select(number => names.Value.Extension(type, number)).OfType<ProtoField>())
         {
             // Extensions were not validated, because another file may use the number for another type. One that does not fit is skipped.
-            if (data.All(field.Number).Any(item => ProtoValidator.ValidateValue(field, item.Wire, item.Bytes.Span, _depth) is not null)) continue;
+            if (data.All(field.Number).Any(item => ProtoValidator.ValidateValue(field, item.Wire, item.Bytes.Span, _depth) is not null))
+                continue;
             json.WritePropertyName($"[{field.FullName}]");
             Field(field, data);
         }

@@ -48,7 +48,8 @@ internal static class ProtoJsonForms
     }
 
     /// <summary>The message that an Any names; null if the schema does not know it.</summary>
-    public static ProtoMessage? FindPackedType(string url, ProtoNames names) => names.Find(url[(url.LastIndexOf('/') + 1)..], null) as ProtoMessage;
+    public static ProtoMessage? FindPackedType(string url, ProtoNames names) =>
+        names.Find(url[(url.LastIndexOf('/') + 1)..], null) as ProtoMessage;
 
     /// <summary>The string for a message; null if its type or its value has none.</summary>
     public static string? Format(ProtoJsonForm form, ProtoData data) => form switch

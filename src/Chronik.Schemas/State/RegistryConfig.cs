@@ -43,7 +43,8 @@ internal sealed class RegistryConfig
             // An empty object stays, so that it can replace an earlier setting.
             if (json.Field($"{layer}Metadata") is { } metadata)
                 fields[$"{layer}Metadata"] = JsonNode.Parse(DataContract.MergeMetadata(metadata) ?? "{}");
-            if (json.Field($"{layer}RuleSet") is { } rules) fields[$"{layer}RuleSet"] = JsonNode.Parse(DataContract.MergeRuleSets(rules) ?? "{}");
+            if (json.Field($"{layer}RuleSet") is { } rules)
+                fields[$"{layer}RuleSet"] = JsonNode.Parse(DataContract.MergeRuleSets(rules) ?? "{}");
         }
 
         return new RegistryConfig(fields);

@@ -42,7 +42,9 @@ internal sealed class SchemaMemory(long limit)
         return SizeOf(scope) + Math.Max(SmallConfigBytes, parsedBytes);
     }
 
-    /// <summary>Returns the bytes that a change takes from the reserve. Pass them to <see cref="ChargeReserve"/> once it is written.</summary>
+    /// <summary>
+    /// Returns the bytes that a change takes from the reserve. Pass them to <see cref="ChargeReserve"/> once it is written.
+    /// </summary>
     /// <exception cref="RegistryException">The change does not fit.</exception>
     public long Admit(RegistryImage image, IReadOnlyList<SchemaRecord> records, string user)
     {

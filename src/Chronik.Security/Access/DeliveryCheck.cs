@@ -21,8 +21,8 @@ internal sealed class DeliveryCheck(AclCheck check, IReadOnlyDictionary<ConfigRe
         [.. needs.Union(needs.Where(need => need.Type == AclResourceType.Topic).Select(WriteOnTarget).OfType<AclNeed>())];
 
     /// <summary>
-    /// Explains which needs also require Write on a target. <see cref="WithTargetWrites"/> does not add that permission for a group, because most
-    /// settings of a group can be changed without it.
+    /// Explains which needs also require Write on a target. <see cref="WithTargetWrites"/> does not add that permission for a group,
+    /// because most settings of a group can be changed without it.
     /// </summary>
     public IEnumerable<string> Notes(AclNeed[] needs) => needs.Select(NoteOn).OfType<string>().Distinct();
 

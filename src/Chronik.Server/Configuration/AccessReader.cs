@@ -35,7 +35,9 @@ internal sealed class AccessReader(ConfigurationLayers layers)
         if (layers.Get(Key).IsDefault) return hasClass ? AccessMode.On : AccessMode.Off;
         return layers.Get(Key).Text switch
         {
-            "off" or "false" => hasClass ? throw layers.InvalidValue(Key, $"contradicts {ClassKey}; leave one of them out") : AccessMode.Off,
+            "off" or "false" => hasClass
+                ? throw layers.InvalidValue(Key, $"contradicts {ClassKey}; leave one of them out")
+                : AccessMode.Off,
             "log" => AccessMode.Log,
             "on" or "true" => AccessMode.On,
             _ => throw layers.InvalidValue(Key, "must be off, log or on"),

@@ -18,7 +18,8 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         {
             BrokerKey key = BrokerKey.Parse(name, entry.Text) ?? throw Unknown(name, entry);
             bool isForControllers = key.Listener is { } listener && controllers.Contains(listener);
-            if (!isForControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.InvalidValue(key.Full, refusal);
+            if (!isForControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal)
+                throw layers.InvalidValue(key.Full, refusal);
             if (isForControllers || key.IsOnlyKafkas) ignored.Add(name);
             else keys.Add(key);
         }
@@ -67,6 +68,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
     {
         string[] providers = ListText.Items(layers.Find($"{Section}.config.providers")?.Text);
         if (providers.Any(provider => key.Text.Contains($"${{{provider}:", StringComparison.Ordinal)))
-            throw layers.InvalidValue(key.Full, "config.providers are not supported: write the value itself, or use ${NAME} in a HOCON file");
+            throw layers.InvalidValue(key.Full,
+                "config.providers are not supported: write the value itself, or use ${NAME} in a HOCON file");
     }
 }

@@ -20,7 +20,8 @@ internal static class DataFolder
 
         // Kafka refuses a log directory with unknown folders in it, so the user could not return to Kafka after this start.
         if (entry.IsByAlias && File.Exists(Path.Combine(folder, KafkaIdentityFile)) && !HasData(folder))
-            throw layers.InvalidValue(Key, "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
+            throw layers.InvalidValue(Key,
+                "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
         return folder;
     }
 

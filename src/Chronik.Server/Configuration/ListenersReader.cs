@@ -46,7 +46,8 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
 
             RefuseProtectedHttp(text, protocols);
             if (!protocols.TryGetValue(name, out ListenerProtocol protocol))
-                throw layers.InvalidValue(Key, $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
+                throw layers.InvalidValue(Key,
+                    $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
                     + $"\"{name}:SSL\"");
             if (name != ListenerInfo.PlaintextName && listeners.Exists(other => other.Info.Name == name))
                 throw layers.InvalidValue(Key, $"{name} is there twice; give each listener a name of its own");
@@ -148,7 +149,8 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
                 throw layers.InvalidValue(AdvertiseKey, $"no client can connect to {host}; name an address of this machine");
             if (!advertised.Add(name)) throw layers.InvalidValue(AdvertiseKey, $"{name} is there twice");
             if (!listeners.Exists(listener => listener.Info.Name == name))
-                throw layers.InvalidValue(AdvertiseKey, $"there is no listener {name} in {Key}; write NAME://HOST:PORT with one of its names");
+                throw layers.InvalidValue(AdvertiseKey,
+                    $"there is no listener {name} in {Key}; write NAME://HOST:PORT with one of its names");
             for (int i = 0; i < listeners.Count; i++)
             {
                 if (listeners[i].Info.Name != name) continue;

@@ -52,7 +52,8 @@ internal sealed class HostPorts
             {
                 // Each port has a share of its own, so that clients of the registry cannot lock health checks out.
                 int share = files.HttpConnections / options.HttpPorts.Count();
-                HttpConnectionLimit limit = new(share, $"{port.Key} = {port.Text}", files.Limit, line => log.LogLine(LogLevel.Warning, line));
+                HttpConnectionLimit limit =
+                    new(share, $"{port.Key} = {port.Text}", files.Limit, line => log.LogLine(LogLevel.Warning, line));
                 kestrel.Listen(port.Endpoint, listener => ServeHttp(port, listener, limit, log));
             }
 

@@ -32,6 +32,7 @@ internal sealed class StopFlush(ChronikNode? node, ObjectStoreSettings? store, I
             log.LogLine(LogLevel.Information, "stopping: copying the last records to the object store");
         string? whyIncomplete = await flush.ConfigureAwait(false);
         _spent.Stop();
-        if (whyIncomplete is not null) log.LogLine(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {whyIncomplete}");
+        if (whyIncomplete is not null)
+            log.LogLine(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {whyIncomplete}");
     }
 }

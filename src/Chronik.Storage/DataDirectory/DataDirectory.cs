@@ -29,7 +29,8 @@ internal static class DataDirectory
         foreach (string above in parentsToSync) disk.SyncDirectory(above);
     }
 
-    public static string LogDirectoryOf(string directory, PartitionId partitionId) => Path.Combine(directory, LogsName, partitionId.ToString());
+    public static string LogDirectoryOf(string directory, PartitionId partitionId) =>
+        Path.Combine(directory, LogsName, partitionId.ToString());
 
     /// <summary>The partitions whose logs have a folder.</summary>
     public static IEnumerable<PartitionId> Logs(IDisk disk, string directory)

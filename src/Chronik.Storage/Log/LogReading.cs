@@ -271,7 +271,8 @@ public static class LogReading
 
         // Each index entry is the start of a batch. So the last entry that fits is a good end, and costs only one read.
         IndexEntry indexed = segment.Index.FindLast(IndexKey.Position, start + maxBytes, segment);
-        if (indexed.Position > start && segment.MatchesIndexEntry(indexed, bytes, out _)) return new ByteRange(start, indexed.Position, HasMore: true);
+        if (indexed.Position > start && segment.MatchesIndexEntry(indexed, bytes, out _))
+            return new ByteRange(start, indexed.Position, HasMore: true);
         long stop = start;
         while (stop < end && segment.TryHeaderAt(stop, bytes, out BatchHeader header) && stop + header.Bytes - start <= maxBytes)
             stop += header.Bytes;

@@ -190,7 +190,8 @@ internal sealed class WalIndex
         }
 
         // The partition needs a file, and has no write under way.
-        static bool CanBeCarried(WalGroup group) => !group.Deleted && group.PinnedGeneration != uint.MaxValue && group.LastSubmitted == group.Last;
+        static bool CanBeCarried(WalGroup group) =>
+            !group.Deleted && group.PinnedGeneration != uint.MaxValue && group.LastSubmitted == group.Last;
     }
 
     /// <summary>Removes and returns the oldest file if no partition needs it; otherwise returns null.</summary>

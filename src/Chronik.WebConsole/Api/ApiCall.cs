@@ -42,7 +42,8 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public required TimeSpan Timeout { get; init; }
 
-    public ListQuery List => new(QueryText("filter") ?? "", QueryText("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
+    public ListQuery List =>
+        new(QueryText("filter") ?? "", QueryText("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 
     /// <summary>The decoded value of a placeholder in the path, such as {topic}.</summary>
     /// <remarks>
@@ -63,7 +64,8 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     /// <summary>A parameter; null if it is missing or empty.</summary>
     public string? QueryText(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
 
-    public string RequiredText(string name) => QueryText(name) ?? throw ApiException.BadRequest($"the parameter {name} is missing or empty");
+    public string RequiredText(string name) =>
+        QueryText(name) ?? throw ApiException.BadRequest($"the parameter {name} is missing or empty");
 
     public int? Number(string name) => QueryText(name) is { } text ? Parse<int>(name, text) : null;
 

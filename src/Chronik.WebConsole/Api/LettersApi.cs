@@ -59,7 +59,8 @@ internal static class LettersApi
     }
 
     private static LetterChoice ChooseOne(ApiCall call) =>
-        new(LetterRange.One(call.RequireTopic(AclOperation.Read).Name, call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset")));
+        new(LetterRange.One(
+            call.RequireTopic(AclOperation.Read).Name, call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset")));
 
     private static async Task<Change> ResendAsync(ApiCall call, LetterChoice choice)
     {

@@ -73,7 +73,8 @@ internal static class RecordRoutes
             [new("partition", "integer", "By default the key decides"), DeliverAt.Parameter, .. Encoding]),
         Change(KafkaClients, "DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
         Get(KafkaClients, "topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
-            ApiJson.Default.ShownRecord, RecordsApi.ReadRecordAsync, [.. Formats, new("filter", "string", "Marks the hits of this filter")]),
+            ApiJson.Default.ShownRecord, RecordsApi.ReadRecordAsync,
+            [.. Formats, new("filter", "string", "Marks the hits of this filter")]),
         new(KafkaClients, "GET", "topics/{topic}/records/{partition}/{offset}/{part}",
             "Download a record's key or value, or the whole record as `chronik consume --json` prints it", RecordsApi.DownloadAsync)
         {

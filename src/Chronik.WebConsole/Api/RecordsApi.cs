@@ -78,7 +78,10 @@ internal static class RecordsApi
             throw new ApiException(StatusCodes.Status503ServiceUnavailable, $"{e.Message} The record may be written or not.", e.Error);
         }
 
-        return change with { Record = producer.LastBatchStart is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null };
+        return change with
+        {
+            Record = producer.LastBatchStart is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null
+        };
     }
 
     private static string? WarningFor(NewRecord record) => record.Value is { } value

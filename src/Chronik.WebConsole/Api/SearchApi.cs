@@ -89,11 +89,12 @@ internal static class SearchApi
         _ => null,
     };
 
-    private static ExplainedFilter FilterOf(ApiCall call) => new(call.QueryText("filter") ?? "", FormatOf(call, "key"), FormatOf(call, "value"));
+    private static ExplainedFilter FilterOf(ApiCall call) =>
+        new(call.QueryText("filter") ?? "", FormatOf(call, "key"), FormatOf(call, "value"));
 
     private static SearchRequest RequestOf(ApiCall call, string topic, SearchRange? range, ExplainedFilter filter, IRecordViewer viewer) =>
-        new(topic, range?.From ?? call.QueryText("from") ?? "start", range?.To ?? call.QueryText("to") ?? "end", call.Number("partition"), filter,
-            viewer);
+        new(topic, range?.From ?? call.QueryText("from") ?? "start", range?.To ?? call.QueryText("to") ?? "end",
+            call.Number("partition"), filter, viewer);
 
     private static async Task RunAsync(
         ApiCall call, SearchRequest request, string contentType, Func<IAsyncEnumerable<SearchLine>, PipeWriter, Task> write)

@@ -14,7 +14,8 @@ internal static class TopicChangesApi
     public static async Task<Change> CreateAsync(ApiCall call, TopicCreation topic)
     {
         (string Name, string Value)[] settings =
-            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.ToBrokerValue(one.Key, one.Value!)))];
+            [.. (topic.Settings ?? []).Where(one => one.Value is not null)
+                .Select(one => (one.Key, Amounts.ToBrokerValue(one.Key, one.Value!)))];
         if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
 
         // By default, a topic of scheduled records gets as many partitions as its target topic.

@@ -22,7 +22,8 @@ internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsI
         bool hasSchedules = node.Metadata.Topics.Values.Any(topic => QueueSettings.ScheduleTargetOf(topic) is not null);
         if (!hasSchedules && node.Metadata.GroupConfigs.Count == 0) return new([], IsIncomplete: false);
         NodeReply[] replies = await node.RequestAllAsync(
-            node.Metadata.Brokers.Keys.Where(node.IsSelfOrReachable), _ => new NodeRequest { About = NodeRequest.Blocked }).ConfigureAwait(false);
+            node.Metadata.Brokers.Keys.Where(node.IsSelfOrReachable),
+            _ => new NodeRequest { About = NodeRequest.Blocked }).ConfigureAwait(false);
         BlockedList?[] lists = [.. replies.Select(reply => reply.Answer?.Blocked)];
         bool isIncomplete = !node.Controller.IsSome || lists.Any(list => list is null || list.IsIncomplete);
         return new(Merge(lists.SelectMany(list => list?.Rows ?? [])), isIncomplete);

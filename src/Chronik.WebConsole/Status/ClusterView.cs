@@ -97,7 +97,8 @@ internal sealed class ClusterView : IDisposable
     private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
         NodeReply[] answers = await _node.RequestAllAsync(
-            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.MissingSampleCount(id.Value) }).ConfigureAwait(false);
+            nodes,
+            id => new NodeRequest { About = NodeRequest.Self, Newest = _samples.MissingSampleCount(id.Value) }).ConfigureAwait(false);
 
         // Old versions send no clock (0). The time of their last sample stands in for it.
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)

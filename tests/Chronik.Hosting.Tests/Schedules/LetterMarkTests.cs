@@ -120,7 +120,8 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
             {
                 int from = Math.Max(0, random.Next(-10, letters.Length));
                 MarkWalk walk = new(marks, from);
-                foreach (DeadLetter letter in letters.Skip(from).Take(random.Next(50)).Where(one => !marks.HandledOffsets.Contains(one.Offset)))
+                foreach (DeadLetter letter in letters.Skip(from).Take(random.Next(50))
+                    .Where(one => !marks.HandledOffsets.Contains(one.Offset)))
                     walk.Pass(letter, random.Next(3) == 0 && handled.Add(letter));
                 marks = PartitionMarks.Parse(Guid.Empty, marks.HandledOffsets.FirstMissing, marks.Pack())!;
                 Assert.Equal(letters.Where(handled.Contains), letters.Where(marks.IsMarked));

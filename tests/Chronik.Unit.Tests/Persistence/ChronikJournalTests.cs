@@ -128,7 +128,8 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
     [Fact]
     public void Groups_of_persistence_ids_never_change()
     {
-        Assert.Equal("2c26b46b68ffc68ff99b453c1d304134--1", PersistenceGroup.PartitionIdOf("foo", PersistenceGroup.EventsPartition).ToString());
+        Assert.Equal("2c26b46b68ffc68ff99b453c1d304134--1",
+            PersistenceGroup.PartitionIdOf("foo", PersistenceGroup.EventsPartition).ToString());
         Assert.True(PersistenceGroup.Contains(PersistenceGroup.PartitionIdOf("foo", PersistenceGroup.SnapshotsPartition)));
         Assert.False(PersistenceGroup.Contains(Model.PartitionId.Metadata));
     }

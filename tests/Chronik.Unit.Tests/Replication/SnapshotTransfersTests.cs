@@ -16,7 +16,8 @@ public sealed class SnapshotTransfersTests
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits { SnapshotsAtOnce = 2 }, _time);
         List<int> begun = [];
-        List<SnapshotProgress> all = [.. Enumerable.Range(0, 4).Select(i => transfers.RegisterOutgoing(Name, new NodeId(i), () => begun.Add(i)))];
+        List<SnapshotProgress> all =
+            [.. Enumerable.Range(0, 4).Select(i => transfers.RegisterOutgoing(Name, new NodeId(i), () => begun.Add(i)))];
         transfers.RegisterIncoming(Name, new NodeId(9)); // It had its turn on another node.
         Assert.Equal([0, 1], begun);
         Assert.Equal([false, false, true, true, false], transfers.All.Select(transfer => transfer.IsWaiting));

@@ -24,6 +24,7 @@ internal static class ControllerCheck
 
         // After the prefix, a heartbeat's name begins with an epoch, and a description's with an offset. Returns -1 without objects.
         long HighestNumber(string prefix) =>
-            store.List(prefix, cancellation).Select(found => StoreKeys.ParseNumber(found.Key[prefix.Length..].Split('-')[0])).Append(-1).Max();
+            store.List(prefix, cancellation).Select(found => StoreKeys.ParseNumber(found.Key[prefix.Length..].Split('-')[0]))
+                .Append(-1).Max();
     }
 }

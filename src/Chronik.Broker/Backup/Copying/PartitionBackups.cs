@@ -24,7 +24,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
 
     public LocalPartitions Partitions => partitions;
 
-    public NodePoints Points => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => WorkBecameDue?.Invoke()));
+    public NodePoints Points =>
+        field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => WorkBecameDue?.Invoke()));
 
     /// <summary>Checks before this timestamp are out of date.</summary>
     public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
@@ -94,7 +95,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             if (!IsLed(view)) continue;
             PartitionBackup? backup = Find(partition, view);
             if (request.Flushes) backup?.LastFlushRequest = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
-            if (request.Hurries) isHurried |= backup is null || backup.TryHurryUploadTo(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
+            if (request.Hurries)
+                isHurried |= backup is null || backup.TryHurryUploadTo(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
             copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
         }
 

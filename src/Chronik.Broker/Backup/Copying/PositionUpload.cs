@@ -128,7 +128,8 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         PendingPositions positions = backup.Positions;
         // The stored positions keep their timestamp, but no longer count as current.
         if (positions.SavedAt is { } at) positions.MarkStoredAsOf(at);
-        if (positions.PendingWrite is null && IsWriteDue(backup)) positions.PendingWrite = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
+        if (positions.PendingWrite is null && IsWriteDue(backup))
+            positions.PendingWrite = new(positions.Current, now, [.. view.Deliveries.Open.Values]);
         if (positions.PendingWrite is not { } next) return;
         if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Deliveries, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];

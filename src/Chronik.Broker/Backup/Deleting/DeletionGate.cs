@@ -49,7 +49,8 @@ internal sealed class DeletionGate(BackupContext context)
         // A deliberate bug that the simulator must find: the deletion is released without waiting.
         if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.ReleaseDeletions(log);
         if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
-        QueueDeletion(() => backup.ReleaseDeletions(log), isUrgent: isErasureUrgent || backup.Settled.Start < backup.LastFlushRequest.LogStart);
+        QueueDeletion(() => backup.ReleaseDeletions(log),
+            isUrgent: isErasureUrgent || backup.Settled.Start < backup.LastFlushRequest.LogStart);
     }
 
     /// <summary>Queues a deletion, and does not block. Call it in each scan until the action has run.</summary>

@@ -23,7 +23,8 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
     public PublishedPoint Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = new(node, null);
 
     /// <summary>The controller's last report: the newest restore point, and what delays the next one.</summary>
-    public PointReport ControllerReport { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = PointReport.None;
+    public PointReport ControllerReport { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } =
+        PointReport.None;
 
     public bool NeedsPoint
     {

@@ -48,7 +48,8 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         if (isRecent && !isNeededHere) return null;
         _polled = (published, _time.GetTimestamp());
         TimeSpan overdue = _dueSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
-        PointReport news = published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
+        PointReport news =
+            published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
         return new Job(Poll) { Succeeded = MakePointDue };
 
         bool Poll(CancellationToken cancellation) =>

@@ -11,7 +11,8 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
     private readonly NodePoints _points = backups.Points;
     private readonly TimeProvider _time = backups.Node.Time;
 
-    public string Obstacle => $"the restore point waits for {_points.ControllerReport.Obstacle?.ToString() ?? "the controller or the store"}";
+    public string Obstacle =>
+        $"the restore point waits for {_points.ControllerReport.Obstacle?.ToString() ?? "the controller or the store"}";
 
     /// <summary>False if the caller gives up. Below level 7 there is nothing to wait for.</summary>
     public bool Await(Func<bool> keepsWaiting, CancellationToken cancellation)

@@ -107,7 +107,8 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
 
         IObjectStore store = source.Store is { } name ? GetOrOpenStore(name) : OwnBackup!.Store;
         PartitionId from = new(source.Topic, partition.Id.Partition);
-        RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).CompleteOutline(store, from, cancellation);
+        RestoredPartition filled =
+            RestoredPartition.ReadOutline(source.Partitions[from.Partition]).CompleteOutline(store, from, cancellation);
         SourceObjects objects = source.Store is null
             ? new OtherTopicObjects(store, from, filled, partition.Id, cancellation)
             : new SourceObjects(store, from, filled, cancellation) { FailsIfRewritten = true };

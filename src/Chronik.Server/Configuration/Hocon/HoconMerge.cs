@@ -32,8 +32,8 @@ internal static class HoconMerge
     }
 
     /// <summary>
-    /// Sets <see cref="HoconValue.ReplacedValue"/> of a value that replaces an old one: to the old value if exactly one of the two is an object, and
-    /// otherwise to the value that the old one remembered.
+    /// Sets <see cref="HoconValue.ReplacedValue"/> of a value that replaces an old one: to the old value if exactly one of the two is an
+    /// object, and otherwise to the value that the old one remembered.
     /// </summary>
     public static void Replace(HoconValue old, HoconValue value) =>
         value.ReplacedValue = (old.Object is null) != (value.Object is null) ? old : old.ReplacedValue;

@@ -14,8 +14,8 @@ internal static class AccessCheckApi
         call.Require(AclOperation.Describe, AclResource.Cluster);
         call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
         AclRequest question = new(
-            call.RequiredText("user"), call.QueryText("role"), call.QueryText("operation"), call.QueryText("topic"), call.QueryText("group"),
-            call.QueryText("transactionalId"), call.Flag("cluster"), Host: call.QueryText("host"));
+            call.RequiredText("user"), call.QueryText("role"), call.QueryText("operation"), call.QueryText("topic"),
+            call.QueryText("group"), call.QueryText("transactionalId"), call.Flag("cluster"), Host: call.QueryText("host"));
         AclRule[] needed = [.. AclRequests.RulesOf(question).Where(rule => question.Role is null || AclSets.IsNeeded(rule.Operation))];
         if (needed[0].Operation == AclOperation.All) throw ApiException.BadRequest("ask for one operation, not for All");
         string user = AclSets.NameOf(needed[0].Principal);

@@ -48,7 +48,8 @@ internal static class AclRequests
     {
         if (request.Topic is { } topic) yield return AclResource.Topic(AccessInput.RequireValidName("topic", topic));
         if (request.Group is { } group) yield return AclResource.Group(AccessInput.RequireValidName("group", group));
-        if (request.TransactionalId is { } id) yield return AclResource.TransactionalId(AccessInput.RequireValidName("transactionalId", id));
+        if (request.TransactionalId is { } id)
+            yield return AclResource.TransactionalId(AccessInput.RequireValidName("transactionalId", id));
         if (request.Cluster) yield return AclResource.Cluster;
     }
 

@@ -78,8 +78,10 @@ internal static class GroupFindings
     {
         Dictionary<string, string> names = group.Members.DistinctBy(one => one.Id).ToDictionary(one => one.Id, NameOf);
         MemberRow[] waiting = [.. group.Members.Where(member => member.WaitsFor.Count > 0)];
-        string waits = waiting.Length == 0 ? "" : $" {Words.FirstFew(waiting.Select(NameOf))} {(waiting.Length == 1 ? "waits" : "wait")} for "
-            + $"{Words.FirstFew(waiting.SelectMany(member => member.WaitsFor).Distinct().Select(id => names[id]))}.";
+        string waits = waiting.Length == 0
+            ? ""
+            : $" {Words.FirstFew(waiting.Select(NameOf))} {(waiting.Length == 1 ? "waits" : "wait")} for "
+                + $"{Words.FirstFew(waiting.SelectMany(member => member.WaitsFor).Distinct().Select(id => names[id]))}.";
         const string Slow = "If this lasts, a member does not poll. It is removed after max.poll.interval.ms.";
         return group.State switch
         {

@@ -22,5 +22,6 @@ internal readonly record struct Pace(long Offset, long SinceMs, long EarlierOffs
     }
 
     /// <summary>The pace without the history before a time at which the group's members changed.</summary>
-    public Pace WithoutHistoryBefore(long timeMs) => timeMs >= SinceMs ? At(Offset, timeMs) : this with { EarlierMs = Math.Max(EarlierMs, timeMs) };
+    public Pace WithoutHistoryBefore(long timeMs) =>
+        timeMs >= SinceMs ? At(Offset, timeMs) : this with { EarlierMs = Math.Max(EarlierMs, timeMs) };
 }

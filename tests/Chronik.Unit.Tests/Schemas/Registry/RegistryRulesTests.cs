@@ -48,7 +48,8 @@ public sealed class RegistryRulesTests
         Assert.Equal(accepted, string.Join(' ', "a ab abc b bc".Split(' ').Where(IsCompatible)));
 
         bool IsCompatible(string fields) =>
-            Compatibility.FindProblems(_log.Image, _log.Cache, ":.dev:s", Request(Order([.. fields.Select(name => $"{name}")])), null) is [];
+            Compatibility.FindProblems(
+                _log.Image, _log.Cache, ":.dev:s", Request(Order([.. fields.Select(name => $"{name}")])), null) is [];
     }
 
     [Fact]
