@@ -8,7 +8,7 @@ namespace Chronik.ObjectStore;
 /// </summary>
 /// <remarks>
 /// The "cut" is the first offset that is not restored. A "rewrite" is a set of objects with which a leader has copied a compacted log
-/// again. The "lost cluster" wrote the restore point, and may itself have begun with a restore (<c>planner.Before</c>).
+/// again. The "lost cluster" wrote the restore point, and may itself have begun with a restore (<c>planner.PreviousPlan</c>).
 /// </remarks>
 /// <param name="objects">All objects of the partition.</param>
 internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionId id, IEnumerable<StoredObject> objects)

@@ -4,8 +4,8 @@ namespace Chronik.ObjectStore;
 
 /// <summary>Makes a <see cref="RestorePlan"/> from the objects that a cluster has left in the store. It only reads.</summary>
 /// <remarks>
-/// That cluster, the owner, may itself have been restored, with the plan <c>Before</c>. "Former" means the cluster that the owner replaced,
-/// whose objects have lower leader epochs. In a "rewrite", a leader copies a compacted log again, into new objects. A "list"
+/// That cluster, the owner, may itself have been restored, with the plan <c>PreviousPlan</c>. "Former" means the cluster that the owner
+/// replaced, whose objects have lower leader epochs. In a "rewrite", a leader copies a compacted log again, into new objects. A "list"
 /// (<c>RangeList</c>) names the ranges of a complete rewrite. A "note" is a deletion note, and a "point" is a restore point.
 /// </remarks>
 /// <param name="owner">The cluster's number among the store's owners.</param>

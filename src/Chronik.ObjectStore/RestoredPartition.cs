@@ -172,8 +172,8 @@ public sealed record RestoredPartition
     }
 
     /// <summary>
-    /// Returns the "outline": the plan as JSON with only its last range, so that it fits into the metadata. <c>FillIn</c> finds the other
-    /// ranges again.
+    /// Returns the "outline": the plan as JSON with only its last range, so that it fits into the metadata. <c>CompleteOutline</c> finds
+    /// the other ranges again.
     /// </summary>
     internal string ToOutline() => JsonSerializer.Serialize(
         WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },

@@ -24,7 +24,7 @@ namespace Chronik.Broker.Coordinators;
 ///   thread pool - TopicSearch >|             |
 ///   pool -- ExpressionCheck -->|             |
 /// </code>
-/// <c>Step</c> gives the core an input and carries out its effects. <c>Log.WhenFree</c> defers an input while the log is about to be
+/// <c>Step</c> gives the core an input and carries out its effects. <c>Log.RunOrDefer</c> defers an input while the log is about to be
 /// shortened. The core gets a new list of topics only once it has propagated, that is, once all nodes show it.
 /// </remarks>
 internal sealed class GroupCoordinatorActor : CoordinatorActor

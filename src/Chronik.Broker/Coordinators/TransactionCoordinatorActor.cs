@@ -17,7 +17,7 @@ namespace Chronik.Broker.Coordinators;
 ///   backup -- HoldRequest --------->|             |
 /// </code>
 /// A hold stops the commits for a moment, so that a restore point can record where all partitions end. <c>cutBytes</c> is the size at
-/// which the log is checked for outdated records. <c>Log.WhenFree</c> delays an input while the log accepts no writes.
+/// which the log is checked for outdated records. <c>Log.RunOrDefer</c> delays an input while the log accepts no writes.
 /// </remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {

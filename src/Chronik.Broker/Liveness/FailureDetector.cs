@@ -22,9 +22,9 @@ internal interface IFailureDetectorEffects
 /// </summary>
 /// <remarks>
 /// <code>
-///   Round, every PingInterval ------------>|          |-- Ping ------------------> the peer
-///   Heard, Pinged, Used: from a peer ----->| detector |-- PeerLost, PeerBack ----> the replicas with a member there
-///   Add, Close, Remove: connections ------>|          |
+///   RunPingRound, every PingInterval ----------------->|          |-- Ping ------------------> the peer
+///   OnHeard, OnPing, OnRaftMessage: from a peer ------>| detector |-- PeerLost, PeerBack ----> the replicas with a member there
+///   Add, Close, Remove: connections ------------------>|          |
 /// </code>
 /// It has no clock, timer or socket: each input brings the time, as a timestamp of the node's clock. The hub and the simulator step it.
 /// A contact is the state of one peer. Pings carry a contact number, which changes whenever their sender gives up the contact.

@@ -78,7 +78,7 @@ internal sealed class IdWrite
         return records.Count == 0 ? null : new IdWrite(node, topic, partition, batch.IsTransactional, records);
     }
 
-    /// <summary>Searches the other partitions, and sets <c>Delay</c>, <c>Refusal</c> and <c>NotBeforeMs</c> for the append.</summary>
+    /// <summary>Searches the other partitions, and sets <c>RetryReason</c>, <c>Refusal</c> and <c>NotBeforeMs</c> for the append.</summary>
     public async Task PrepareAsync()
     {
         string? problem = await RetryAsync(TryPrepareAsync);

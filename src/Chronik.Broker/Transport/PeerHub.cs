@@ -14,8 +14,8 @@ namespace Chronik.Broker.Transport;
 /// <remarks>
 /// <code>
 ///   replicas - Send, Announce ----->|     |-- PeerFrame --------> /user/chronik/peers/control and .../bulk of each peer
-///   bootstrap - Connect, End,       | hub |
-///               Disconnect -------->|     |
+///   bootstrap - Connect, Disconnect,| hub |
+///               OnProcessEnded ---->|     |
 ///   /peers --- Receive ------------>|     |-- PeerMessage ------> the replica of the message's group
 ///   own timer ---------------------->     |-- PeerStatus -------> every replica that has a member on the peer
 ///                                         |-- LeaderGone -------> the replica whose group a peer leads no longer

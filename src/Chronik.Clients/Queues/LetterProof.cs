@@ -25,7 +25,7 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
 
     /// <summary>
     /// Whether letters about this origin must be checked. Without ACLs they need no check, because every producer can write to the origin
-    /// anyway. Also loads the ACLs that <c>ProblemAsync</c> uses.
+    /// anyway. Also loads the ACLs that <c>FindProblemAsync</c> uses.
     /// </summary>
     public async Task<bool> IsNeededAsync(LetterOrigin origin)
     {

@@ -2,7 +2,7 @@ namespace Chronik.Clients;
 
 /// <summary>
 /// Marks dead letters as handled while a partition is read in order. A letter without a mark is open. A mark is a range of offsets. It
-/// holds either for the letters of one group, or for all letters: such common ranges are in <c>marks.All</c>.
+/// holds either for the letters of one group, or for all letters: such common ranges are in <c>marks.HandledOffsets</c>.
 /// </summary>
 /// <remarks>
 /// The marks are stored in a text of limited size, so each range reaches back as far as it can. If a group has an open letter at offset 3,

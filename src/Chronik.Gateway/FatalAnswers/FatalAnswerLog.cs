@@ -7,8 +7,8 @@ namespace Chronik.Gateway.FatalAnswers;
 
 /// <summary>Logs the answers that end a producer or a group member, with the state that caused them. Thread-safe.</summary>
 /// <remarks>
-/// Call <c>Note</c> before the answer is sent. It asks the coordinators and the partition for their state, and these queries then arrive
-/// before the client's next request can change that state. The answer does not wait for the queries.
+/// Call <c>LogRateLimited</c> before the answer is sent. It asks the coordinators and the partition for their state, and these queries then
+/// arrive before the client's next request can change that state. The answer does not wait for the queries.
 /// </remarks>
 internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, TimeProvider time)
 {

@@ -15,9 +15,9 @@ namespace Chronik.Gateway.Produce;
 /// <remarks>
 /// <see cref="ProduceOperation"/> calls these steps in order, on the connection's thread:
 /// <code>
-///   ConfirmAsync    once            starts the checks that wait for other nodes or threads
+///   RunChecksAsync  once            starts the checks that wait for other nodes or threads
 ///   CheckRequest    once            refuses the whole request
-///   Admit           for each batch  on the client's node, also if the batch is then forwarded
+///   TryAdmitBatch   for each batch  on the client's node, also if the batch is then forwarded
 ///   PrepareAppend   for each batch  on the node that appends it
 /// </code>
 /// <c>slot</c> is a batch's index in the request, counted over all topics. <c>state</c> receives the batch's result.

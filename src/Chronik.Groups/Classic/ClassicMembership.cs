@@ -10,9 +10,9 @@ namespace Chronik.Groups;
 /// makes no decisions.
 /// </summary>
 /// <remarks>
-/// Two things are inherited: <c>Charge</c> adds bytes to the group's memory use, and <c>Outdated</c> has the tombstones that are still to
-/// be written after the group has changed its type. The initial delay is the time for which an empty group's first rebalance waits for more
-/// members.
+/// Two things are inherited: <c>ChargeMemory</c> adds bytes to the group's memory use, and <c>PendingTombstones</c> has the tombstones that
+/// are still to be written after the group has changed its type. The initial delay is the time for which an empty group's first rebalance
+/// waits for more members.
 /// </remarks>
 internal sealed class ClassicMembership(Group group, GroupTable table) : Membership(group, table)
 {

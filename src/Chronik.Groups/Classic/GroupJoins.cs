@@ -6,7 +6,7 @@ namespace Chronik.Groups;
 /// <summary>JoinGroup: decides who may join, and whether the group must rebalance.</summary>
 /// <remarks>
 /// A pending member has got its id, and has yet to join with it (KIP-394). <c>mixed</c> serves classic members that join a group of the
-/// newer consumer protocol. A member's <c>Join</c> is its JoinGroup request that waits for an answer.
+/// newer consumer protocol. A member's <c>WaitingJoin</c> is its JoinGroup request that waits for an answer.
 /// </remarks>
 internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedGroups mixed, Func<Guid> newId)
 {

@@ -5,8 +5,8 @@ namespace Chronik.Groups;
 
 /// <summary>Runs rebalances: waits for joins, starts the next generation, and removes members that did not join.</summary>
 /// <remarks>
-/// A member's <c>Join</c> and <c>Sync</c> are its JoinGroup and SyncGroup requests that wait for an answer; null if there is none. The
-/// rebalance of a group that was empty begins with the initial delay, in which more members may arrive.
+/// A member's <c>WaitingJoin</c> and <c>WaitingSync</c> are its JoinGroup and SyncGroup requests that wait for an answer; null if there is
+/// none. The rebalance of a group that was empty begins with the initial delay, in which more members may arrive.
 /// </remarks>
 internal sealed class Rebalances(GroupTable table)
 {

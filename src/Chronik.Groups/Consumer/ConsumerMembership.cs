@@ -92,7 +92,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     /// <summary>
     /// Makes the group classic again when only classic members are left. An earlier change of the group's type must be in the log first:
-    /// until then, <c>Outdated</c> holds the tombstones of the old type.
+    /// until then, <c>PendingTombstones</c> holds the tombstones of the old type.
     /// </summary>
     protected override void OnSettled()
     {

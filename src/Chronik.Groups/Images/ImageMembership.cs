@@ -20,7 +20,7 @@ internal interface IImageMembership
 /// </summary>
 /// <remarks>
 /// A step computes the next image and the answers from a batch of inputs. When the write of that image fails, the image is dropped. After a
-/// change of the group's type, <c>Outdated</c> holds tombstones for the old type's records, until a write has committed them.
+/// change of the group's type, <c>PendingTombstones</c> holds tombstones for the old type's records, until a write has committed them.
 /// </remarks>
 internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable table, ImageRecords<TImage, TMember> records)
     : Membership(group, table), IImageMembership

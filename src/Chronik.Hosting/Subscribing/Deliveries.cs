@@ -8,8 +8,8 @@ internal readonly record struct UncommittedOffset(int Number, AssignedPartition 
 /// <summary>The records of a group's member, from their fetch to their commit. Thread-safe.</summary>
 /// <remarks>
 /// Here, a delivery is a record that the application has taken, and a page holds the records of one fetch. Each partition has four offsets,
-/// which say how far its records are <c>Fetched</c>, <c>Taken</c> by the application, <c>Done</c> (acknowledged without a gap) and
-/// <c>Committed</c>.
+/// which say how far its records are fetched, taken by the application, done (acknowledged without a gap) and
+/// committed.
 /// </remarks>
 /// <param name="maxInFlight">The limit for taken records that are not done, even if they are acknowledged.</param>
 internal sealed class Deliveries(int maxInFlight)

@@ -21,10 +21,11 @@ internal sealed class Delivery(Deliveries owner, AssignedPartition partition, Re
     public void Acknowledge() => owner.Acknowledge(this);
 }
 
-/// <summary>How far a member has come in a partition. For example, Fetched is the offset after the last fetched record.</summary>
+/// <summary>How far a member has come in a partition. For example, FetchedOffset is the offset after the last fetched record.</summary>
 /// <remarks>
-/// Done ≤ Taken ≤ Fetched: a record is fetched, taken by the application, and then acknowledged. Committed follows Done, except that a
-/// rebalance sets it to the group's offset. If the log no longer has Fetched, the positions start again at its oldest record.
+/// DoneOffset ≤ TakenOffset ≤ FetchedOffset: a record is fetched, taken by the application, and then acknowledged. CommittedOffset follows
+/// DoneOffset, except that a rebalance sets it to the group's offset. If the log no longer has FetchedOffset, the positions start again at
+/// its oldest record.
 /// </remarks>
 /// <param name="committed">The group's offset.</param>
 internal sealed class AssignedPartition(long committed)
@@ -53,7 +54,7 @@ internal sealed class AssignedPartition(long committed)
     {
         if (CommittedOffset == OfOldTopic) return false;
         if (groupOffset < 0) return CommittedOffset > 0;
-        // Committed may exceed Taken after the positions started again. That known offset is not another member's progress.
+        // CommittedOffset may exceed TakenOffset after the positions started again. That known offset is not another member's progress.
         return groupOffset > TakenOffset && groupOffset != CommittedOffset;
     }
 }

@@ -9,7 +9,7 @@ namespace Chronik.Metadata;
 /// cannot.
 /// </summary>
 /// <remarks>
-/// The arguments of <c>Own</c> are the name, the type, the default, the check of a value (null for none) and the description.
+/// The arguments of <c>ReadOnlyKey</c> are the name, the type, the default, the check of a value (null for none) and the description.
 /// </remarks>
 internal static class BrokerConfigTable
 {

@@ -69,7 +69,7 @@ internal sealed class ReadyRecords(GroupContext group, StateMachine machine, Wai
 
     /// <summary>
     /// Caches the runs that begin at or before a record. False if it stops early, because 4 times <c>ScanBytes</c> were read since
-    /// <c>Prepare</c>.
+    /// <c>TryReadAhead</c>.
     /// </summary>
     public bool TryReach(WaitingRecord record, long nowMs)
     {

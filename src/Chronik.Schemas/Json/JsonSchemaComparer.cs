@@ -3,7 +3,7 @@ namespace Chronik.Schemas;
 /// <summary>Applies the rules to all pairs of subschemas of a reader and a writer. An instance serves one comparison.</summary>
 /// <remarks>
 /// A shape is a subschema as the rules see it. For a pair of shapes, the rules yield findings: conflicts, and inner pairs that must be
-/// compatible too. <c>Reads</c> decides whether a pair is compatible; <c>Explain</c> visits the failed pairs again to report them.
+/// compatible too. <c>CanRead</c> decides whether a pair is compatible; <c>Explain</c> visits the failed pairs again to report them.
 /// </remarks>
 internal sealed class JsonSchemaComparer(Comparison comparison)
 {

@@ -33,7 +33,7 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _start = position;
         _stagingIndex = 0;
         _sliceStart = 0;
-        // Leave room for the start record, which End fills in when the length is known.
+        // Leave room for the start record, which FinishWrite fills in when the length is known.
         _bytes = WalFormat.HeaderBytes;
         _used = WalFormat.HeaderBytes;
     }

@@ -23,7 +23,7 @@ internal sealed class WalQueue
         {
             if (_stopped) return false;
             _writes.Add(write);
-            if (write.CountsAsQueued) Interlocked.Add(ref _bytes, write.QueuedBytes); // Done does not take this lock.
+            if (write.CountsAsQueued) Interlocked.Add(ref _bytes, write.QueuedBytes); // OnWriteEnded does not take this lock.
         }
 
         WakeWriter();

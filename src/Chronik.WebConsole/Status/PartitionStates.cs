@@ -10,8 +10,8 @@ internal readonly record struct TopicProblem(PartitionProblem Problem, int Parti
 /// <summary>Judges partitions by what this node knows, and tells a partition that is starting from one with a problem.</summary>
 internal sealed class PartitionStates(ChronikNode node)
 {
-    // The metadata at the last three calls of Step, oldest first. The metadata has no creation times, so a partition counts as new while
-    // the oldest image lacks it: for 10 to 15 s.
+    // The metadata at the last three calls of SampleMetadata, oldest first. The metadata has no creation times, so a partition counts as
+    // new while the oldest image lacks it: for 10 to 15 s.
     private volatile MetadataImage[] _recentImages = [node.Metadata, node.Metadata, node.Metadata];
 
     /// <summary>One thread calls this every <see cref="Samples.StepSeconds"/>.</summary>

@@ -18,7 +18,7 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, St
     public static TimeSpan KeepTimeOf(long? eraseMs, ObjectStoreOptions options)
     {
         // An object must go within a quarter of key.erase.ms. Two heartbeat intervals are subtracted: the store's time, which is read from
-        // the last heartbeat, is late by up to one, and LeftAfter adds another.
+        // the last heartbeat, is late by up to one, and TimeLeftAfter adds another.
         TimeSpan most = PartitionErasure.QuarterOf(eraseMs) - (2 * options.HeartbeatInterval);
         return TimeSpan.FromTicks(Math.Clamp(most.Ticks, 0, options.KeepDeleted.Ticks));
     }

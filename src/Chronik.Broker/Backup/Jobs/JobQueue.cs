@@ -12,7 +12,7 @@ namespace Chronik.Broker.Backup;
 /// A lane runs its jobs one after the other. Here a "transfer" is a job that was queued, and so counts against the limits. A "chore" is a
 /// transfer for housekeeping, with a low priority.
 /// <code>
-///   Idle --Offer--> Queued --Dispatch--> Running --Collect--> Idle, and is offered again if its job has advanced
+///   Idle --Offer--> Queued --Dispatch--> Running --CollectResults--> Idle, and is offered again if its job has advanced
 ///                                           '---- failure --> BackingOff --Offer, after a pause--> Queued
 /// </code>
 /// </remarks>
