@@ -158,7 +158,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
             try
             {
                 // Long work on schemas calls the second function from time to time, and the exception aborts that work.
-                lastDecision = Checkpoint.Run(() => decide(image), () =>
+                lastDecision = PausePoint.Run(() => decide(image), () =>
                 {
                     if (watch.Elapsed > timeLimit) throw new SlowDecisionException();
                 });

@@ -16,11 +16,11 @@ internal enum ReplicaFault
     KeepProducers, // A snapshot does not replace the producers.
     TrustOneFollower, // A sleeping leader trusts a single follower instead of a majority.
     TrustAllVoters, // A sleeping leader also trusts voters that never agreed to sleep.
-    KeepContact, // A follower gives up its sleeping leader, and its node's pings still support that leader's lease.
+    KeepContact, // A follower stops following its sleeping leader, but its node's pings go on renewing that leader's lease.
     DropTombstones, // Compaction drops tombstones although other members may still have the deleted records.
     ForgetAborted, // A snapshot's receiver forgets aborted transactions that the sender has compacted away.
     CompactUncopied, // Compaction removes records although the records that replace them are not in the object store yet.
-    ReferAtAnyLevel, // The WAL gets references although older programs may still open the directory.
+    ReferAtAnyLevel, // The WAL refers to batches in segments even below FeatureLevel.WalReferences, which older programs cannot read.
     DeliverHeld, // A share group's member gets records that another one holds.
     DeliverWithoutLease, // A leader that may have been replaced delivers records to share groups.
     AcceptBeforeCommit, // Members of share groups get their answer before it is committed.
@@ -42,8 +42,8 @@ internal enum ReplicaFault
     DeliverAborted, // A schedule delivers the records of aborted transactions.
     SkipBehind, // A record counts as delivered because the cursor had passed its time when it appeared.
     DeleteWaiting, // Retention deletes records that wait.
-    FinishDeadApart, // A dead record is finished by a later entry than the one with its letter.
+    FinishDeadApart, // The entry with a share group's dead letter does not mark the original record as finished; a later one does.
     SkipPause, // A record that a member gives back is free at once.
     DiscardReplaced, // Records that the leader's log replaces are not set aside.
-    IgnoreLeadersTimeout, // A voter keeps its promise only for its own election timeout.
+    IgnoreLeadersTimeout, // A voter refuses other candidates only for its own election timeout, even if its leader's is longer.
 }

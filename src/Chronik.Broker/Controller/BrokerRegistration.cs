@@ -13,11 +13,11 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
     private bool _wasRegistered; // True when the metadata has contained this process.
 
     /// <summary>True when the metadata contains this broker's current registration.</summary>
-    public bool IsIn(MetadataImage image) =>
+    public bool IsUpToDateIn(MetadataImage image) =>
         image.Brokers.TryGetValue(setup.Registration.Id, out BrokerImage? known) && known.IsAs(setup.Registration.ToImage(image.Level));
 
     /// <summary>True when the registration in the metadata is of this process.</summary>
-    public bool IsOwnIn(MetadataImage image) =>
+    public bool HasThisProcessIn(MetadataImage image) =>
         image.Brokers.TryGetValue(setup.Registration.Id, out BrokerImage? known) && known.Incarnation == setup.Registration.Incarnation;
 
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
     /// </summary>
     public bool IsRemovedFrom(MetadataImage image)
     {
-        _wasRegistered |= IsOwnIn(image);
+        _wasRegistered |= HasThisProcessIn(image);
         return _wasRegistered && image.Brokers.GetValueOrDefault(setup.Registration.Id)?.Directory != setup.Registration.Directory;
     }
 

@@ -132,7 +132,7 @@ internal sealed class CommandQueue(
         if (metadata.Image.Level < setup.Node.Level) first.Add(new LevelChanged(setup.Node.Level));
         first.AddRange(users);
         RegisterBroker ownRegistration = setup.Registration;
-        if (!registration.IsIn(metadata.Image))
+        if (!registration.IsUpToDateIn(metadata.Image))
             first.AddRange(MetadataMachine.Decide(brokers.ImageFor(ownRegistration, metadata.Image), ownRegistration, _decisions).Records);
         _needsFirstRecords = false;
         if (first.Count > 0) Append(new Decision(first, []), sender: null);

@@ -125,11 +125,12 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         if (_metadata.Log is null || _metadata.Refusal is not null) return;
         if (_registration.IsRemovedFrom(_metadata.Image))
         {
-            _setup.Left();
+            _setup.Left(); // A callback: reports that this node is no longer in the cluster.
             return;
         }
 
-        if (_registration.IsIn(_metadata.Image) && (_metadata.IsLoaded || _registration.IsOwnIn(_metadata.Image))) return;
+        bool areMetadataCurrent = _metadata.IsLoaded || _registration.HasThisProcessIn(_metadata.Image);
+        if (_registration.IsUpToDateIn(_metadata.Image) && areMetadataCurrent) return;
         _registration.Submit(_self);
     }
 
@@ -146,6 +147,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             foreach (NodeId lost in _brokers.FindLost(_metadata.Image))
                 _self.Tell(new Submit(new ChangeLiveness(lost, IsLive: false), TimeSpan.Zero), ActorRefs.Nobody);
             log.Replica.Tell(_brokers.ChooseMembers(_metadata.Image, log), ActorRefs.NoSender);
+            // The log may have refused what a new controller writes first, such as the cluster's id and its own registration.
             _commands.RetryFirstRecords();
         }
 

@@ -171,7 +171,7 @@ internal sealed class MetadataFollower(
         {
             // The image is complete on the leader, which has every committed record. On other nodes, it is complete once it
             // contains this process's registration.
-            IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.IsOwnIn(Image));
+            IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.HasThisProcessIn(Image));
             if (!IsLoaded) return;
             actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             localReplicas.ApplyImage(before, Image);

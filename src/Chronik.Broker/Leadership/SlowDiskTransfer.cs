@@ -18,7 +18,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
     private readonly NodeStorage _storage = setup.Node.Storage;
     private readonly PeerHub _peers = setup.Node.Peers;
     private readonly TransferQueue _toTransfer = new(setup.Node.Time, setup.CheckInterval, LongestBackoff);
-    private long[] _syncHistogram = setup.Node.Storage.SyncTimes.Picture();
+    private long[] _syncHistogram = setup.Node.Storage.SyncTimes.Picture(); // A copy of the counts at the last measurement.
 
     /// <summary>Ends the transfers, because the node stops.</summary>
     public void Stop() => _toTransfer.Clear();
@@ -40,8 +40,9 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderTransfers t
         while (transfers.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {
             if (transfers.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
-            if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several checks.
-            transfers.Begin(new PendingTransfer(id, NodeId.None, (error, message) => Ended(partition, error, message)));
+            if (!WorksWithoutThisDisk(partition)) continue; // This may have changed since the partition was queued.
+            NodeId anySuccessor = NodeId.None;
+            transfers.Begin(new PendingTransfer(id, anySuccessor, (error, message) => Ended(partition, error, message)));
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     public IEnumerable<StopObstacle> FindMetadataObstacles(PartitionView quorum)
     {
         string? reason = quorum.AreReplicasSettled
-            ? WhyNeeded(PartitionId.Metadata, quorum.Replicas, minInSync: 1)
+            ? WhyTooFewVotersRemain(PartitionId.Metadata, quorum.Replicas, minInSync: 1)
             : "its voters are changing";
         if (reason is not null) yield return new StopObstacle(TopicNames.ClusterMetadata, Partitions: 1, reason);
     }
@@ -34,7 +34,8 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 PartitionId id = new(topic.Id, i);
-                if (WhyNeeded(id, asked.Find(id), topic.Partitions[i], minInSync) is { } reason) reasons.Add($"partition {i}: {reason}");
+                if (WhyPartitionNeedsNode(id, asked.Find(id), topic.Partitions[i], minInSync) is { } reason)
+                    reasons.Add($"partition {i}: {reason}");
             }
 
             if (reasons.Count == 0) continue;
@@ -43,15 +44,16 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
         }
     }
 
-    private string? WhyNeeded(PartitionId id, PartitionImage? asked, PartitionImage now, int minInSync)
+    private string? WhyPartitionNeedsNode(PartitionId id, PartitionImage? whenAsked, PartitionImage now, int minInSync)
     {
         if (!now.Replicas.Contains(stopping)) return null;
         if (now.IsMoving) return "it is being moved"; // Only its leader knows which replicas vote at the moment.
-        if (asked is null || now.Replicas.Except(asked.Origin).Any()) return "it has just got new replicas";
-        return WhyNeeded(id, now.Replicas, minInSync);
+        // Origin leaves out the replicas that a move was still adding. The nodes' answers may not cover those.
+        if (whenAsked is null || now.Replicas.Except(whenAsked.Origin).Any()) return "it has just got new replicas";
+        return WhyTooFewVotersRemain(id, now.Replicas, minInSync);
     }
 
-    private string? WhyNeeded(PartitionId id, IReadOnlyList<NodeId> voters, int minInSync)
+    private string? WhyTooFewVotersRemain(PartitionId id, IReadOnlyList<NodeId> voters, int minInSync)
     {
         if (!voters.Contains(stopping)) return null;
         List<NodeId> usableVoters = [];

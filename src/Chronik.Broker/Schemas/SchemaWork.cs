@@ -5,7 +5,7 @@ namespace Chronik.Broker.Schemas;
 
 /// <summary>Shares some processors among the users who need schemas parsed or compared, or records checked. Thread-safe.</summary>
 /// <remarks>
-/// A turn is about 10 ms on a processor. Long work calls <see cref="Checkpoint.Pass"/> often. If its turn is over, the work pauses there,
+/// A turn is about 10 ms on a processor. Long work calls <see cref="PausePoint.Pass"/> often. If its turn is over, the work pauses there,
 /// and continues after the other users had a turn.
 /// </remarks>
 internal sealed class SchemaWork(int processors)
@@ -40,7 +40,7 @@ internal sealed class SchemaWork(int processors)
         long dueMs = Environment.TickCount64 + SliceMs; // This clock is cheap enough for each record.
         try
         {
-            return Checkpoint.Run(work, YieldIfDue);
+            return PausePoint.Run(work, YieldIfDue);
         }
         finally
         {

@@ -30,13 +30,20 @@ internal static partial class FilterPath
     }
 
     /// <summary>A whole path to a header, such as <c>header.a.b</c> or <c>headers["a b"]</c>.</summary>
+    /// <remarks>The alternatives, in order: <c>.a.b</c>, <c>["a b"]</c>, <c>['a b']</c>, <c>."a b"</c>.</remarks>
     [GeneratedRegex("""^headers?(\.(?<name>[^\["]+)|\.?\["(?<name>[^"]*)"\]|\.?\['(?<name>[^']*)'\]|\."(?<name>[^"]*)")$""")]
     private static partial Regex Header { get; }
 
     /// <summary>The start of a path: key, value, the $ of JSONPath, or the single dot of jq. The last two mean the value.</summary>
+    /// <remarks>Matches <c>key</c> in <c>key.id</c> and <c>$</c> in <c>$[0]</c>, but nothing in <c>keyword</c> or <c>.a</c>.</remarks>
     [GeneratedRegex(@"^((key|value)(?=$|[.\[])|\$(?=[.\[])|\.$)")]
     private static partial Regex Root { get; }
 
+    /// <summary>One step, exactly where the previous one ended.</summary>
+    /// <remarks>
+    /// First line: <c>.a</c>, <c>."a b"</c>, <c>.'a b'</c>; the dot is optional at the start of the path.
+    /// Second line: <c>[0]</c>, <c>[*]</c>, <c>[]</c>, <c>["a b"]</c>, <c>['a b']</c>; a dot may come before each.
+    /// </remarks>
     [GeneratedRegex("""
         \G( (\.|^) ( (?<name>[\w$@\-]+) | "(?<name>[^"]*)" | '(?<name>[^']*)' )
           | \.?\[ ( (?<index>[0-9]{1,9}) | \*? | "(?<name>[^"]*)" | '(?<name>[^']*)' ) \] )

@@ -133,7 +133,7 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
         int index = 0;
         foreach (RecordView record in new RecordBatchView(batch.Span).BoundedRecords())
         {
-            Checkpoint.Pass(); // Lets the scheduler of the shared threads pause or cancel this check.
+            PausePoint.Pass(); // Lets the scheduler of the shared threads pause or cancel this check.
             if (record.IsValueSkipped) return (Invalid(record.WhySkipped), LacksSchema: false);
             foreach (SubjectCheck subject in subjects)
                 if (subject.WhyInvalid(record) is { } refusal) return (Invalid(refusal), subject.LacksSchema);

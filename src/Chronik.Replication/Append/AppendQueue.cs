@@ -52,7 +52,7 @@ internal sealed class AppendQueue(
         }
 
         validator.RollBack(end);
-        purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node is transferring the partition's leadership", core.LastIndex);
+        purgatory.FailWaiting(KafkaError.NotLeaderOrFollower, "this node is transferring the partition's leadership", core.LastIndex);
     }
 
     /// <summary>Called after each step: proposes the waiting appends once the change of leadership is over.</summary>

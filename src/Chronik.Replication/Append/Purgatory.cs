@@ -10,7 +10,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     private readonly Queue<PendingAppend> _committing = new();
     private readonly Queue<PendingAppend> _writing = new(); // acks=1: answered when durable on this replica.
     private readonly Queue<PendingDelete> _deleting = new();
-    private readonly Queue<PendingRefusal> _refusing = new();
+    private readonly Queue<PendingRefusal> _refusing = new(); // Refused already, but the cause may not be committed yet.
 
     /// <summary>
     /// The last entry for which acks=1 may be answered. In a topic of scheduled records the entry must also be applied, because a
@@ -46,23 +46,23 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
         AnswerRefusals();
         if (IsSchedule) AnswerDurable();
         if (_committing.Count == 0) return;
-        bool inSync = followers.HasEnoughInSync;
-        LogIndex through = group.Has(ReplicaFault.AnswerBeforeCommit) ? _core.DurableIndex : _core.AppliedIndex;
-        LogIndex held = group.Has(ReplicaFault.AnswerBeforeCommit) ? through : followers.LastIndexOnMinInSync();
-        while (_committing.TryPeek(out PendingAppend append) && append.Index <= through)
+        bool hasEnoughInSync = followers.HasEnoughInSync;
+        LogIndex lastAnswerable = group.Has(ReplicaFault.AnswerBeforeCommit) ? _core.DurableIndex : _core.AppliedIndex;
+        LogIndex lastOnMinInSync = group.Has(ReplicaFault.AnswerBeforeCommit) ? lastAnswerable : followers.LastIndexOnMinInSync();
+        while (_committing.TryPeek(out PendingAppend append) && append.Index <= lastAnswerable)
         {
-            if (inSync && append.Index > held && append.Request.Acks == RequiredAcks.All) return;
+            if (hasEnoughInSync && append.Index > lastOnMinInSync && append.Request.Acks == RequiredAcks.All) return;
             _committing.Dequeue();
             if (!append.IsDuplicate) group.Node.Meters.CommittedAfter(group.Node.Time.GetElapsedTime(append.TakenAt));
-            if (inSync || append.Request.Acks != RequiredAcks.All) Answer(append);
+            if (hasEnoughInSync || append.Request.Acks != RequiredAcks.All) Answer(append);
             else append.Request.Answer(TooFewInSync() with { BaseOffset = append.BaseOffset });
         }
     }
 
     public void AnswerDurable()
     {
-        LogIndex through = group.Has(ReplicaFault.AnswerBeforeWrite) ? _core.LastIndex : WrittenIndex;
-        while (_writing.TryPeek(out PendingAppend append) && append.Index <= through)
+        LogIndex lastAnswerable = group.Has(ReplicaFault.AnswerBeforeWrite) ? _core.LastIndex : WrittenIndex;
+        while (_writing.TryPeek(out PendingAppend append) && append.Index <= lastAnswerable)
         {
             _writing.Dequeue();
             Answer(append);
@@ -85,7 +85,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     /// Fails the appends and deletions that wait for an entry after the given index, and all waiting refusals. Their entries may still be
     /// committed later.
     /// </summary>
-    public void Refuse(KafkaError error, string? message, LogIndex after = default)
+    public void FailWaiting(KafkaError error, string? message, LogIndex after = default)
     {
         foreach (Queue<PendingAppend> queue in (Queue<PendingAppend>[])[_committing, _writing])
         {
@@ -111,6 +111,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
         while (_refusing.TryPeek(out PendingRefusal waiting) && waiting.Index <= _core.AppliedIndex)
         {
             _refusing.Dequeue();
+            // Without the lease, a newer leader may have records that make the refusal wrong. So the client is told to retry.
             BatchRefusal refusal = lease.IsValid ? waiting.Refusal : BatchRefusal.WithoutLease;
             group.Node.Meters.Refused(refusal.Error);
             waiting.Request.Answer(Failed(refusal.Error, refusal.Message) with { BadRecord = refusal.BadRecord });

@@ -58,7 +58,7 @@ internal sealed class LeadershipChanges(
         sending.Stop();
         membershipChange.End();
         view.Publish();
-        purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node no longer leads the partition");
+        purgatory.FailWaiting(KafkaError.NotLeaderOrFollower, "this node no longer leads the partition");
         if (wasServing) group.Effects.LeadershipEnded(term.ToLeaderEpoch());
     }
 }

@@ -25,18 +25,18 @@ internal static class ShownOffsets
     /// Caught-up consumers wait at the jump's first offset. Deleting that offset would reset them, and they could skip new records.
     /// </summary>
     /// <returns>Null if the disk cannot be read now.</returns>
-    public static KafkaOffset? StartKeepingJump(this StateMachine machine, KafkaOffset start) =>
+    public static KafkaOffset? LowerToKeepJump(this StateMachine machine, KafkaOffset start) =>
         BeforeJump(new WholeLog(machine.LogStartOffset, machine.Log, machine.Remote, machine.Epochs), start);
 
     /// <summary>
-    /// As <see cref="StartKeepingJump"/>, for retention. The name of an object does not say whether records or only markers follow its
+    /// As <see cref="LowerToKeepJump"/>, for retention. The name of an object does not say whether records or only markers follow its
     /// jump. So if only the store has that object, it expires with the next records.
     /// </summary>
-    public static KafkaOffset? StartKeepingStoredJump(this StateMachine machine, KafkaOffset start)
+    public static KafkaOffset? LowerToKeepStoredJump(this StateMachine machine, KafkaOffset start)
     {
-        if (machine.StartKeepingJump(start) is not { } kept) return null;
+        if (machine.LowerToKeepJump(start) is not { } kept) return null;
         // True if the records before the new start are only in the store, and the partition has records after it.
-        bool mayPrecedeRecords = kept <= machine.Log.LogStartOffset && kept != machine.StartKeepingJump(machine.Log.NextOffset);
+        bool mayPrecedeRecords = kept <= machine.Log.LogStartOffset && kept != machine.LowerToKeepJump(machine.Log.NextOffset);
         while (mayPrecedeRecords && machine.Remote.FindFrom(new KafkaOffset(kept.Value - 1)) is { } range)
         {
             if (kept - range.First < RecoveryGaps.Offsets) break; // Too few offsets to hold a jump.

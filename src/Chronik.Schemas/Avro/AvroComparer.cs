@@ -159,7 +159,7 @@ internal sealed class AvroComparer(Comparison comparison)
     /// <summary>Counts work, and throws at the limit. Also lets the caller pause or cancel the comparison.</summary>
     private void Spend(int steps)
     {
-        Checkpoint.Pass();
+        PausePoint.Pass();
         _steps += steps;
         if (_steps > SchemaLimits.ComparisonSteps)
             throw new SchemaException($"The comparison of the schemas exceeds the limit of {SchemaLimits.ComparisonSteps:N0} steps.");

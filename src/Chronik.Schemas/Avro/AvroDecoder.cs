@@ -10,7 +10,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
     // Nulls and empty records take no bytes, so without a limit a few bytes could stand for billions of them.
     private const int EmptyValuesFree = 1_000;
     private const int EmptyValuesPerByte = 16;
-    private const int ValuesPerCheckpoint = 4096;
+    private const int ValuesPerPausePoint = 4096;
 
     private readonly long _jsonStart = json is null ? 0 : json.BytesCommitted + json.BytesPending;
     private int _values;
@@ -29,17 +29,17 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         if (root.Kind == AvroKind.Bytes) ReadBytes(root, _reader.Remaining);
         else ReadValue(root, depth: 0);
         if (_reader.Remaining > 0) _reader.Fail($"The data goes on after the value; bytes left over: {_reader.Remaining:N0}.");
-        OutputWithRoomFor(0); // Fails the reader if the JSON is too long already.
+        FailIfJsonTooLong();
         return _reader.HasFailed ? $"{root.SimpleName}{_path}: {_reader.Problem}" : null;
     }
 
     private void ReadValue(AvroType type, int depth)
     {
         if (depth > SchemaLimits.Depth) _reader.Fail(AvroText.TooDeep("The data"));
-        OutputWithRoomFor(0); // Fails the reader if the JSON is too long already.
+        FailIfJsonTooLong();
         if (_reader.HasFailed) return;
         _values++;
-        if (_values % ValuesPerCheckpoint == 0) Checkpoint.Pass(); // Lets the caller pause or cancel the work.
+        if (_values % ValuesPerPausePoint == 0) PausePoint.Pass(); // Lets the caller pause or cancel the work.
         int remainingBefore = _reader.Remaining;
         switch (type)
         {
@@ -181,6 +181,8 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         if (branch.Kind is not (AvroKind.Float or AvroKind.Double)) return false;
         return union.ByJsonKind.Contains(JsonValueKind.String) && !double.IsFinite(ahead.ReadReal(branch.Kind));
     }
+
+    private void FailIfJsonTooLong() => OutputWithRoomFor(bytes: 0);
 
     /// <summary>
     /// Fails the reader if so many more bytes make the JSON too long. Returns the writer, if any; null after any failure.

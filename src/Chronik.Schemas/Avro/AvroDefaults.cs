@@ -43,7 +43,7 @@ internal sealed class AvroDefaults
     /// <summary>Counts work, and throws at the limit. Also lets the caller pause or cancel the check.</summary>
     private void Spend(int steps)
     {
-        Checkpoint.Pass();
+        PausePoint.Pass();
         _steps += steps;
         if (_steps > SchemaLimits.ComparisonSteps)
             throw new SchemaException($"The check of the defaults exceeds the limit of {SchemaLimits.ComparisonSteps:N0} steps.");

@@ -9,10 +9,10 @@ internal sealed class JsonSchemaBudget(string work, long steps)
     private const int StepsPerByte = 32;
     private const int CharactersPerStep = 16;
     private const int MaxSteps = 600_000_000;
-    private const int StepsPerCheckpoint = 256;
+    private const int StepsPerPausePoint = 256;
 
     private long _steps;
-    private long _nextCheckpoint = StepsPerCheckpoint;
+    private long _nextPausePoint = StepsPerPausePoint;
     private int _depth;
 
     public PatternMatcher Matcher => field ??= new PatternMatcher(this);
@@ -28,9 +28,9 @@ internal sealed class JsonSchemaBudget(string work, long steps)
     {
         _steps += count;
         Check(_steps, steps, "steps");
-        if (_steps < _nextCheckpoint) return;
-        _nextCheckpoint = _steps + StepsPerCheckpoint;
-        Checkpoint.Pass(); // Lets the caller pause or cancel the work.
+        if (_steps < _nextPausePoint) return;
+        _nextPausePoint = _steps + StepsPerPausePoint;
+        PausePoint.Pass(); // Lets the caller pause or cancel the work.
     }
 
     public void SpendOnText(int length) => Spend(1 + (length / CharactersPerStep));

@@ -35,7 +35,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
     public JsonSchemaNode Read(JsonNode json, JsonSchemaResource resource)
     {
         if (resource.Document.Nodes.TryGetValue(json, out JsonSchemaNode? node) || document.Nodes.TryGetValue(json, out node)) return node;
-        Checkpoint.Pass();
+        PausePoint.Pass();
         if (document.Nodes.Count == MaxSubschemas)
             throw new SchemaException($"The schema exceeds the limit of {MaxSubschemas:N0} subschemas.");
         if (json.IsBoolean())

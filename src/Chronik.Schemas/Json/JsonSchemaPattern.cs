@@ -33,7 +33,7 @@ internal sealed class JsonSchemaPattern
 
     private PatternProgram Compile()
     {
-        Checkpoint.Pass();
+        PausePoint.Pass();
         return new PatternProgram(Text);
     }
 }

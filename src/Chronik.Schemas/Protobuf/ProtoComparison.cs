@@ -17,7 +17,7 @@ internal sealed class ProtoComparison(Comparison comparison)
         EnqueuePair(readerFile, writerFile);
         while (_problems.Count < SchemaLimits.Problems && _pending.TryDequeue(out (ProtoScope Reader, ProtoScope Writer) pair))
         {
-            Checkpoint.Pass();
+            PausePoint.Pass();
             _steps += 1 + Math.Max(pair.Reader.Members.Count, pair.Writer.Members.Count);
             if (_steps > SchemaLimits.ComparisonSteps)
                 throw new SchemaException($"The comparison takes more than the limit of {SchemaLimits.ComparisonSteps} steps.");

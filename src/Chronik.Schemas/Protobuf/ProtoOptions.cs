@@ -10,7 +10,7 @@ internal sealed class ProtoOptions(ProtoNames names)
     public void Interpret(ProtoNode node)
     {
         if (node.Options.Count == 0 && node.EncodedOptions.IsEmpty) return;
-        Checkpoint.Pass();
+        PausePoint.Pass();
 
         // Options are the fields of a message such as FileOptions. A user's copy of descriptor.proto declares these messages itself.
         ProtoMessage? own = node.Root.Name == "google.protobuf" ? names.Find(OptionsName(node), node.Root) as ProtoMessage : null;

@@ -39,7 +39,7 @@ internal static class DataContract
 
     public static JsonElement? Parse(string? json)
     {
-        Checkpoint.Pass(); // Lets the caller pause or cancel a search, which parses the metadata of every version.
+        PausePoint.Pass(); // Lets the caller pause or cancel a search, which parses the metadata of every version.
         return json is null ? null : JsonElement.Parse(json);
     }
 

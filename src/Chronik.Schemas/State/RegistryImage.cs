@@ -141,7 +141,7 @@ internal sealed class RegistryImage
         Queue<(string Context, SchemaContent Content)> unvisited = new([(context, content)]);
         while (unvisited.TryDequeue(out (string Context, SchemaContent Content) next))
         {
-            Checkpoint.Pass();
+            PausePoint.Pass();
             foreach (SchemaReference reference in next.Content.References)
             {
                 string subject = SubjectName.Qualify(reference.Subject, next.Context);

@@ -55,7 +55,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     {
         // After a hard delete, the same reference may mean another schema.
         if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Use(_clock);
-        Checkpoint.Pass(); // The caller may pause or cancel the work here.
+        PausePoint.Pass(); // The caller may pause or cancel the work here.
         long bytes = EntryBytes + ((long)Expansion * WeightOf(content.Text)) + (BytesPerReference * references.Length);
         try
         {

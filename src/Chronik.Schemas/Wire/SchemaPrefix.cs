@@ -58,8 +58,8 @@ internal readonly ref struct SchemaPrefix
         return length > 0;
     }
 
-    /// <summary>Returns data behind the prefix with an id.</summary>
-    public static byte[] Write(int id, SchemaType type, ReadOnlySpan<int> message, ReadOnlySpan<byte> data)
+    /// <summary>Builds a key or a value: the byte 0, the id, the message path (Protobuf only), and then the data.</summary>
+    public static byte[] Write(int id, SchemaType type, ReadOnlySpan<int> path, ReadOnlySpan<byte> data)
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
@@ -67,11 +67,11 @@ internal readonly ref struct SchemaPrefix
         writer.Write(BinaryPrimitives.ReverseEndianness(id));
         if (type == SchemaType.Protobuf)
         {
-            if (message is [0]) message = [];
+            if (path is [0]) path = [];
 
             // Zigzag encoding doubles a number that is not negative.
-            writer.Write7BitEncodedInt(message.Length << 1);
-            foreach (int index in message) writer.Write7BitEncodedInt(index << 1);
+            writer.Write7BitEncodedInt(path.Length << 1);
+            foreach (int index in path) writer.Write7BitEncodedInt(index << 1);
         }
 
         writer.Write(data);
@@ -79,31 +79,31 @@ internal readonly ref struct SchemaPrefix
     }
 
     /// <summary>Finds the data and the message path. False if the path is damaged.</summary>
-    /// <param name="message">Gets the path. It has room for <see cref="SchemaLimits.Depth"/> numbers.</param>
-    public bool TryOpen(ParsedSchema schema, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
+    /// <param name="path">Gets the message path. It has room for <see cref="SchemaLimits.Depth"/> numbers.</param>
+    public bool TryOpen(ParsedSchema schema, scoped Span<int> path, out int pathLength, out ReadOnlySpan<byte> data)
     {
-        bool isPathValid = TryReadPath(schema.Type, message, out messageLength, out data);
+        bool isPathValid = TryReadPath(schema.Type, path, out pathLength, out data);
 
         // Protobuf data starts with a tag, so a lower first byte can only belong to a path.
         bool mustBePath = _afterId is [< LowestProtobufTag, ..];
         if (_isInHeader || mustBePath) return isPathValid;
-        if (isPathValid && schema.HasMessage(message[..messageLength])) return true;
+        if (isPathValid && schema.HasMessage(path[..pathLength])) return true;
 
         // The bytes are no path of this schema, so they are data: KafkaJS writes the first message type without a path.
-        messageLength = 0;
+        pathLength = 0;
         data = _afterId;
         return true;
     }
 
-    private bool TryReadPath(SchemaType type, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
+    private bool TryReadPath(SchemaType type, scoped Span<int> path, out int pathLength, out ReadOnlySpan<byte> data)
     {
         ReadOnlySpan<byte> rest = _afterId;
         data = default;
-        messageLength = type == SchemaType.Protobuf ? ReadIndex(ref rest) : 0;
-        if (messageLength < 0 || messageLength > message.Length) return false;
-        for (int i = 0; i < messageLength; i++) message[i] = ReadIndex(ref rest);
+        pathLength = type == SchemaType.Protobuf ? ReadIndex(ref rest) : 0;
+        if (pathLength < 0 || pathLength > path.Length) return false;
+        for (int i = 0; i < pathLength; i++) path[i] = ReadIndex(ref rest);
         data = _isInHeader ? _keyOrValue : rest;
-        return !message[..messageLength].Contains(-1);
+        return !path[..pathLength].Contains(-1);
     }
 
     /// <summary>Reads a zigzag varint; -1 if it is cut off, negative or far too large.</summary>

@@ -8,13 +8,13 @@ namespace Chronik.Storage;
 internal static class SegmentDeletion
 {
     /// <summary>
-    /// The size of the largest page in Linux's page cache: 2 MiB on x64. A cut inside a page would fill the rest of it with zeros, even
-    /// while sendfile has left that page in the send queue of a consumer's socket.
+    /// How much one truncation frees: a huge page, the largest page in Linux's page cache. So no cut falls inside a page. Linux would fill
+    /// the rest of such a page with zeros, and a consumer would receive them if sendfile has left the page in its socket's send queue.
     /// </summary>
-    /// <remarks>A huge page spans as many pages as one page table has entries, and an entry has 8 bytes.</remarks>
+    /// <remarks>A huge page spans one page for each 8-byte entry of a page table. On x64: 4,096 / 8 pages of 4 KiB, or 2 MiB.</remarks>
     public static readonly long StepBytes = (long)Environment.SystemPageSize * Environment.SystemPageSize / sizeof(long);
 
-    /// <param name="removed">Segments with the log's reference. Each one that is deleted is released, and leaves the list.</param>
+    /// <param name="removed">Segments whose reference count still includes the log. Each is released and leaves the list.</param>
     /// <param name="disk">The segments' disk.</param>
     /// <param name="afterStep">Work that must not wait for the whole deletion.</param>
     public static void Delete(List<Segment> removed, IDisk disk, Action afterStep)

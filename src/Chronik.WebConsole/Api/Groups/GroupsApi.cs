@@ -24,11 +24,12 @@ internal static class GroupsApi
         ListQuery query = call.List;
         bool sortsByLag = call.Choice("order", otherwise: "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
-        IReadOnlySet<TopicPartition> onlyMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
-        IReadOnlyList<LagSample> past = call.Api.Lags.Watch(call.Caller.Client, group);
+        IReadOnlySet<TopicPartition> laggingOnlyByMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
+        IReadOnlyList<LagSample> lagHistory = call.Api.Lags.Watch(call.Caller.Client, group); // Also starts sampling, if needed.
         Dictionary<TopicPartition, long?> lags =
             group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
         LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
+        // False sorts before true: first the members that wait for others, then those without partitions.
         IEnumerable<MemberSummary> members = group.Members
             .OrderBy(member => member.WaitsFor.Count == 0).ThenBy(member => member.Partitions.Count > 0)
             .ThenBy(member => member.Id, StringComparer.Ordinal).Take(ListQuery.RowsMax)
@@ -47,10 +48,10 @@ internal static class GroupsApi
             .. (await Backlogs.LetterProblemsAsync(call.Cluster, group)).Select(problem => new Finding("bad", problem)),
             .. failures.FindingsOf(group.Group),
         ];
-        Finding[] findings = GroupFindings.Join(ofDeadLetters, GroupFindings.Of(group, past, onlyMarkers, verdict));
+        Finding[] findings = GroupFindings.Join(ofDeadLetters, GroupFindings.Of(group, lagHistory, laggingOnlyByMarkers, verdict));
         return new GroupAnswer(
             group.Group, group.Kind, group.State, lag, [.. group.Partitions.Select(row => row.Topic).Distinct()],
-            findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
+            findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, lagHistory,
             call.OperationsOn(AclResource.Group(group.Group)))
         {
             Failures = failures.OfGroup(group.Group),
@@ -114,6 +115,7 @@ internal static class GroupsApi
     }
 
     /// <summary>The sum of some figures; null if there are none, or if one is unknown.</summary>
+    /// <remarks>Unlike <c>Sum</c>, + gives null if either side is null. <c>DefaultIfEmpty</c> turns no figures into one null.</remarks>
     public static long? Total(IEnumerable<long?> figures) => figures.DefaultIfEmpty().Aggregate((sum, figure) => sum + figure);
 
     private static async Task<PartitionLag[]> WithAgesAsync(ApiCall call, string kind, IReadOnlyList<LagRow> rows)

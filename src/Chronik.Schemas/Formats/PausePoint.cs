@@ -1,8 +1,7 @@
 namespace Chronik.Schemas;
 
 /// <summary>Lets a caller pause or cancel long work on schemas: the work calls <see cref="Pass"/>, which runs the caller's hook.</summary>
-/// <remarks>A checkpoint here is a place where work can be interrupted. It is unrelated to the WAL's checkpoints.</remarks>
-internal static class Checkpoint
+internal static class PausePoint
 {
     // The work is synchronous and deeply recursive. A parameter would have to pass through every parser and every rule.
     [ThreadStatic]
