@@ -55,7 +55,7 @@ internal sealed class ConnectionActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        _connection.Quota.BeginWork(); // The time until End counts for the client's request quota.
+        _connection.Quota.BeginWork(); // The time until EndWork counts for the client's request quota.
         try
         {
             switch (message)

@@ -64,7 +64,7 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
         {
             if (open.IdleTime > limits.MaxIdle) open.CloseIdle();
 
-            // Arriving is how long the current request has been coming in while it holds memory.
+            // RequestReadTime is how long the current request has been coming in while it holds memory.
             if (!isMemoryShort || open.RequestReadTime <= limits.RequestMemoryPatience) continue;
             Log.TooSlow(
                 _services.Log, open.Remote, limits.RequestMemoryPatience, GatewayLimits.MaxRequestMemoryKey, _services.RequestMemory.Limit);

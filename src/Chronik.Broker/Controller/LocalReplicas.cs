@@ -112,9 +112,9 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         };
     }
 
-    /// <summary>This node's replicas among these partitions. A newcomer learns the Raft group's members from its leader.</summary>
     private IEnumerable<ReplicaAssigned> AllReplicasOf(TopicImage topic) => ReplicasOf(topic, first: 0, topic.Partitions.Length);
 
+    /// <summary>This node's replicas among these partitions. A newcomer learns the Raft group's members from its leader.</summary>
     private IEnumerable<ReplicaAssigned> ReplicasOf(TopicImage topic, int first, int count)
     {
         for (int i = first; i < first + count; i++)

@@ -45,7 +45,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     /// </summary>
     private async Task<(List<(long, T)> Page, long Next)> FetchAsync(long from, int bytes, Func<long, bool> isWanted)
     {
-        // Before the first fetch, Choose throws if the partition does not exist. The fetcher would wait for its leader instead.
+        // Before the first fetch, ChoosePartitions throws if the partition does not exist. The fetcher would wait for its leader instead.
         if (_fetcher.PartitionCount == 0) (await cluster.TopicAsync(topic)).ChoosePartitions([partition]);
         _fetcher.PartitionBytes = bytes;
         List<(long, T)> page = [];

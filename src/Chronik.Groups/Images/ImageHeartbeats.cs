@@ -57,7 +57,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
 
     private void HandleHeartbeat(GroupCall call, TRequest request, Group group)
     {
-        // Memory.Refuse only checks the memory limits: it returns an error, and sends no answer.
+        // Memory.CheckRoom only checks the memory limits: it returns an error, and sends no answer.
         KafkaError error =
             table.Limits.Memory.CheckRoom(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
         if (error != KafkaError.None) Refuse(call, request, error, refusal!, isLimit: true);

@@ -37,8 +37,8 @@ internal static class Downgrade
         classic.Restore(GroupState.Stable, table.Now);
         classic.LearnSubscriptions();
 
-        // Persisted is the record that the coordinator appends again before the old part of the log is deleted. It is set before the write,
-        // so that the group also survives if the write fails. The log then still has the group as a consumer group.
+        // CommittedMetadata is the record that the coordinator appends again before the old part of the log is deleted. It is set
+        // before the write, so that the group also survives if the write fails. The log then still has the group as a consumer group.
         classic.CommittedMetadata = GroupRecords.Metadata(classic, assignments: null).Value;
         classic.AppendMetadata(assignments: null, _ => { });
     }

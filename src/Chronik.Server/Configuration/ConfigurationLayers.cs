@@ -211,7 +211,7 @@ internal sealed class ConfigurationLayers
     /// <summary>Stores each leaf of a HOCON tree under its dotted key. Skips the section akka.</summary>
     private void Flatten(HoconValue value, string path, string place)
     {
-        // In HOCON, a.b = 1 and a.b.c = 2 replace each other, but Kafka has such pairs of keys. So the replaced value (Lost) is stored too,
+        // In HOCON, a.b = 1 and a.b.c = 2 replace each other, but Kafka has such pairs of keys. So the ReplacedValue is stored too,
         // unless it is the literal null.
         if (value.ReplacedValue is { } lost && (lost.Object is not null || lost.Text is not null || lost.List is not null))
             Flatten(lost, path, place);

@@ -34,7 +34,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     {
         if (context.Partitions.Find(PartitionId.Metadata) is not { View: { IsLeader: true } view } log)
         {
-            // View also denies the leadership while the lease has expired, which only pauses the work. Published ignores the lease.
+            // View also denies the leadership while the lease has expired, which only pauses the work. PublishedView ignores the lease.
             if (_term?.Log.PublishedView is { IsLeader: false }) _term = null;
             return;
         }
