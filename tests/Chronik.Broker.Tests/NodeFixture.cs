@@ -29,7 +29,8 @@ internal sealed class NodeFixture : IAsyncDisposable
         Node = ChronikNode.Start(Actors, Storage, Buffers, TimeProvider.System, storage.DataDirectory, options);
     }
 
-    public static StorageOptions DefaultStorage { get; } = new() { DataDirectory = "/data", WalFileBytes = 1 << 20 };
+    /// <summary>New options for each node, because they hold its meters.</summary>
+    public static StorageOptions DefaultStorage => new() { DataDirectory = "/data", WalFileBytes = 1 << 20 };
 
     public ActorSystem Actors { get; }
 
