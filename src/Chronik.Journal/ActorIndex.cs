@@ -28,13 +28,12 @@ internal sealed record ActorIndex(long DeletedTo, SnapshotEntry[] Snapshots)
     private static readonly JsonSerializerOptions Json =
         new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
-    [JsonIgnore]
     /// <summary>The key version of the record that this index was read from; 0 if there is none. Each write adds 1.</summary>
+    [JsonIgnore]
     public long Version { get; init; }
 
-    /// <summary>The last event that this index relies on.</summary>
-    [JsonIgnore]
     /// <summary>The highest sequence number that a snapshot includes, or that is deleted. The journal must have reached it.</summary>
+    [JsonIgnore]
     public long LastEvent => Snapshots.Select(entry => entry.LastEvent).Append(DeletedTo).Max();
 
     private static ReadOnlySpan<byte> Prefix => "actor/"u8;

@@ -47,17 +47,16 @@ internal sealed partial class CsvExport(string keyFormat, string valueFormat, Re
         return Row([.. cells, headers.Count == 0 ? "" : Text(string.Join('\n', headers)), transaction ?? ""]);
     }
 
-    /// <summary>Formulas, errors, truth values, and short texts that pass for numbers, amounts, dates or times.</summary>
-    [GeneratedRegex("""
-        ^( ['\t\r\n] | \s*[=+\-@\#＝＋－＠] | \s*(true|false)\s*$
-         | (?=.{1,40}$) (?=.*\d) ( [\d\s.,:/%()+\-\p{Sc}etz] | [ap]m | (jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6} )+$
-         | [\d\s.,]+$ )
-        """, Spaced)]
     /// <summary>
     /// Matches the texts that a spreadsheet would not show as they are. The pattern's first line finds a leading apostrophe, tab or line
     /// break, formulas, errors and truth values. The second finds short texts that pass for numbers, amounts, dates or times. The third
     /// finds numbers of any length.
     /// </summary>
+    [GeneratedRegex("""
+        ^( ['\t\r\n] | \s*[=+\-@\#＝＋－＠] | \s*(true|false)\s*$
+         | (?=.{1,40}$) (?=.*\d) ( [\d\s.,:/%()+\-\p{Sc}etz] | [ap]m | (jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6} )+$
+         | [\d\s.,]+$ )
+        """, Spaced)]
     private static partial Regex Misread { get; }
 
     [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?$")]
