@@ -39,28 +39,29 @@ public static class TransactionResponses
 
     /// <summary>The response for version 4 and later, with an error per partition.</summary>
     internal static AddPartitionsToTxnResponse ForAddPartitions(
-        AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) => new()
-    {
-        ResultsByTransaction =
-        [
-            .. request.Transactions.Select(transaction => new AddPartitionsToTxnResponse.AddPartitionsToTxnResult
-            {
-                TransactionalId = transaction.TransactionalId,
-                TopicResults =
-                [
-                    .. transaction.Topics.Select(topic => new AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
-                    {
-                        Name = topic.Name,
-                        ResultsByPartition =
-                        [
-                            .. topic.Partitions.Select(id => new AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult
-                            {
-                                PartitionIndex = id, PartitionErrorCode = (short)error(new TopicPartition(topic.Name, id)),
-                            }),
-                        ],
-                    }),
-                ],
-            }),
-        ],
-    };
+        AddPartitionsToTxnRequest request, Func<TopicPartition, KafkaError> error) =>
+        new()
+        {
+            ResultsByTransaction =
+            [
+                .. request.Transactions.Select(transaction => new AddPartitionsToTxnResponse.AddPartitionsToTxnResult
+                {
+                    TransactionalId = transaction.TransactionalId,
+                    TopicResults =
+                    [
+                        .. transaction.Topics.Select(topic => new AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
+                        {
+                            Name = topic.Name,
+                            ResultsByPartition =
+                            [
+                                .. topic.Partitions.Select(id => new AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult
+                                {
+                                    PartitionIndex = id, PartitionErrorCode = (short)error(new TopicPartition(topic.Name, id)),
+                                }),
+                            ],
+                        }),
+                    ],
+                }),
+            ],
+        };
 }

@@ -90,8 +90,8 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
         }
         catch (Exception failure)
         {
-            partition.Restore = (partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null))
-                with { Problem = failure.Message };
+            RestoreStatus progress = partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null);
+            partition.Restore = progress with { Problem = failure.Message };
             throw;
         }
     }
