@@ -54,7 +54,7 @@ public sealed record ChronikNodeOptions
     public Func<IReadOnlyList<ScramChanged>> FirstUsers { get; init; } = () => [];
 
     /// <summary>
-    /// If the metadata log has more records than this, and most are outdated, the controller writes the current state anew so that the
+    /// If the metadata log has more records than this, and most are outdated, the controller writes the current state again so that the
     /// older records can be deleted. A low value causes frequent writes. A high value slows down each start, which reads about 1,000,000
     /// records a second.
     /// </summary>

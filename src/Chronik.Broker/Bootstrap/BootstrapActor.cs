@@ -29,7 +29,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     public const string Name = "forming";
 
     // A round is one tick of the timer on which this node greets other nodes with Hello. After this many rounds without a message, a node
-    // that belongs to a cluster greets less often. That delays nobody, because a node that starts greets the others itself.
+    // that belongs to a cluster greets less often. That delays no node, because a node that starts greets the others itself.
     private const int RoundsUntilSlow = 20;
     private const int SlowFactor = 4;
 

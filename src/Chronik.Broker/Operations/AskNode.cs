@@ -73,7 +73,7 @@ internal sealed class NodeRequests(NodeId self, NodeRpcClient rpc, PublishedMeta
     public async Task<MetadataPropagated> AnswerAsync(AwaitMetadata wait)
     {
         Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataPropagation.MaxWait);
-        // A timeout is no error: the asking node also stops waiting after MaxWait, and goes on.
+        // A timeout is no error: the asking node also stops waiting after MaxWait, and continues.
         await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return new MetadataPropagated();
     }

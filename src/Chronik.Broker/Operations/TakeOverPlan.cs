@@ -80,7 +80,7 @@ internal sealed class TakeOverPlan
 
     /// <summary>The checkpoints with which the missing partitions start.</summary>
     /// <remarks>
-    /// Nobody knows where a lost log ended. So the new log starts far above any offset and epoch that clients may have seen.
+    /// The end of a lost log is unknown. So the new log starts far above any offset and epoch that clients may have seen.
     /// </remarks>
     public IEnumerable<(PartitionId Group, Checkpoint Checkpoint)> EmptyLogs()
     {

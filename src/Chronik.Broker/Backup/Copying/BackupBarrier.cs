@@ -83,7 +83,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         _polledAt is not { } at || _node.Time.GetElapsedTime(at) >= PauseWithin(shortest, longest);
 
     /// <summary>
-    /// Polls the leaders and updates the marks. True if no partition is pending any more. The barrier stops waiting for a topic's records
+    /// Polls the leaders and updates the marks. True if no partition is still pending. The barrier stops waiting for a topic's records
     /// once the topic is deleted or no longer copied.
     /// </summary>
     public bool PollIsReached(CancellationToken cancellation)

@@ -12,7 +12,7 @@ namespace Chronik.Broker.Backup;
 /// <remarks>
 /// Since level 7, a deletion waits for the next restore point. Below it, one barrier serves all deletions that this node had seen when the
 /// barrier began. Both usually wait for the uploads that come by themselves, so retention causes no extra objects.
-/// A "round" is one such barrier with its deletions. A deletion is queued as an action that releases it; each scan builds the queue anew.
+/// A "round" is one such barrier with its deletions. A deletion is queued as an action that releases it; each scan rebuilds the queue.
 /// </remarks>
 internal sealed class DeletionGate(BackupContext context)
 {
