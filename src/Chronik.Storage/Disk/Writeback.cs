@@ -7,8 +7,8 @@ namespace Chronik.Storage;
 /// <remarks>
 /// This is only a hint: checkpoints still sync every segment. A segment is due when it has <see cref="StepBytes"/> of new data, and the
 /// node has added as much since the last step. Partitions of one topic grow at the same speed, and would otherwise be due at once. If all
-/// segments together have more than <see cref="TotalBytes"/>, the ones that have waited longest are due, too. Any thread may append; the
-/// maintenance thread starts the writes.
+/// segments together have more than <see cref="TotalBytes"/>, the one that has waited longest is due, too, after half a step. So the
+/// number of writes follows the bytes, not the partitions. Any thread may append; the maintenance thread starts the writes.
 /// </remarks>
 /// <param name="wanted">Wakes the maintenance thread when a segment is due.</param>
 internal sealed class Writeback(Action wanted)
@@ -16,7 +16,7 @@ internal sealed class Writeback(Action wanted)
     /// <summary>New bytes of a segment that are worth a call. A disk writes them in about 1 ms.</summary>
     public const int StepBytes = 512 << 10;
 
-    /// <summary>Limit for the new bytes of all segments together.</summary>
+    /// <summary>New bytes of all segments together, above which segments are written before they have a whole step.</summary>
     public const int TotalBytes = 16 << 20;
 
     /// <summary>How many bytes a bulk writer may be ahead of the disk. WAL syncs wait behind these bytes.</summary>
@@ -43,7 +43,7 @@ internal sealed class Writeback(Action wanted)
             _gatheredBytes += bytes;
             _sinceStep += bytes;
             if (segment.UnwrittenBytes >= StepBytes && _sinceStep >= StepBytes) MakeDue(segment);
-            while (_gatheredBytes > TotalBytes) MakeDue(_gathering.First!.Value);
+            if (_gatheredBytes > TotalBytes && _sinceStep >= StepBytes / 2) MakeDue(_gathering.First!.Value);
             wake = wasIdle && _due.Count > 0;
         }
 
@@ -55,7 +55,7 @@ internal sealed class Writeback(Action wanted)
         get { lock (_lock) return _due.Count > 0; }
     }
 
-    /// <summary>Removes a segment that was deleted or closed.</summary>
+    /// <summary>Removes a segment that was deleted or closed, or that a checkpoint is about to sync.</summary>
     public void Forget(Segment segment)
     {
         lock (_lock)

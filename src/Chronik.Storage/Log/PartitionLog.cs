@@ -278,6 +278,7 @@ public sealed class PartitionLog
         foreach (Segment segment in dirty)
         {
             segment.Dirty = false;
+            _writeback.Forget(segment);
             Invariant.Require(segment.TryAcquire());
         }
 
