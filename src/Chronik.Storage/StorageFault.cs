@@ -19,4 +19,5 @@ internal enum StorageFault
     EraseLaterVersions, // A deletion mark also erases the versions above its number.
     KeepEarlierVersions, // A deletion mark spares high versions from before the key's tombstone.
     KeepSpareFiles, // A purge of the WAL leaves its spare files.
+    TrustIndexEnd, // A start does not check the end of an index, which no checkpoint has synced.
 }

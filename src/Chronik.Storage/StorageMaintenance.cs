@@ -230,12 +230,8 @@ internal sealed class StorageMaintenance(
         foreach (CheckpointJob job in jobs)
         {
             if (job.Capture is not { } capture) continue;
-            foreach (Segment segment in capture.Dirty)
-            {
-                segment.Sync.SyncContent();
-                segment.IndexFile.Sync();
-            }
-
+            foreach (Segment segment in capture.Dirty) segment.Sync.SyncContent();
+            foreach (Segment segment in capture.FullIndexes) segment.IndexFile.Sync();
             if (!capture.NamesChanged) continue;
             context.Disk.SyncDirectory(capture.Log.Directory);
             mayHaveNewFolders = true;

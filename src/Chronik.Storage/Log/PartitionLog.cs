@@ -282,8 +282,10 @@ public sealed class PartitionLog
             Invariant.Require(segment.TryAcquire());
         }
 
+        List<Segment> fullIndexes = dirty.FindAll(segment => segment.Index.TakeHasFilledPage() || segment != _segments[^1]);
+        SegmentInfo[] infos = [.. _segments.Select(segment => segment.Info)];
         LogCapture capture = new(
-            this, [.. _segments.Select(s => s.Info)], dirty, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged);
+            this, infos, dirty, fullIndexes, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged);
         _namesChanged = false;
         return capture;
     }
@@ -399,7 +401,9 @@ public sealed class PartitionLog
 
     private void FlushLastIndex()
     {
-        if (_segments is [.., { Dirty: true } last]) last.Index.Flush(last.IndexFile);
+        if (_segments is not [.., var last]) return;
+        last.Index.Flush(last.IndexFile);
+        last.Dirty = true; // A start checks only the last segment's index, so the next checkpoint must sync this one.
     }
 
     private Segment AddSegment()
@@ -474,7 +478,7 @@ public sealed class PartitionLog
         _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
         _next = _durableTo;
         IReadOnlyList<ReferencedFile> referenced = _referenced?.All ?? [];
-        _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, _options.IndexIntervalBytes);
+        _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, new(_disk, _options.IndexIntervalBytes, PlantedFault));
         _directoryMade = _segments.Length > 0;
         long firstOffset = _segments is [var first, ..] ? first.BaseOffset : _next;
         _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, firstOffset);

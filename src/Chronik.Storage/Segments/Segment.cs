@@ -256,18 +256,25 @@ internal sealed class Segment
         MaxTimestamp = batch.MaxTimestamp;
     }
 
-    public void RebuildIndex(int indexInterval)
+    /// <summary>Keeps the first entries of the index, and makes the others again from the batches.</summary>
+    /// <param name="last">The last entry that is kept; null if none is.</param>
+    public void RebuildIndex(int keptEntries, IndexEntry? last, int indexInterval)
     {
-        Index = new SegmentIndex(0);
-        IndexedTo = -1;
-        MaxTimestamp = -1;
+        long maxTimestamp = MaxTimestamp; // From the checkpoint, which has a checksum.
+        int maxTimestampPosition = MaxTimestampPosition;
+        Index = new SegmentIndex(keptEntries);
+        IndexedTo = last?.Position ?? -1;
+        MaxTimestamp = last?.MaxTimestampBefore ?? -1;
         Dirty = true;
-        for (long position = 0; position < _bytes;)
+        for (long position = last?.Position ?? 0; position < _bytes;)
         {
             BatchHeader batch = this.HeaderAt(position, _bytes);
-            IndexBatch(batch, position, indexInterval);
+            IndexBatch(batch, position, Math.Max(1, indexInterval)); // With 0, the last kept entry would be added again.
             position += batch.Bytes;
         }
+
+        MaxTimestamp = maxTimestamp;
+        MaxTimestampPosition = maxTimestampPosition;
     }
 
     private IDiskFile GetOrOpen(ref IDiskFile? file, string path)

@@ -26,13 +26,24 @@ internal enum IndexKey
 /// </summary>
 /// <remarks>
 /// The index has no checksums. A search uses an entry only if a batch with that offset starts there, and the file can be rebuilt from the
-/// segment.
+/// segment. Checkpoints sync the file only for a full page or a full segment. <see cref="IndexRecovery"/> checks the rest.
 /// </remarks>
 internal sealed class SegmentIndex(int fileEntries)
 {
+    public const int PageEntries = 4096 / IndexEntry.Bytes;
+
     private volatile Tail _tail = new(fileEntries, []);
+    private int _fullPages = fileEntries / PageEntries;
 
     public int FileEntries => _tail.FileEntries;
+
+    /// <summary>True if a page of the file has become full since the last call.</summary>
+    public bool TakeHasFilledPage()
+    {
+        int before = _fullPages;
+        _fullPages = FileEntries / PageEntries;
+        return _fullPages > before;
+    }
 
     public void Add(IndexEntry entry)
     {

@@ -6,7 +6,7 @@ internal static class SegmentRecovery
     /// <param name="stored">Null if the log has no checkpoint.</param>
     /// <exception cref="StorageException">A segment is missing, or does not end where the checkpoint or the WAL says.</exception>
     public static Segment[] Open(
-        IDisk disk, string directory, StoredCheckpoint? stored, IReadOnlyList<ReferencedFile> referenced, int indexInterval)
+        IDisk disk, string directory, StoredCheckpoint? stored, IReadOnlyList<ReferencedFile> referenced, IndexRecovery indexes)
     {
         Dictionary<string, long> lengths = disk.List(directory).ToDictionary(e => e.Name, e => e.Length);
         foreach (ReferencedFile file in referenced) RequireLength(file.Name.LogFile, file.End, "the WAL");
@@ -18,7 +18,7 @@ internal static class SegmentRecovery
             long length = RequireLength(segment.Name.LogFile, segment.Bytes, "its checkpoint");
             bool isReferenced = !filesToKeep.Add(segment.Name.LogFile); // The files that the WAL refers to are in the set already.
             if (!isReferenced && length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
-            RecoverIndex(disk, indexInterval, segment, lengths.GetValueOrDefault(Path.GetFileName(segment.IndexPath), -1));
+            indexes.Recover(segment, lengths.GetValueOrDefault(Path.GetFileName(segment.IndexPath), -1), isLast: i == segments.Length - 1);
             filesToKeep.Add(Path.GetFileName(segment.IndexPath));
         }
 
@@ -32,23 +32,6 @@ internal static class SegmentRecovery
             if (length >= bytes) return length;
             string state = length < 0 ? "missing" : $"{length} bytes long";
             throw new StorageException($"{Path.Combine(directory, name)} is {state}, {source} says {bytes} bytes") { IsDamage = true };
-        }
-    }
-
-    private static void RecoverIndex(IDisk disk, int indexInterval, Segment segment, long length)
-    {
-        long expected = (long)segment.Index.FileEntries * IndexEntry.Bytes;
-        if (length == expected) return;
-        if (length > expected)
-        {
-            segment.IndexFile.Truncate(expected);
-            return;
-        }
-
-        // The index file is too short, or missing (length -1). Opening it this way leaves an empty file for the rebuilt index.
-        using (disk.Open(segment.IndexPath, DiskOpen.Replace))
-        {
-            segment.RebuildIndex(indexInterval);
         }
     }
 
