@@ -55,6 +55,7 @@ public sealed class NodeStorage : IDisposable
         _latch.Failed += failure => Failed?.Invoke(failure);
         Wal.Writer.ShortageChanged += shortage => ShortageChanged?.Invoke(shortage);
         Wal.Writer.CheckpointWanted += partitionId => CheckpointWanted?.Invoke(partitionId);
+        _maintenance.CheckpointWanted += partitionId => CheckpointWanted?.Invoke(partitionId);
         Wal.Writer.MaintenanceWanted += _maintenance.Wake;
         _meters.Observe("chronik.wal.queue", "By", "Bytes that wait to be written to the WAL.", () => Wal.QueueBytes);
         _meters.Observe("chronik.wal.size", "By", "Size of the WAL's files, in bytes.", () => Wal.SizeBytes);
@@ -204,8 +205,8 @@ public sealed class NodeStorage : IDisposable
     public event Action<Exception>? Failed;
 
     /// <summary>
-    /// Raised when a partition has more than <see cref="StorageOptions.CheckpointBytes"/> in the WAL, or needs the oldest files of a WAL
-    /// that is too large. Runs on the WAL's thread, so handlers must return at once.
+    /// Raised when a partition has more than <see cref="StorageOptions.CheckpointBytes"/> in the WAL, or when it is to free the WAL's old
+    /// files. Runs on the storage's threads, so handlers must return at once.
     /// </summary>
     public event Action<PartitionId>? CheckpointWanted;
 

@@ -10,6 +10,8 @@ namespace Chronik.Storage;
 internal sealed class StorageMaintenance(
     StorageContext context, StorageMeters meters, WalFiles walFiles, Writeback writeback, DiskSpace space, Wal wal)
 {
+    private const int RoundCheckpoints = 32; // So many share a sync of their folder, and end together.
+
     private static readonly TimeSpan ShortagePause = TimeSpan.FromSeconds(1);
 
     private readonly object _lock = new();
@@ -20,6 +22,9 @@ internal sealed class StorageMaintenance(
     private bool _stopping;
     private bool _isDeferred; // Work waits for space or file handles.
 
+    /// <summary>See <see cref="NodeStorage.CheckpointWanted"/>.</summary>
+    public event Action<PartitionId>? CheckpointWanted;
+
     /// <summary>Thread-safe.</summary>
     public void Add(CheckpointJob job)
     {
@@ -27,6 +32,7 @@ internal sealed class StorageMaintenance(
         {
             if (!_stopping)
             {
+                wal.OnCheckpointStarted(job.Stored.Group);
                 _checkpoints.Add(job);
                 _isWanted = true;
                 Monitor.Pulse(_lock);
@@ -131,8 +137,7 @@ internal sealed class StorageMaintenance(
             deletions.ForEach(deletion => deletion.Done?.Invoke(failure));
         else
             lock (_lock) _deletions.InsertRange(0, deletions);
-        if (TryDo(() => MakeDurable(checkpoints), out failure)) End(checkpoints, failure);
-        else lock (_lock) _checkpoints.InsertRange(0, checkpoints);
+        RunCheckpoints(checkpoints);
         TryDo(() => otherJobs.ForEach(job => job()), out _);
         bool isDone = TryDo(
             () =>
@@ -180,13 +185,35 @@ internal sealed class StorageMaintenance(
         return true;
     }
 
-    private static void End(List<CheckpointJob> jobs, Exception? failure)
+    private void RunCheckpoints(List<CheckpointJob> jobs)
     {
+        Exception? failure = null; // It also ends the later rounds: a checkpoint relies on the syncs of its partition's previous one.
+        for (int first = 0; first < jobs.Count; first += RoundCheckpoints)
+        {
+            List<CheckpointJob> round = jobs[first..Math.Min(jobs.Count, first + RoundCheckpoints)];
+            if (failure is null && !TryDo(() => MakeDurable(round), out failure))
+            {
+                lock (_lock) _checkpoints.InsertRange(0, jobs[first..]);
+                return;
+            }
+
+            End(round, failure);
+            TryDo(wal.RetireFiles, out _);
+        }
+    }
+
+    private void End(List<CheckpointJob> jobs, Exception? failure)
+    {
+        if (jobs.Count == 0) return;
+        List<PartitionId> wanted = wal.OnCheckpointsEnded(jobs.Select(job => job.Stored.Group));
         foreach (CheckpointJob job in jobs)
         {
             if (job.Capture is { } capture) ReleaseSegments(capture);
             job.Done?.Invoke(failure);
         }
+
+        if (Volatile.Read(ref _stopping)) return;
+        foreach (PartitionId partitionId in wanted) CheckpointWanted?.Invoke(partitionId);
     }
 
     /// <summary>
@@ -223,7 +250,6 @@ internal sealed class StorageMaintenance(
 
     private void MakeDurable(List<CheckpointJob> jobs)
     {
-        if (jobs.Count == 0) return;
         long started = Stopwatch.GetTimestamp();
         string directory = Path.Combine(context.Options.DataDirectory, DataDirectory.CheckpointsName);
         bool mayHaveNewFolders = false;
@@ -232,6 +258,7 @@ internal sealed class StorageMaintenance(
             if (job.Capture is not { } capture) continue;
             foreach (Segment segment in capture.Dirty) segment.Sync.SyncContent();
             foreach (Segment segment in capture.FullIndexes) segment.IndexFile.Sync();
+            writeback.Run();
             if (!capture.NamesChanged) continue;
             context.Disk.SyncDirectory(capture.Log.Directory);
             mayHaveNewFolders = true;
@@ -243,6 +270,7 @@ internal sealed class StorageMaintenance(
             CheckpointFile.WriteTemporary(context.Disk, directory, job.Stored);
             string temporary = Path.Combine(directory, job.Stored.Group + CheckpointFile.TemporarySuffix);
             context.Disk.Rename(temporary, CheckpointFile.PathOf(directory, job.Stored.Group));
+            writeback.Run();
         }
 
         context.Disk.SyncDirectory(directory);
@@ -254,7 +282,9 @@ internal sealed class StorageMaintenance(
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 
-        meters.RecordCheckpoint(Stopwatch.GetElapsedTime(started));
+        TimeSpan time = Stopwatch.GetElapsedTime(started);
+        meters.RecordCheckpoint(time);
+        wal.Throttle.RecordCheckpoints(jobs.Count, time);
     }
 
     private static void ReleaseSegments(LogCapture capture)

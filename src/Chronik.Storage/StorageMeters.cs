@@ -15,6 +15,7 @@ internal sealed class StorageMeters : IDisposable
     private readonly Histogram<double> _walWriteTime;
     private readonly Histogram<double> _walSyncTime;
     private readonly Histogram<double> _checkpointTime;
+    private long _throttledTicks;
 
     public StorageMeters(NodeMeters node)
     {
@@ -30,6 +31,9 @@ internal sealed class StorageMeters : IDisposable
             "chronik.wal.write.duration", "Seconds to encode and write the waiting appends to the WAL.");
         _walSyncTime = _meter.CreateDurationHistogram("chronik.wal.sync.duration", "Seconds that one sync (fsync) of the WAL took.");
         _checkpointTime = _meter.CreateDurationHistogram("chronik.checkpoint.duration", "Seconds to write one checkpoint to the disk.");
+        _meter.CreateObservableCounter(
+            "chronik.wal.throttle.time", () => TimeSpan.FromTicks(Volatile.Read(ref _throttledTicks)).TotalSeconds, "s",
+            "Seconds for which the WAL has paused, because checkpoints were behind.");
     }
 
     public void RecordWrite(long bytes, long referenced, int appends, TimeSpan time)
@@ -46,6 +50,8 @@ internal sealed class StorageMeters : IDisposable
         _walSyncTime.Record(time.TotalSeconds);
         SyncTimes.Add(time);
     }
+
+    public void RecordThrottle(TimeSpan pause) => Interlocked.Add(ref _throttledTicks, pause.Ticks);
 
     public void RecordCheckpoint(TimeSpan time) => _checkpointTime.Record(time.TotalSeconds);
 

@@ -174,6 +174,8 @@ internal sealed class AppendValidator(
         if (group.Node.Storage.Wal.IsFull && !group.IsMetadata)
             return (KafkaError.NotEnoughReplicas,
                 $"{group.Node.Storage.Wal.QueueBytes} bytes wait for the write-ahead log (chronik.storage.wal-queue-bytes)");
+        if (group.Node.Storage.Wal.Throttle.IsAtBound && !group.IsMetadata)
+            return (KafkaError.NotEnoughReplicas, group.Node.Storage.Wal.Throttle.Reason);
         return null;
     }
 

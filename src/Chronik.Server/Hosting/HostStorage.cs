@@ -42,6 +42,8 @@ internal static class HostStorage
                 shortage is null
                     ? "the write-ahead log is written again"
                     : $"the write-ahead log cannot be written, trying again: {shortage}");
+            storage.Wal.Writer.Throttled += reason => log.LogLine(
+                LogLevel.Warning, $"writes are slowed down: {reason}. Raise that setting, or use a faster disk");
             storage.RoomChanged += hasRoom => log.LogLine(
                 LogLevel.Warning,
                 $"produce is {(hasRoom ? "accepted again" : "refused")}: {storage.FreeBytes} bytes are free, "

@@ -61,6 +61,8 @@ public sealed class Wal
     /// <summary>The code of the WAL's thread.</summary>
     internal WalWriter Writer { get; }
 
+    internal WalThrottle Throttle => Writer.Throttle;
+
     internal WalPosition End => _index.End;
 
     /// <summary>No byte that was written to the files up to this generation is left. See <see cref="RequestPurge"/>.</summary>
@@ -155,6 +157,11 @@ public sealed class Wal
 
     /// <summary>Ends the writer after its queued work.</summary>
     internal void Stop() => _queue.Stop();
+
+    internal void OnCheckpointStarted(PartitionId id) => _index.OnCheckpointStarted(id);
+
+    /// <inheritdoc cref="WalIndex.OnCheckpointsEnded"/>
+    internal List<PartitionId> OnCheckpointsEnded(IEnumerable<PartitionId> ids) => _index.OnCheckpointsEnded(ids);
 
     internal void Release(PartitionId id, LogIndex index, HardState hardState) => _index.Release(id, index, hardState);
 

@@ -43,6 +43,9 @@ internal sealed class WalGroup(PartitionId id)
     /// <summary>The value of <see cref="LiveBytes"/> at which the replica is asked for its next checkpoint.</summary>
     public long CheckpointAtBytes { get; set; }
 
+    /// <summary>True while the partition waits in the <see cref="CheckpointSchedule"/>.</summary>
+    public bool IsCheckpointDue { get; set; }
+
     /// <summary>The oldest file that the partition needs; <see cref="uint.MaxValue"/> if it needs none.</summary>
     public uint PinnedGeneration
     {

@@ -15,7 +15,9 @@ internal sealed class WalIndex
     private readonly Dictionary<PartitionId, WalGroup> _groups = [];
     private readonly SortedDictionary<uint, WalFile> _files = [];
     private readonly WalPosition _recoveredEnd;
+    private readonly CheckpointSchedule _schedule;
     private WalFile? _current;
+    private long _sizeBytes;
     private uint _checkedGeneration;
     private bool _mayRetire = true; // True if the oldest file may have become unneeded since TakeUnneeded last looked.
 
@@ -23,7 +25,9 @@ internal sealed class WalIndex
     {
         _options = options;
         _recoveredEnd = recovered.End;
+        _schedule = new CheckpointSchedule(options, _groups);
         foreach (WalFile file in recovered.Files) _files.Add(file.Generation, file);
+        _sizeBytes = recovered.Files.Sum(file => file.End);
         foreach (WalGroup group in recovered.Groups)
         {
             group.LastSubmitted = group.Last;
@@ -32,18 +36,7 @@ internal sealed class WalIndex
         }
     }
 
-    public long SizeBytes
-    {
-        get
-        {
-            lock (_lock)
-            {
-                long bytes = 0;
-                foreach (WalFile file in _files.Values) bytes += file.End;
-                return bytes;
-            }
-        }
-    }
+    public long SizeBytes => Volatile.Read(ref _sizeBytes);
 
     public WalPosition End
     {
@@ -79,6 +72,7 @@ internal sealed class WalIndex
     {
         lock (_lock)
         {
+            _sizeBytes += end - file.End;
             file.End = end;
             if (_options.PlantedFault != StorageFault.IgnoreReferenced) file.ReferencedBytes += referenced;
         }
@@ -120,8 +114,35 @@ internal sealed class WalIndex
                 wanted.Add(write.Group);
             }
 
-            RequestCheckpointsOfOldest(wanted);
+            if (_current!.Generation != _checkedGeneration) _schedule.MakeDueUpTo(LastExcessGeneration());
+            _checkedGeneration = _current.Generation;
+            _schedule.Advance(_current);
+            _schedule.TakeDue(wanted);
         }
+    }
+
+    public void OnCheckpointStarted(PartitionId id)
+    {
+        lock (_lock) _schedule.OnStarted(id);
+    }
+
+    /// <summary>Call this after failed checkpoints, too. Returns the partitions that should take the next ones.</summary>
+    public List<PartitionId> OnCheckpointsEnded(IEnumerable<PartitionId> ids)
+    {
+        List<PartitionId> wanted = [];
+        lock (_lock)
+        {
+            foreach (PartitionId id in ids) _schedule.OnEnded(id);
+            _schedule.TakeDue(wanted);
+        }
+
+        return wanted;
+    }
+
+    /// <summary>How many checkpoints must still end before the oldest file is free.</summary>
+    public int CountAwaitedCheckpoints()
+    {
+        lock (_lock) return _schedule.CountAwaited(OldestGeneration);
     }
 
     public LogIndex FirstIndexOf(PartitionId id)
@@ -210,6 +231,7 @@ internal sealed class WalIndex
             }
 
             _files.Remove(oldest.Generation);
+            _sizeBytes -= oldest.End;
             left = _files.Count;
             return oldest;
         }
@@ -263,17 +285,12 @@ internal sealed class WalIndex
         return null;
     }
 
-    /// <summary>
-    /// If the WAL is too large, asks the partitions that need its oldest files for a checkpoint. Does this once per new file.
-    /// </summary>
-    private void RequestCheckpointsOfOldest(List<PartitionId> wanted)
+    /// <summary>The generation up to which files must go, so that the rest is within both limits; 0 if none must.</summary>
+    private uint LastExcessGeneration()
     {
-        if (_current!.Generation == _checkedGeneration) return;
-        _checkedGeneration = _current.Generation;
-        long bytes = 0;
+        long bytes = -_current!.RecoveryBytes; // The file in use does not count.
         int files = _files.Count;
         foreach (WalFile file in _files.Values) bytes += file.RecoveryBytes;
-        // Find the generation up to which files must go, so that the rest is within both limits.
         uint upTo = 0;
         foreach (WalFile file in _files.Values)
         {
@@ -283,10 +300,7 @@ internal sealed class WalIndex
             files--;
         }
 
-        foreach (WalGroup group in _groups.Values)
-        {
-            if (group.PinnedGeneration <= upTo) wanted.Add(group.Id);
-        }
+        return upTo;
     }
 
     private uint OldestPinned()

@@ -43,6 +43,7 @@ internal static class MetricTable
         ["chronik.readindex.rounds"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.readindex.timeouts"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.wal.referenced"] = ("tests/Chronik.EndToEnd.Tests/Standalone/KillTests.cs", "chronik_wal_referenced_bytes_total"),
+        ["chronik.wal.throttle.time"] = ("tests/Chronik.Unit.Tests/Storage/WalThrottleTests.cs", "chronik.wal.throttle.time"),
         ["chronik.partition.recovering"] = ("tests/Chronik.Broker.Tests/Cluster/IsrTests.cs", "chronik.partition.recovering"),
         ["chronik.client.byte.rate"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.byte.rate\""),
         ["chronik.client.request.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.request.time\""),

@@ -89,6 +89,7 @@ public sealed class PlantTests
         { "BeginAgain", 1, 100 },
         { "ReferBeforeSync", 3, 100 },
         { "ReferBeforeName", 4, 100 },
+        { "TrustIndexEnd", 1, 100 },
         { "ReadSyncEndLate", 14, 400 },
         { "OvertakeDirect", 4, 100 },
         { "DeleteReferenced", 4, 100 },

@@ -133,6 +133,24 @@ public sealed class WritebackTests
     }
 
     [Fact]
+    public void The_number_of_writes_follows_the_bytes_and_not_the_partitions()
+    {
+        HookedDisk disk = new(new MemoryDisk());
+        int writes = 0;
+        disk.StartingWriteback = (_, _, _) => writes++;
+        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        const int BatchBytes = 32 << 10;
+        for (int n = 0; n * BatchBytes < Writeback.TotalBytes + (8 * Writeback.StepBytes); n++)
+        {
+            PartitionLog log = storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default);
+            Make.AppendTo(log, _pool, Make.Batch(0, 1, valueBytes: BatchBytes));
+            storage.RunQueued();
+        }
+
+        Assert.InRange(writes, 16, 17);
+    }
+
+    [Fact]
     public void A_deleted_log_is_not_written_out()
     {
         HookedDisk disk = new(new MemoryDisk());
