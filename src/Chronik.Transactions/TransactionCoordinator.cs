@@ -15,6 +15,7 @@ namespace Chronik.Transactions;
 ///   Empty, Complete* -- partitions are added --------------> Ongoing
 ///   Ongoing          -- EndTxn, timeout, a new producer ---> PrepareCommit or PrepareAbort   the decision; markers are sent
 ///   Prepare*         -- every partition has its marker ----> CompleteCommit or CompleteAbort
+///   Prepare*         -- the same, and partitions wait -----> Ongoing                         one record for both changes
 ///   Empty, Complete* -- a new producer --------------------> Empty, with the next epoch
 ///   Empty, Complete* -- not used for days -----------------> forgotten
 /// </code>

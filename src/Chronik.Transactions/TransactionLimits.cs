@@ -39,4 +39,6 @@ public sealed record TransactionLimits
 
     /// <summary>Partitions per transaction, default 100,000. A request that exceeds it gets INVALID_REQUEST.</summary>
     public int PartitionsMax { get; init; } = 100_000;
+
+    internal TransactionFault PlantedFault { get; init; }
 }

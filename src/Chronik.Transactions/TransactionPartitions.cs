@@ -27,12 +27,16 @@ internal sealed class TransactionPartitions(TransactionTable table)
             return;
         }
 
-        if (image!.IsEnding)
+        // The new record replaces the decision. No coordinator could repeat a missing marker after that.
+        bool lacksMarkers = image!.IsEnding && transaction.PendingMarkers.Count > 0;
+        if (lacksMarkers && table.Limits.PlantedFault != TransactionFault.BeginBeforeMarkers)
         {
             table.DeferCall(transaction, call);
             return;
         }
 
+        bool answersEarly = image.IsEnding && table.Limits.PlantedFault == TransactionFault.BeginBeforeRecord;
+        if (image.IsEnding) image = image.Completed(table.Now);
         short clientVersion = call.Version >= TransactionCoordinator.RaisesSince ? TransactionImage.RaisingVersion : (short)0;
         List<TopicPartition> partitions =
             [.. wanted.Topics.SelectMany(topic => topic.Partitions.Select(id => new TopicPartition(topic.Name, id)))];
@@ -40,6 +44,11 @@ internal sealed class TransactionPartitions(TransactionTable table)
         bool addsNothing = image.Status == TransactionStatus.Ongoing && next.Partitions.Count == image.Partitions.Count;
         if (next.Partitions.Count > table.Limits.PartitionsMax) table.Refuse(call, KafkaError.InvalidRequest);
         else if (addsNothing) table.Reply(call, TransactionResponses.ForAddPartitions(request, _ => KafkaError.None));
+        else if (answersEarly)
+        {
+            table.Reply(call, TransactionResponses.ForAddPartitions(request, _ => KafkaError.None));
+            table.Write(transaction, next, (_, _) => { });
+        }
         else table.Write(transaction, next, (result, _) => table.Reply(call, TransactionResponses.ForAddPartitions(request, _ => result)));
     }
 }

@@ -29,9 +29,11 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     /// <summary>Serves all waiting requests again, in order. Call this after a change.</summary>
     public void ServeWaiting(Transaction transaction)
     {
-        for (int left = transaction.Waiting.Count; left > 0; left--) serve(transaction, transaction.Waiting.Dequeue());
+        for (int left = transaction.Waiting.Count; left > 0; left--) ServeOldest(transaction);
         UpdateTimer(transaction);
     }
+
+    public void ServeOldest(Transaction transaction) => serve(transaction, transaction.Waiting.Dequeue());
 
     /// <summary>Updates the id's timer, and removes the id if it is unused. Call this after every change.</summary>
     public void UpdateTimer(Transaction transaction)

@@ -3,12 +3,14 @@ using Chronik.Groups;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Storage;
+using Chronik.Transactions;
 
 namespace Chronik.Simulation;
 
 /// <summary>
 /// Deliberate bugs around a replica. <see cref="PlantedFault"/> has those of the Raft core, <see cref="ReplicaFault"/> those of the
-/// replica, <see cref="StorageFault"/> those of the storage, and <see cref="GroupFault"/> those of the group coordinator.
+/// replica, <see cref="StorageFault"/> those of the storage, and <see cref="GroupFault"/> and <see cref="TransactionFault"/> those of the
+/// coordinators.
 /// </summary>
 internal enum ShellFault
 {
@@ -125,6 +127,8 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => new Plant(fault.ToString(), PlantedFault.None, ShellFault.None, fault)),
         .. Enum.GetValues<GroupFault>().Where(fault => fault != GroupFault.None)
             .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
+        .. Enum.GetValues<TransactionFault>().Where(fault => fault != TransactionFault.None)
+            .Select(fault => None with { Name = fault.ToString(), Transactions = fault }),
         .. Enum.GetValues<StorageFault>().Where(fault => fault != StorageFault.None)
             .Select(fault => None with { Name = fault.ToString(), Storage = fault }),
         .. Enum.GetValues<BackupFault>().Where(fault => fault != BackupFault.None)
@@ -132,6 +136,8 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
     ];
 
     public GroupFault Coordinator { get; init; }
+
+    public TransactionFault Transactions { get; init; }
 
     public StorageFault Storage { get; init; }
 
@@ -157,7 +163,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
         : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
         : Shell == ShellFault.SkipReadIndex ? RunKind.Versions
-        : Replica == ReplicaFault.ForgetAborted ? RunKind.Both
+        : Replica == ReplicaFault.ForgetAborted || Transactions != TransactionFault.None ? RunKind.Both
         : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
         : Replica is >= ReplicaFault.DeliverBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters

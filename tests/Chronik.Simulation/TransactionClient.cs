@@ -42,6 +42,9 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     /// <summary>How often a coordinator has ordered markers, repetitions included.</summary>
     public int Decisions { get; private set; }
 
+    /// <summary>How often a coordinator has answered AddPartitionsToTxn. The answer may still be on its way.</summary>
+    public int Joins { get; private set; }
+
     /// <summary>The records of each transaction, except those that a take-over may have torn.</summary>
     public ILookup<int, (Group Group, long Record)> Records =>
         _transactionOf.Where(one => one.Value > _lastLost).ToLookup(one => one.Value, one => (sim.Groups[one.Key.Group], one.Key.Record));
@@ -323,9 +326,15 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
             leader.Node.Do(() =>
             {
                 if (leader.Node.Replicas[LogGroup]?.Leadership.Coordinator is not { } coordinator) sim.After(Delay(), () => Once(null));
-                else coordinator.Ask(request, version, answer => sim.After(Delay(), () => Once(answer)));
+                else coordinator.Ask(request, version, SendBack);
             });
         });
+
+        void SendBack(IResponseMessage answer)
+        {
+            if (answer is AddPartitionsToTxnResponse) Joins++;
+            sim.After(Delay(), () => Once(answer));
+        }
 
         void Once(IResponseMessage? answer)
         {

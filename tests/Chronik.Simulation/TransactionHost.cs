@@ -13,7 +13,7 @@ internal sealed class TransactionHost : CoordinatorHost
     public TransactionHost(ReplicaHost replica)
         : base(replica)
     {
-        _core = new TransactionCoordinator(new TransactionLimits(), () => NowMs);
+        _core = new TransactionCoordinator(new TransactionLimits { PlantedFault = Sim.Plant.Transactions }, () => NowMs);
         ReadLog((key, value, offset) => _core.Load(key, value, offset));
         Step(_core.Loaded);
     }

@@ -11,7 +11,7 @@ public sealed class PlantTests
     public static readonly string[] OwnPlants =
     [
         .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
-        .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants,
+        .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants, .. TransactionTests.OwnPlants,
     ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
