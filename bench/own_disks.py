@@ -63,10 +63,10 @@ def written_to(device: Path) -> int:
 
 
 @contextlib.contextmanager
-def new_disks(device: Path, count: int, mb_s: float) -> Iterator[list[Disk]]:
+def new_disks(device: Path, count: int, mb_s: float, parent: Path = CGROUPS) -> Iterator[list[Disk]]:
     if not (CGROUPS / LIMIT).exists():
         raise NoLimit(f"needs version 1 of cgroups, with {CGROUPS / LIMIT}")
-    disks = [Disk(CGROUPS / f"chronik-bench-{os.getpid()}-{node}", device) for node in range(count)]
+    disks = [Disk(parent / f"chronik-bench-{os.getpid()}-{node}", device) for node in range(count)]
     with contextlib.ExitStack() as stack:
         try:
             for disk in disks:
