@@ -14,6 +14,7 @@ internal sealed class StorageMaintenance(
 
     private static readonly TimeSpan ShortagePause = TimeSpan.FromSeconds(1);
 
+    private readonly CheckpointWriter _writer = new(context, writeback);
     private readonly object _lock = new();
     private List<CheckpointJob> _checkpoints = [];
     private List<GroupDeletion> _deletions = [];
@@ -251,29 +252,7 @@ internal sealed class StorageMaintenance(
     private void MakeDurable(List<CheckpointJob> jobs)
     {
         long started = Stopwatch.GetTimestamp();
-        string directory = Path.Combine(context.Options.DataDirectory, DataDirectory.CheckpointsName);
-        bool mayHaveNewFolders = false;
-        foreach (CheckpointJob job in jobs)
-        {
-            if (job.Capture is not { } capture) continue;
-            foreach (Segment segment in capture.Dirty) segment.Sync.SyncContent();
-            foreach (Segment segment in capture.FullIndexes) segment.IndexFile.Sync();
-            writeback.Run();
-            if (!capture.NamesChanged) continue;
-            context.Disk.SyncDirectory(capture.Log.Directory);
-            mayHaveNewFolders = true;
-        }
-
-        if (mayHaveNewFolders) context.Disk.SyncDirectory(Path.Combine(context.Options.DataDirectory, DataDirectory.LogsName));
-        foreach (CheckpointJob job in jobs)
-        {
-            CheckpointFile.WriteTemporary(context.Disk, directory, job.Stored);
-            string temporary = Path.Combine(directory, job.Stored.Group + CheckpointFile.TemporarySuffix);
-            context.Disk.Rename(temporary, CheckpointFile.PathOf(directory, job.Stored.Group));
-            writeback.Run();
-        }
-
-        context.Disk.SyncDirectory(directory);
+        _writer.Write(jobs);
         foreach (CheckpointJob job in jobs)
         {
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
