@@ -42,7 +42,7 @@ internal static class HostStorage
                 shortage is null
                     ? "the write-ahead log is written again"
                     : $"the write-ahead log cannot be written, trying again: {shortage}");
-            storage.Wal.Writer.Throttled += reason => log.LogLine(
+            storage.Wal.Throttle.Throttled += reason => log.LogLine(
                 LogLevel.Warning, $"writes are slowed down: {reason}. Raise that setting, or use a faster disk");
             storage.RoomChanged += hasRoom => log.LogLine(
                 LogLevel.Warning,

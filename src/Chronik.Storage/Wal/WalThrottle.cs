@@ -1,22 +1,31 @@
+using System.Diagnostics;
+
 namespace Chronik.Storage;
 
 /// <summary>
 /// Keeps the WAL below its bound when checkpoints fall behind. The writer pauses so that the remaining room lasts until the oldest file is
-/// free. At the bound, clients are refused (docs/decisions/checkpoints.md). Thread-safe.
+/// free. At the bound, clients are refused (docs/decisions/checkpoints.md). Thread-safe, unless a member says otherwise.
 /// </summary>
-internal sealed class WalThrottle(StorageOptions options, WalIndex index)
+internal sealed class WalThrottle(StorageOptions options, WalIndex index, WalQueue queue, StorageMeters meters)
 {
     private const int AveragedRounds = 4;
+    private const int WarningIntervalMs = 60_000;
 
     // Votes and deletions share the WAL, and checkpoints may depend on them. So the writer never stops altogether.
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
-    private readonly long _usualBytes = options.WalMaxBytes + (2 * options.WalFileBytes);
+    private readonly long _usualBytes = SaturatingSum(options.WalMaxBytes, 2 * options.WalFileBytes);
     private readonly Lock _lock = new();
     private TimeSpan _checkpointTime; // A moving average.
+    private long _roundBytes; // What the writer's last round has written.
+    private long _roundEndedAt; // A timestamp, after any pause.
+    private long _nextWarningMs;
+
+    /// <summary>Raised with the reason while writes are slowed down, at most once a minute.</summary>
+    public event Action<string>? Throttled;
 
     /// <summary>Twice the configured size. A small WAL gets room for four files, because it can only free whole ones.</summary>
-    public long BoundBytes { get; } = options.WalMaxBytes + Math.Max(options.WalMaxBytes, 4 * options.WalFileBytes);
+    public long BoundBytes { get; } = SaturatingSum(options.WalMaxBytes, Math.Max(options.WalMaxBytes, 4 * options.WalFileBytes));
 
     public bool IsAtBound => index.SizeBytes >= BoundBytes && index.CountAwaitedCheckpoints() > 0;
 
@@ -42,4 +51,30 @@ internal sealed class WalThrottle(StorageOptions options, WalIndex index)
         TimeSpan time = untilFree * bytes / room;
         return time < LongestPause ? time : LongestPause;
     }
+
+    /// <summary>Only the WAL's thread calls this.</summary>
+    public void RecordWrite(long bytes) => _roundBytes = bytes;
+
+    /// <summary>Only the WAL's thread calls this, after each round of writes.</summary>
+    public void PauseIfNeeded()
+    {
+        TimeSpan pause = TimeFor(_roundBytes) - Stopwatch.GetElapsedTime(_roundEndedAt);
+        if (pause > TimeSpan.Zero)
+        {
+            pause = TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)); // A wait would drop the fraction.
+            meters.RecordThrottle(pause);
+            if (Environment.TickCount64 >= _nextWarningMs)
+            {
+                _nextWarningMs = Environment.TickCount64 + WarningIntervalMs;
+                Throttled?.Invoke(Reason);
+            }
+
+            queue.Pause(pause);
+        }
+
+        _roundBytes = 0;
+        _roundEndedAt = Stopwatch.GetTimestamp();
+    }
+
+    private static long SaturatingSum(long a, long b) => long.CreateSaturating((Int128)a + b);
 }

@@ -12,8 +12,6 @@ internal sealed class WalWriter
     /// <summary>A longer write is reported.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
 
-    private const int WarningIntervalMs = 60_000;
-
     private static readonly TimeSpan ShortagePause = TimeSpan.FromMilliseconds(250);
 
     private readonly StorageOptions _options;
@@ -37,9 +35,6 @@ internal sealed class WalWriter
     private WalFile? _current;
     private uint _nextGeneration;
     private WalPosition _durable;
-    private long _roundBytes; // What the last round has written.
-    private long _roundEndedAt; // A timestamp, after any pause.
-    private long _nextWarningMs;
     private int _stalledSegments;
     private bool _unsynced;
     private bool _isShort; // The last write lacked space or a file handle.
@@ -54,7 +49,7 @@ internal sealed class WalWriter
         _encoder = new WalEncoder(context.Pool);
         _syncs = new SyncThreads(options, context.Disk, context.Latch, queue.Wake, SegmentStalled);
         _direct = new DirectWrites(options, queue, _syncs);
-        Throttle = new WalThrottle(options, index);
+        Throttle = new WalThrottle(options, index, queue, meters);
         _latch = context.Latch;
         _meters = meters;
         _ballast = context.Ballast;
@@ -71,9 +66,6 @@ internal sealed class WalWriter
 
     /// <summary>Raised when the maintenance thread has work.</summary>
     public event Action? MaintenanceWanted;
-
-    /// <summary>Raised with the reason while writes are slowed down, at most once a minute.</summary>
-    public event Action<string>? Throttled;
 
     public WalThrottle Throttle { get; }
 
@@ -192,28 +184,8 @@ internal sealed class WalWriter
         _checkpointsWanted.Clear();
         _round.Clear();
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
-        if (written && _options.OwnThreads) PauseForCheckpoints();
+        if (written && _options.OwnThreads) Throttle.PauseIfNeeded();
         return true;
-    }
-
-    private void PauseForCheckpoints()
-    {
-        TimeSpan pause = Throttle.TimeFor(_roundBytes) - Stopwatch.GetElapsedTime(_roundEndedAt);
-        if (pause > TimeSpan.Zero)
-        {
-            pause = TimeSpan.FromMilliseconds(Math.Ceiling(pause.TotalMilliseconds)); // A wait would drop the fraction.
-            _meters.RecordThrottle(pause);
-            if (Environment.TickCount64 >= _nextWarningMs)
-            {
-                _nextWarningMs = Environment.TickCount64 + WarningIntervalMs;
-                Throttled?.Invoke(Throttle.Reason);
-            }
-
-            _queue.Pause(pause);
-        }
-
-        _roundBytes = 0;
-        _roundEndedAt = Stopwatch.GetTimestamp();
     }
 
     private void TakeRound()
@@ -282,8 +254,8 @@ internal sealed class WalWriter
         long end = file.End + _encoder.FinishWrite(_durable);
         _folder.BeforeWrite(end);
         file.File.Write(_encoder.Slices, file.End);
-        _roundBytes = end - file.End;
-        _meters.RecordWrite(_roundBytes, referenced, _round.Count, Stopwatch.GetElapsedTime(started));
+        Throttle.RecordWrite(end - file.End);
+        _meters.RecordWrite(end - file.End, referenced, _round.Count, Stopwatch.GetElapsedTime(started));
         _encoder.Reset();
         _index.SetEnd(file, end, referenced);
         _unsynced = true;

@@ -19,7 +19,7 @@ public sealed class WalThrottleTests
         BufferPool pool = new();
         using NodeStorage storage = Make.Open(disk, Make.Small() with { OwnThreads = true }, pool);
         TaskCompletionSource<string> warning = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        storage.Wal.Writer.Throttled += reason => warning.TrySetResult(reason);
+        storage.Wal.Throttle.Throttled += reason => warning.TrySetResult(reason);
         storage.Wal.Throttle.RecordCheckpoints(1, TimeSpan.FromSeconds(1));
         storage.Checkpoint(Make.GroupA, new Checkpoint(LogIndex.Zero, Term.Zero, default, default, default, default), null);
 
@@ -30,6 +30,15 @@ public sealed class WalThrottleTests
         Assert.True(PausedSeconds(storage) > 0);
         mayCheckpoint.Set();
         await Eventually.TrueAsync(() => storage.Wal.QueueBytes == 0);
+    }
+
+    [Theory]
+    [InlineData(1L << 62)]
+    [InlineData(long.MaxValue)]
+    public void A_huge_setting_means_no_bound(long maxBytes)
+    {
+        using NodeStorage storage = Make.Open(new MemoryDisk(), Make.Small() with { WalMaxBytes = maxBytes });
+        Assert.Equal(long.MaxValue, storage.Wal.Throttle.BoundBytes);
     }
 
     private static double PausedSeconds(NodeStorage storage)
