@@ -13,6 +13,9 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
     private int _idle;
     private bool _stopping;
 
+    /// <summary>Only tests replace this.</summary>
+    public Action<Thread> StartThread { get; init; } = static thread => thread.Start();
+
     public SyncJob Start(Segment segment)
     {
         SyncJob job = new(segment);
@@ -21,10 +24,12 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
             _jobs.Enqueue(job);
             Monitor.Pulse(_lock);
             if (_jobs.Count <= _idle || _threads.Count == MaxThreads || !options.OwnThreads) return job;
-            _threads.Add(new Thread(Run) { Name = "chronik-sync", IsBackground = true });
-            _threads[^1].Start();
+            if (TryAddThread() || _threads.Count > 0) return job;
+            _jobs.Dequeue();
         }
 
+        job.End(hasFailed: true); // No thread would ever take it. The batches go into the WAL instead.
+        done();
         return job;
     }
 
@@ -47,6 +52,22 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
 
         foreach (Thread thread in _threads) thread.Join();
         RunQueued();
+    }
+
+    private bool TryAddThread()
+    {
+        Thread thread = new(Run) { Name = "chronik-sync", IsBackground = true };
+        try
+        {
+            StartThread(thread);
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            return false; // The runtime also reports the system's limit of threads as a lack of memory.
+        }
+
+        _threads.Add(thread);
+        return true;
     }
 
     private void Run()
