@@ -139,6 +139,14 @@ groups:
           summary: 'The write-ahead log of {{ $labels.instance }} has {{ $value | humanize1024 }}B'
           runbook: docs/troubleshooting.md#the-write-ahead-log-grows
 
+      - alert: ChronikWalSlowsWrites
+        expr: rate(chronik_wal_throttle_time_seconds_total[5m]) > 0.05
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Writes on {{ $labels.instance }} wait for checkpoints {{ $value | humanizePercentage }} of the time'
+          runbook: docs/troubleshooting.md#the-write-ahead-log-grows
+
       - alert: ChronikMemoryAccountFull
         expr: chronik_memory_used_bytes / chronik_memory_limit_bytes > 0.9
         for: 5m

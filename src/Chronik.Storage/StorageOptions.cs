@@ -23,8 +23,9 @@ public sealed record StorageOptions
     public int WalWriteBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// Size of the WAL above which the partitions that need its oldest file are asked for a checkpoint. Smaller: more checkpoints. Larger:
-    /// more disk space and a longer start.
+    /// The usual size of the WAL: each partition takes one checkpoint while so many bytes are written. If checkpoints fall behind, writes
+    /// slow down, and producers are refused at twice this size, but at least four files above it. Smaller: more checkpoints. Larger: more
+    /// disk space and a longer start.
     /// </summary>
     public long WalMaxBytes { get; init; } = 512L << 20;
 

@@ -16,6 +16,7 @@ public sealed class PromtoolTests
     [PromtoolTheory]
     [InlineData("queue-alerts.yaml")]
     [InlineData("group-alerts.yaml")]
+    [InlineData("wal-alerts.yaml")]
     public void Alerts_fire_and_end_as_their_examples_say(string file)
     {
         string examples = Path.Combine(Repository.Root, "tests/Chronik.Unit.Tests/Architecture", file);
