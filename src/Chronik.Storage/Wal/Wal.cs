@@ -219,14 +219,17 @@ public sealed class Wal
         return true;
     }
 
-    /// <summary>Returns the partitions whose checkpoints the purge needs now.</summary>
+    /// <summary>
+    /// Returns the first partitions whose checkpoints the purge needs. The others are asked as checkpoints end, and those that have ignored
+    /// a request after the next call.
+    /// </summary>
     internal List<PartitionId> ContinuePurge()
     {
         WalPosition end = End;
         uint purgeTo = _folder.PurgeTo;
         if (end.Generation <= purgeTo) Probe(); // Only a write begins the next file.
         // Leave out the file that is being written: a checkpoint cannot free it yet.
-        return _index.FindPinning(Math.Min(purgeTo, (uint)end.Generation - 1));
+        return _index.ScheduleUpTo(Math.Min(purgeTo, (uint)end.Generation - 1));
     }
 
     internal void Forget(PartitionId id) => _index.Forget(id);

@@ -48,14 +48,21 @@ internal sealed class WalIndex
         get { lock (_lock) return _files.Keys.First(); }
     }
 
-    /// <summary>The partitions that need a file up to a generation. Also makes <see cref="TakeUnneeded"/> look again.</summary>
-    public List<PartitionId> FindPinning(uint generation)
+    /// <summary>
+    /// Makes checkpoints due for the partitions that need a file up to a generation, and returns those to ask now. Also makes
+    /// <see cref="TakeUnneeded"/> look again.
+    /// </summary>
+    public List<PartitionId> ScheduleUpTo(uint generation)
     {
+        List<PartitionId> wanted = [];
         lock (_lock)
         {
             _mayRetire = true; // A new vote or a truncation may have freed the file, without a checkpoint.
-            return [.. _groups.Values.Where(group => group.PinnedGeneration <= generation).Select(group => group.Id)];
+            _schedule.MakeDueUpTo(generation);
+            _schedule.TakeDue(wanted);
         }
+
+        return wanted;
     }
 
     public void Add(WalFile file)

@@ -15,6 +15,7 @@ public sealed class CheckpointScheduleTests : IDisposable
     private readonly GroupWriter[] _writers;
     private readonly List<int> _asked = [];
     private int _next;
+    private bool _ignoresRequests;
 
     public CheckpointScheduleTests()
     {
@@ -23,6 +24,7 @@ public sealed class CheckpointScheduleTests : IDisposable
         _storage.CheckpointWanted += id =>
         {
             _asked.Add(id.Partition);
+            if (_ignoresRequests) return;
             long committed = id == Make.GroupB ? 0 : _writers[id.Partition].Next - 1;
             _storage.Checkpoint(id, new Checkpoint(new LogIndex(committed), new Term(1), default, default, default, default), null);
         };
@@ -74,6 +76,28 @@ public sealed class CheckpointScheduleTests : IDisposable
         Assert.Equal(Partitions, _asked.Count);
         Assert.False(throttle.IsAtBound);
         Assert.Equal(TimeSpan.Zero, throttle.TimeFor(4096));
+    }
+
+    [Fact]
+    public void A_purge_of_an_idle_WAL_asks_few_partitions_at_once_and_repeats_ignored_requests()
+    {
+        Write(64 << 10, () => _storage.RunQueued());
+        uint purge = _storage.Wal.RequestPurge();
+        _storage.Wal.TryBeginPurge();
+        _ignoresRequests = true;
+        for (int step = 0; step < 3; step++)
+        {
+            _storage.ContinuePurge();
+            _storage.RunQueued();
+        }
+
+        _ignoresRequests = false;
+        _asked.Clear();
+        _storage.ContinuePurge();
+        Assert.Equal(64, _asked.Count);
+        _storage.RunQueued();
+        Assert.Equal(Partitions, _asked.Count);
+        Assert.Equal(purge, _storage.Wal.PurgedTo);
     }
 
     [Fact]
