@@ -151,8 +151,8 @@ public sealed class WalWrite
     internal long QueuedBytes { get; set; }
 
     /// <summary>
-    /// For entries that are copied to the end of the WAL: how many writes of the partition had started when the entries were read (<see
-    /// cref="WalGroup.Submissions"/>). The WAL refuses the copy if that number has changed. Null for other writes.
+    /// For entries that are copied to the end of the WAL: the number of the partition's last write when the entries were read (<see
+    /// cref="WalGroup.Submission"/>). The WAL refuses the copy if that number has changed. Null for other writes.
     /// </summary>
     internal long? CarriedAt { get; init; }
 

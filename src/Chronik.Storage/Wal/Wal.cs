@@ -131,8 +131,7 @@ public sealed class Wal
         }
         catch (StorageException) when (!_index.IsStillAt(group, index, location))
         {
-            entry = default;
-            return false; // A checkpoint has deleted the file meanwhile.
+            return TryReadEntry(group, index, out entry); // A checkpoint has deleted the file meanwhile, or the entry has moved.
         }
     }
 
@@ -190,7 +189,7 @@ public sealed class Wal
                 HardState = group.HardState,
                 TruncateFrom = entries.Count > 0 ? group.First : null,
                 Entries = entries,
-                CarriedAt = group.Submissions,
+                CarriedAt = group.Submission,
                 Completion = completion,
             });
         }

@@ -31,8 +31,8 @@ internal sealed class WalGroup(PartitionId id)
     /// <summary>True once the write of the partition's deletion has started. Checkpoints that end later no longer count.</summary>
     public bool Deleted { get; set; }
 
-    /// <summary>Number of writes that have started.</summary>
-    public long Submissions { get; set; }
+    /// <summary>The number of the last write that has started, counted over all partitions; 0 before the first.</summary>
+    public long Submission { get; set; }
 
     /// <summary>The latest hard state, unless a checkpoint has it or a newer one.</summary>
     public HardState? PinnedHardState => _hardStateGeneration == 0 ? null : _hardState;

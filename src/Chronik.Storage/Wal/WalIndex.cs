@@ -18,6 +18,8 @@ internal sealed class WalIndex
     private readonly CheckpointSchedule _schedule;
     private WalFile? _current;
     private long _sizeBytes;
+    private long _submissions; // One counter for all partitions, so that one that is deleted and created again repeats no number.
+    private long _endedSubmissions; // Writes with a higher number are under way: the index does not show them yet.
     private uint _checkedGeneration;
     private bool _mayRetire = true; // True if the oldest file may have become unneeded since TakeUnneeded last looked.
 
@@ -32,8 +34,11 @@ internal sealed class WalIndex
         {
             group.LastSubmitted = group.Last;
             group.CheckpointAtBytes = options.CheckpointBytes;
+            group.Submission = ++_submissions;
             _groups.Add(group.Id, group);
         }
+
+        _endedSubmissions = _submissions;
     }
 
     public long SizeBytes => Volatile.Read(ref _sizeBytes);
@@ -121,6 +126,7 @@ internal sealed class WalIndex
                 wanted.Add(write.Group);
             }
 
+            _endedSubmissions = _submissions; // The writer has one round at a time.
             if (_current!.Generation != _checkedGeneration) _schedule.MakeDueUpTo(LastExcessGeneration());
             _checkedGeneration = _current.Generation;
             _schedule.Advance(_current);
@@ -171,7 +177,7 @@ internal sealed class WalIndex
         }
     }
 
-    /// <summary>False once a checkpoint covers the entry, or it was removed.</summary>
+    /// <summary>False once a checkpoint covers the entry, or it was removed or carried.</summary>
     public bool IsStillAt(PartitionId id, LogIndex index, WalLocation location)
     {
         lock (_lock) return _groups.TryGetValue(id, out WalGroup? group) && group.TryFind(index, out WalLocation now) && now == location;
@@ -204,22 +210,19 @@ internal sealed class WalIndex
         }
     }
 
-    /// <summary>Finds the entries to copy for a partition whose actor has stopped.</summary>
-    /// <exception cref="StorageException">There are none, or they are too large.</exception>
+    /// <summary>Finds the entries of a partition to carry.</summary>
+    /// <exception cref="StorageException">There are none, they are too large, or a write is under way.</exception>
     public CarriedGroup FindCarried(PartitionId id, long maxBytes)
     {
         lock (_lock)
         {
-            if (!_groups.TryGetValue(id, out WalGroup? group) || !CanBeCarried(group))
+            if (!_groups.TryGetValue(id, out WalGroup? group) || group.Deleted || group.PinnedGeneration == uint.MaxValue)
                 throw new StorageException($"the WAL has no entries of partition {id} to copy");
+            if (group.Submission > _endedSubmissions) throw new StorageException($"partition {id} is being written to");
             if (group.LiveBytes > maxBytes)
                 throw new StorageException($"partition {id} has {group.LiveBytes} bytes in the WAL, too much to copy");
-            return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submissions);
+            return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submission);
         }
-
-        // The partition needs a file, and has no write under way.
-        static bool CanBeCarried(WalGroup group) =>
-            !group.Deleted && group.PinnedGeneration != uint.MaxValue && group.LastSubmitted == group.Last;
     }
 
     /// <summary>Removes and returns the oldest file if no partition needs it; otherwise returns null.</summary>
@@ -256,10 +259,10 @@ internal sealed class WalIndex
     /// <summary>Checks that a write continues its partition's log, and notes it as started. Returns why it is refused, or null.</summary>
     private Exception? Submit(WalWrite write)
     {
+        if (write.CarriedAt is not null && IsOutdated(write))
+            return new InvalidOperationException($"partition {write.Group} has changed since its entries were read");
         WalGroup group = GroupOf(write.Group);
-        if (write.CarriedAt is { } at && at != group.Submissions)
-            return new InvalidOperationException($"partition {write.Group} was written to since its entries were read");
-        group.Submissions++;
+        group.Submission = ++_submissions;
         if (write.DeletesGroup)
         {
             group.LastSubmitted = LogIndex.Zero;
@@ -291,6 +294,10 @@ internal sealed class WalIndex
         group.LastSubmitted = last;
         return null;
     }
+
+    /// <summary>True if a deletion, a write or a checkpoint came after the carried entries were read.</summary>
+    private bool IsOutdated(WalWrite carried) => !_groups.TryGetValue(carried.Group, out WalGroup? group)
+        || group.Submission != carried.CarriedAt || carried.TruncateFrom < group.First;
 
     /// <summary>The generation up to which files must go, so that the rest is within both limits; 0 if none must.</summary>
     private uint LastExcessGeneration()
@@ -330,5 +337,5 @@ internal readonly record struct WrittenEntry(LogIndex Index, WalLocation Locatio
 
 /// <param name="First">The first index after the checkpoint.</param>
 /// <param name="HardState">Null if a checkpoint has it.</param>
-/// <param name="Submissions">See <see cref="WalGroup.Submissions"/>. The same number later means that nothing was written since.</param>
-internal readonly record struct CarriedGroup(LogIndex First, LogIndex Last, HardState? HardState, long Submissions);
+/// <param name="Submission">See <see cref="WalGroup.Submission"/>. The same number later means that nothing was written since.</param>
+internal readonly record struct CarriedGroup(LogIndex First, LogIndex Last, HardState? HardState, long Submission);

@@ -113,6 +113,78 @@ public sealed class CarryOverTests
         Assert.Equal(21, again.Recovered[Make.GroupB].Entries.Count);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_carry_over_does_not_undo_a_write_that_is_being_synced(bool isVote)
+    {
+        MemoryDisk disk = new();
+        HookedDisk hooks = new(disk);
+        using NodeStorage storage = Make.Open(hooks, pool: _pool);
+        Stop(storage, Make.GroupB);
+        Exception? refusal = null;
+        hooks.Synced = _ =>
+        {
+            hooks.Synced = null;
+            refusal = Record.Exception(() => storage.Wal.CarryOver(Make.GroupB, new Outcome()));
+        };
+        LogEntry last = new(new LogIndex(20), new Term(4), EntryKind.Batch, default, BufferSlice.Empty);
+        storage.Wal.Append(isVote
+            ? new WalWrite { Group = Make.GroupB, HardState = new HardState(last.Term, new NodeId(1)) }
+            : new WalWrite { Group = Make.GroupB, TruncateFrom = last.Index, Entries = [last] });
+        storage.RunQueued();
+
+        Assert.IsType<StorageException>(refusal);
+        using NodeStorage again = Make.Open(disk.Crash(), pool: _pool);
+        RecoveredGroup found = again.Recovered[Make.GroupB];
+        Assert.Equal(last.Term, isVote ? found.HardState.Term : found.Entries[^1].Term);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_carry_over_does_not_bring_deleted_entries_back(bool isCreatedAgain)
+    {
+        MemoryDisk disk = new();
+        HookedDisk hooks = new(disk);
+        using NodeStorage storage = Make.Open(hooks, pool: _pool);
+        new GroupWriter(storage, _pool, Make.GroupB).Append(1, [1]);
+        storage.RunQueued();
+        hooks.Reading = (_, _, _) =>
+        {
+            hooks.Reading = null;
+            storage.DeleteGroup(Make.GroupB);
+            storage.RunQueued();
+            if (isCreatedAgain) new GroupWriter(storage, _pool, Make.GroupB).Append(2, [2]);
+        };
+        storage.Wal.CarryOver(Make.GroupB, new Outcome());
+        storage.RunQueued();
+
+        using NodeStorage again = Make.Open(disk.Crash(), pool: _pool);
+        Assert.Equal(isCreatedAgain ? 2 : null, again.Recovered.GetValueOrDefault(Make.GroupB)?.Entries.Single().Term.Value);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_checkpoint_may_end_before_or_during_the_write_of_a_carry_over(bool isBefore)
+    {
+        MemoryDisk disk = new();
+        HookedDisk hooks = new(disk);
+        using NodeStorage storage = Make.Open(hooks, pool: _pool);
+        Stop(storage, Make.GroupB);
+        Outcome carried = new();
+        storage.Wal.CarryOver(Make.GroupB, carried);
+        CheckpointAt(storage, Make.GroupB, 19);
+        if (!isBefore) hooks.Synced = _ => storage.Wal.Release(Make.GroupB, new LogIndex(19), default);
+        storage.RunQueued(isWalSlow: isBefore);
+
+        Assert.Equal(isBefore ? typeof(InvalidOperationException) : null, carried.Failure?.GetType());
+        Assert.Equal([20, 20, 20], storage.Wal.Read(Make.GroupB, new LogIndex(20)).Span.ToArray());
+        using NodeStorage again = Make.Open(disk.Crash(), pool: _pool);
+        Assert.Equal(new LogIndex(20), Assert.Single(again.Recovered[Make.GroupB].Entries).Index);
+    }
+
     [Fact]
     public void A_carry_over_does_not_delay_appends()
     {
