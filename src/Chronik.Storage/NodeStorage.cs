@@ -44,7 +44,8 @@ public sealed class NodeStorage : IDisposable
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, context.Time, context.Ballast, () => _maintenance!.Wake());
-        _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal);
+        StuckEntries = new StuckEntries(options, Wal, _space, () => _maintenance!.Wake());
+        _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal, StuckEntries);
         foreach (RecoveringGroup group in recovery.GroupsById.Values)
         {
             _recovered[group.Id] = new RecoveredGroup(group.HardState, group.Stored?.Checkpoint, group.Entries);
@@ -132,6 +133,8 @@ public sealed class NodeStorage : IDisposable
     public NodeIdentity Identity => Owner.Identity;
 
     public Wal Wal { get; }
+
+    internal StuckEntries StuckEntries { get; }
 
     internal SetAsideFolder SetAside { get; }
 

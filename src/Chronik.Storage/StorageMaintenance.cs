@@ -8,7 +8,7 @@ namespace Chronik.Storage;
 /// releasing WAL files.
 /// </summary>
 internal sealed class StorageMaintenance(
-    StorageContext context, StorageMeters meters, WalFiles walFiles, Writeback writeback, DiskSpace space, Wal wal)
+    StorageContext context, StorageMeters meters, WalFiles walFiles, Writeback writeback, DiskSpace space, Wal wal, StuckEntries stuck)
 {
     private const int RoundCheckpoints = 32; // So many share a sync of their folder, and end together.
 
@@ -140,6 +140,8 @@ internal sealed class StorageMaintenance(
             lock (_lock) _deletions.InsertRange(0, deletions);
         RunCheckpoints(checkpoints);
         TryDo(() => otherJobs.ForEach(job => job()), out _);
+        bool carried = false;
+        if (!Volatile.Read(ref _stopping)) TryDo(() => carried = stuck.CarryNext(), out _);
         bool isDone = TryDo(
             () =>
             {
@@ -151,7 +153,7 @@ internal sealed class StorageMaintenance(
         bool filled = isDone && failure is null && Fill();
         lock (_lock)
         {
-            return !_isDeferred && (filled || checkpoints.Count > 0 || deletions.Count > 0 || otherJobs.Count > 0);
+            return !_isDeferred && (filled || carried || checkpoints.Count > 0 || deletions.Count > 0 || otherJobs.Count > 0);
         }
     }
 
@@ -256,6 +258,7 @@ internal sealed class StorageMaintenance(
         foreach (CheckpointJob job in jobs)
         {
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
+            stuck.OnCheckpointed(job.Stored);
             job.Capture?.Log.OnCheckpointed(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
             SegmentDeletion.Delete(job.Capture?.Removed ?? [], context.Disk, writeback.Run);
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();

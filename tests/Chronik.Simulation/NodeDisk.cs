@@ -1,5 +1,6 @@
 using System.Globalization;
 using Chronik.Model;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
 
@@ -126,6 +127,7 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
         node.Storage!.RunQueued(isWalSlow: random.Chance(0.3));
         Current.Synced = null;
         if (node.Storage.Wal.End != before) _walBefore = before;
+        if (node.Storage.StuckEntries.HasCarried) sim.Used.Add(Feature.CarriedEntries);
     }
 
     /// <summary>The replicas have their own threads, which go on while a thread of the storage waits for a sync.</summary>

@@ -164,12 +164,15 @@ public sealed class Wal
 
     internal void Release(PartitionId id, LogIndex index, HardState hardState) => _index.Release(id, index, hardState);
 
+    /// <inheritdoc cref="WalIndex.StuckBytesOf"/>
+    internal long StuckBytesOf(PartitionId id, long generation) => _index.StuckBytesOf(id, generation);
+
     /// <summary>
-    /// Copies a partition's entries to the end of the WAL, so that the partition needs the oldest files no longer. For partitions whose
-    /// actor has stopped and takes no checkpoints. Recovery finds the same entries, also after a crash in between. Does nothing if the
-    /// partition is written to meanwhile.
+    /// Copies a partition's entries to the end of the WAL, so that the partition needs the oldest files no longer. For entries that no
+    /// checkpoint covers: their actor has stopped, or they are not committed. Recovery finds the same entries, also after a crash in
+    /// between, because it takes a write whole or not at all. Does nothing if the partition changes meanwhile.
     /// </summary>
-    /// <exception cref="StorageException">The entries are damaged or too large. Nothing was changed.</exception>
+    /// <exception cref="StorageException">The entries are damaged, too large or being written. Nothing was changed.</exception>
     internal void CarryOver(PartitionId id, IWalCompletion completion)
     {
         List<LogEntry> entries = [];

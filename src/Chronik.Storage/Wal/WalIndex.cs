@@ -210,6 +210,16 @@ internal sealed class WalIndex
         }
     }
 
+    /// <summary>The size of a partition's entries if it pins a file up to a generation, and that file must go; otherwise 0.</summary>
+    public long StuckBytesOf(PartitionId id, long generation)
+    {
+        lock (_lock)
+        {
+            if (!_groups.TryGetValue(id, out WalGroup? group) || group.PinnedGeneration > generation) return 0;
+            return group.PinnedGeneration <= LastExcessGeneration() ? group.LiveBytes : 0;
+        }
+    }
+
     /// <summary>Finds the entries of a partition to carry.</summary>
     /// <exception cref="StorageException">There are none, they are too large, or a write is under way.</exception>
     public CarriedGroup FindCarried(PartitionId id, long maxBytes)

@@ -42,6 +42,9 @@ public sealed class WorldTests(ITestOutputHelper output)
     public void A_default_seed_grows_from_one_node() => RequireSeedWith(Feature.Growth, run => run.Grows);
 
     [Fact]
+    public void A_default_seed_carries_uncommitted_entries() => RequireSeedWith(Feature.CarriedEntries, run => run.WalFileBytes < 64 << 10);
+
+    [Fact]
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]

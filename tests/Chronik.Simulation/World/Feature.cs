@@ -38,4 +38,7 @@ internal enum Feature
 
     // Not in runs with a store, a standby or an operator.
     Growth,
+
+    // The WAL has copied uncommitted entries out of an old file.
+    CarriedEntries,
 }

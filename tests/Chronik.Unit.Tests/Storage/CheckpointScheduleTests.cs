@@ -101,13 +101,14 @@ public sealed class CheckpointScheduleTests : IDisposable
     }
 
     [Fact]
-    public void Entries_that_are_never_committed_survive_and_do_not_stop_the_other_partitions()
+    public void Entries_that_are_never_committed_survive_and_neither_grow_the_WAL_nor_stop_other_partitions()
     {
         new GroupWriter(_storage, _pool, Make.GroupB).Append(1, [42]);
 
         Write(5 * _options.WalMaxBytes, () =>
         {
             _storage.RunQueued();
+            Assert.InRange(_storage.Wal.SizeBytes, 0, _options.WalMaxBytes + (2 * _options.WalFileBytes));
             Assert.False(_storage.Wal.Throttle.IsAtBound);
             Assert.Equal(TimeSpan.Zero, _storage.Wal.Throttle.TimeFor(4096));
         });
