@@ -55,6 +55,10 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    public void The_memory_for_requests_holds_the_blocks_of_two_largest_ones() =>
+        Assert.Equal(16 << 20, new GatewayLimits { MaxRequestBytes = 5 << 20, MaxRequestMemory = 10 << 20 }.EffectiveRequestMemory);
+
+    [Fact]
     public async Task An_incomplete_request_is_dropped_with_its_connection()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();

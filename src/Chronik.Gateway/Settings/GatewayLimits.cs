@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Gateway;
 
 /// <summary>
@@ -141,5 +143,5 @@ public sealed record GatewayLimits
     }
 
     /// <summary>Room for at least two of the largest requests, as <see cref="MaxRequestMemory"/> promises.</summary>
-    internal long EffectiveRequestMemory => Math.Max(MaxRequestMemory, 2L * MaxRequestBytes);
+    internal long EffectiveRequestMemory => Math.Max(MaxRequestMemory, 2 * BufferPool.BlockBytes(MaxRequestBytes));
 }

@@ -17,7 +17,7 @@ internal static class MemoryLimits
     {
         lowered = null;
         GatewayLimits limits = options.Gateway.Limits;
-        long requests = Math.Max(limits.MaxRequestMemory, 2L * limits.MaxRequestBytes); // The gateway has the same minimum.
+        long requests = limits.EffectiveRequestMemory;
         long sum = requests + limits.MaxAnswerMemory + options.Groups.Memory.MaxBytes + options.Storage.WalQueueBytes;
         double factor = available / 2.0 / sum;
         if (factor >= 1) return options;

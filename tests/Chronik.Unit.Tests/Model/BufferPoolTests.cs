@@ -9,7 +9,9 @@ public sealed class BufferPoolTests
     [InlineData(4 << 10, 4 << 10)]
     [InlineData((4 << 10) + 1, 8 << 10)]
     [InlineData(1 << 20, 1 << 20)]
-    [InlineData((1 << 20) + 1, (1 << 20) + 1)]
+    [InlineData((1 << 20) + 1, 2 << 20)]
+    [InlineData(8 << 20, 8 << 20)]
+    [InlineData((8 << 20) + 1, (8 << 20) + 1)]
     public void A_block_is_a_power_of_two_unless_it_is_larger_than_any_that_is_kept(int length, int block)
     {
         PooledBuffer buffer = new BufferPool().Rent(length);
@@ -55,6 +57,21 @@ public sealed class BufferPoolTests
         foreach (PooledBuffer buffer in buffers) buffer.Release();
         Assert.Equal(8 << 10, pool.KeptBytes);
         Assert.Equal(0, pool.LentBytes);
+    }
+
+    [Theory]
+    [InlineData(2 << 20, 4 << 10)]
+    [InlineData(4 << 10, 2 << 20)]
+    public void The_blocks_of_a_past_load_make_room_for_another_size(int past, int present)
+    {
+        const int KeepBytes = 8 << 20;
+        BufferPool pool = new(KeepBytes);
+        PooledBuffer[] buffers = [.. Enumerable.Range(0, KeepBytes / past).Select(_ => pool.Rent(past))];
+        foreach (PooledBuffer buffer in buffers) buffer.Release();
+        PooledBuffer returned = pool.Rent(present);
+        returned.Release();
+        Assert.InRange(pool.KeptBytes, KeepBytes / 2, KeepBytes);
+        Assert.Same(returned, pool.Rent(present));
     }
 
     [Fact]
