@@ -129,9 +129,9 @@ internal sealed class Segment
 
     public static Segment Recover(IDisk disk, string directory, SegmentInfo info) => new(disk, directory, info) { IndexedTo = info.Bytes };
 
-    public IDiskFile Log => GetOrOpen(ref _log, LogPath);
+    public IDiskFile Log => Volatile.Read(ref _log) ?? Open(ref _log, LogPath);
 
-    public IDiskFile IndexFile => GetOrOpen(ref _indexFile, IndexPath);
+    public IDiskFile IndexFile => Volatile.Read(ref _indexFile) ?? Open(ref _indexFile, IndexPath);
 
     public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, FileNumber);
 
@@ -277,9 +277,8 @@ internal sealed class Segment
         MaxTimestampPosition = maxTimestampPosition;
     }
 
-    private IDiskFile GetOrOpen(ref IDiskFile? file, string path)
+    private IDiskFile Open(ref IDiskFile? file, string path)
     {
-        if (Volatile.Read(ref file) is { } open) return open;
         lock (_openLock)
         {
             if (file is null) Volatile.Write(ref file, _disk.Open(path, DiskOpen.ReadWrite));
