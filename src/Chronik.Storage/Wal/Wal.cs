@@ -24,7 +24,7 @@ namespace Chronik.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Wal
 {
-    private const int CarryOverLimitFactor = 2; // Times CheckpointBytes: the most that CarryOver reads into memory.
+    private const long CarriedBytesMax = 1L << 30; // A start reads each write into one array.
 
     private readonly StorageOptions _options;
     private readonly IDisk _disk;
@@ -175,17 +175,11 @@ public sealed class Wal
     /// <exception cref="StorageException">The entries are damaged, too large or being written. Nothing was changed.</exception>
     internal void CarryOver(PartitionId id, IWalCompletion completion)
     {
-        List<LogEntry> entries = [];
+        CarriedGroup group = _index.FindCarried(id, 2 * Math.Min(_options.CheckpointBytes, CarriedBytesMax / 2));
+        PooledBuffer payloads = _pool.Rent(group.Bytes); // A block for each small entry would take many times the memory.
         try
         {
-            CarriedGroup group = _index.FindCarried(id, CarryOverLimitFactor * _options.CheckpointBytes);
-            for (LogIndex index = group.First; index <= group.Last; index = index.Next)
-            {
-                if (!TryReadEntry(id, index, out LogEntry entry))
-                    throw new StorageException($"the WAL no longer has entry {index} of partition {id}");
-                entries.Add(entry);
-            }
-
+            List<LogEntry> entries = ReadCarried(id, group, payloads);
             Append(new WalWrite
             {
                 Group = id,
@@ -198,7 +192,7 @@ public sealed class Wal
         }
         finally
         {
-            foreach (LogEntry entry in entries) entry.Payload.Release();
+            payloads.Release();
         }
     }
 
@@ -251,6 +245,22 @@ public sealed class Wal
     }
 
     internal void CloseFiles() => _index.CloseFiles();
+
+    private List<LogEntry> ReadCarried(PartitionId id, CarriedGroup group, PooledBuffer payloads)
+    {
+        List<LogEntry> entries = [];
+        int used = 0;
+        for (LogIndex index = group.First; index <= group.Last; index = index.Next)
+        {
+            bool isCopied = TryReadEntry(id, index, out LogEntry entry) && entry.Payload.Span.TryCopyTo(payloads.Span[used..]);
+            entry.Payload.Release();
+            if (!isCopied) throw new StorageException($"entry {index} of partition {id} was removed or replaced meanwhile");
+            entries.Add(entry with { Payload = payloads.Slice(used, entry.Payload.Length) });
+            used += entry.Payload.Length;
+        }
+
+        return entries;
+    }
 
     private LogEntry ReadRecord(WalFile file, WalLocation location, PartitionId partitionId, LogIndex index)
     {

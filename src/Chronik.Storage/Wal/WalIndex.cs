@@ -231,7 +231,7 @@ internal sealed class WalIndex
             if (group.Submission > _endedSubmissions) throw new StorageException($"partition {id} is being written to");
             if (group.LiveBytes > maxBytes)
                 throw new StorageException($"partition {id} has {group.LiveBytes} bytes in the WAL, too much to copy");
-            return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submission);
+            return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submission, (int)group.LiveBytes);
         }
     }
 
@@ -348,4 +348,4 @@ internal readonly record struct WrittenEntry(LogIndex Index, WalLocation Locatio
 /// <param name="First">The first index after the checkpoint.</param>
 /// <param name="HardState">Null if a checkpoint has it.</param>
 /// <param name="Submission">See <see cref="WalGroup.Submission"/>. The same number later means that nothing was written since.</param>
-internal readonly record struct CarriedGroup(LogIndex First, LogIndex Last, HardState? HardState, long Submission);
+internal readonly record struct CarriedGroup(LogIndex First, LogIndex Last, HardState? HardState, long Submission, int Bytes);

@@ -186,6 +186,16 @@ public sealed class CarryOverTests
     }
 
     [Fact]
+    public void Small_entries_share_their_memory_while_they_are_carried()
+    {
+        using NodeStorage storage = Make.Open(new MemoryDisk(), pool: _pool);
+        Stop(storage, Make.GroupB);
+        long before = _pool.LentBytes;
+        storage.Wal.CarryOver(Make.GroupB, new Outcome());
+        Assert.Equal(4096, _pool.LentBytes - before);
+    }
+
+    [Fact]
     public void A_carry_over_does_not_delay_appends()
     {
         using NodeStorage storage = Make.Open(new MemoryDisk(), pool: _pool);
