@@ -30,7 +30,7 @@ internal sealed class StorageMeters : IDisposable
         _walWriteTime = _meter.CreateDurationHistogram(
             "chronik.wal.write.duration", "Seconds to encode and write the waiting appends to the WAL.");
         _walSyncTime = _meter.CreateDurationHistogram("chronik.wal.sync.duration", "Seconds that one sync (fsync) of the WAL took.");
-        _checkpointTime = _meter.CreateDurationHistogram("chronik.checkpoint.duration", "Seconds to write one checkpoint to the disk.");
+        _checkpointTime = _meter.CreateDurationHistogram("chronik.checkpoint.duration", "Seconds to write one round of checkpoints.");
         _meter.CreateObservableCounter(
             "chronik.wal.throttle.time", () => TimeSpan.FromTicks(Volatile.Read(ref _throttledTicks)).TotalSeconds, "s",
             "Seconds for which the WAL has paused, because checkpoints were behind.");
