@@ -15,6 +15,7 @@ internal enum ReplicaTask
     CheckFollowers, // Update the in-sync replicas of a sleeping group that has lost a follower.
     ReportDamage,
     ProposeShares,
+    ProposeLocks, // New locks of share groups have waited long enough for another change.
     ExpireShares, // Take records back from members of share groups whose time is over.
     RenewLease, // A request has found the leader asleep without a lease.
     IndexKeys,

@@ -46,4 +46,7 @@ internal enum ReplicaFault
     SkipPause, // A record that a member gives back is free at once.
     DiscardReplaced, // Records that the leader's log replaces are not set aside.
     IgnoreLeadersTimeout, // A voter refuses other candidates only for its own election timeout, even if its leader's is longer.
+    TransferWithoutLocks, // A leader hands over before the log has the newest locks of share groups.
+    ForgetLocks, // A new leader delivers the records that members hold.
+    KeepLocksForever, // The locks that a new leader finds in the log never end.
 }

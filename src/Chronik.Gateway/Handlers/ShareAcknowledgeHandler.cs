@@ -22,8 +22,9 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
     {
         if (string.IsNullOrEmpty(body.GroupId)) return Refused(KafkaError.InvalidGroupId);
         if (string.IsNullOrEmpty(body.MemberId)) return Refused(KafkaError.InvalidRequest);
+        ShareMember member = new(body.MemberId, request.Connection.Id);
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.FindOrOpen(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
+            Services.ShareSessions.FindOrOpen(body.GroupId, member, body.ShareSessionEpoch, mayOpen: false);
         if (session is null) return Refused(error);
         ShareTerms config = SharePartitions.ConfigOf(Services.Node, session.GroupId);
         SharePartitions partitions = new(Services, request, session);
@@ -34,9 +35,9 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
             {
                 PartitionId partitionId = new(new TopicId(topic.TopicId), partition.PartitionIndex);
                 AcknowledgementReader reader = new(body.IsRenewAck, config.MayRenew);
-                foreach (ShareAcknowledgeRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
-                    reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
-                acknowledging.Add(new(partitionId, partitions.AcknowledgeAsync(partitionId, reader), reader.Message));
+                foreach (ShareAcknowledgeRequest.AcknowledgementBatch one in partition.AcknowledgementBatches)
+                    reader.Add(one.FirstOffset, one.LastOffset, one.AcknowledgeTypes, one.DeliveryCount, one.IsReturn, one.Exception);
+                acknowledging.Add(new(partitionId, partitions.AcknowledgeAsync(partitionId, reader, config), reader.Message));
             }
         }
 

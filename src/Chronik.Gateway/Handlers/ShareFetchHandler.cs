@@ -27,8 +27,9 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         Dictionary<PartitionId, AcknowledgementReader> acknowledged = ReadAcknowledgements(body, config);
         if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
             return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));
+        ShareMember member = new(body.MemberId, request.Connection.Id) { KeepsLocks = body.KeepsLocks };
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.FindOrOpen(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
+            Services.ShareSessions.FindOrOpen(body.GroupId, member, body.ShareSessionEpoch, mayOpen: true);
         if (error == KafkaError.ShareSessionLimitReached) return RefuseAtLimitAsync(body, request);
         if (session is null) return new(Refused(error));
         Update(session, body);
@@ -73,8 +74,8 @@ internal sealed class ShareFetchHandler(GatewayServices services)
                     all.Add(partitionId, reader);
                 }
 
-                foreach (ShareFetchRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
-                    reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+                foreach (ShareFetchRequest.AcknowledgementBatch one in partition.AcknowledgementBatches)
+                    reader.Add(one.FirstOffset, one.LastOffset, one.AcknowledgeTypes, one.DeliveryCount, one.IsReturn, one.Exception);
             }
         }
 
@@ -95,11 +96,11 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         ShareFetchRequest body, Request request, ShareSession session, ShareTerms config,
         Dictionary<PartitionId, AcknowledgementReader> acknowledged)
     {
-        ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = config.LockMs };
+        ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = config.LockMs, KeepsLocks = session.Member.KeepsLocks };
         Dictionary<PartitionId, ShareFetchResponse.PartitionData> byPartition = [];
         SharePartitions partitions = new(Services, request, session);
         List<(PartitionId PartitionId, Task<KafkaError> Result)> acknowledging =
-            [.. acknowledged.Select(entry => (entry.Key, partitions.AcknowledgeAsync(entry.Key, entry.Value)))];
+            [.. acknowledged.Select(entry => (entry.Key, partitions.AcknowledgeAsync(entry.Key, entry.Value, config)))];
         bool isFinal = body.ShareSessionEpoch == ShareSessions.FinalEpoch;
         // A renewal acquires no records: waiting for them would use up the renewed acquisition locks.
         if (!isFinal && !body.IsRenewAck)

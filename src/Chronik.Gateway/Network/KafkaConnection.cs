@@ -185,7 +185,7 @@ internal sealed class KafkaConnection
     public void OnActorStopped()
     {
         _forwarder?.Dispose();
-        Services.ShareSessions.Close(Id);
+        Services.ShareSessions.Close(Id, Stopping.IsCancellationRequested);
         _finished.TrySetResult();
     }
 

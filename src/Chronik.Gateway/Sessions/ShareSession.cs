@@ -9,8 +9,8 @@ internal sealed class ShareSession(string groupId, ShareMember member)
 {
     private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
     private readonly LinkedList<PartitionId> _partitions = [];
-    private readonly HashSet<Partition> _acquiredFrom = []; // Lock this set to use it or _hasEnded.
-    private bool _hasEnded;
+    private readonly HashSet<Partition> _acquiredFrom = []; // Lock this set to use it or _ending.
+    private ShareInput? _ending; // What each of these partitions is told; null until the session ends.
 
     public string GroupId => groupId;
 
@@ -55,19 +55,18 @@ internal sealed class ShareSession(string groupId, ShareMember member)
         lock (_acquiredFrom)
         {
             _acquiredFrom.Add(partition);
-            if (_hasEnded) Release(partition);
+            if (_ending is not null) partition.Share(_ending);
         }
     }
 
     /// <summary>Releases all records that the member has acquired. Call once, from any thread.</summary>
-    public void End()
+    /// <param name="isNodeStopping">True if the member has not left. It then keeps its locks for the next leader, if it can.</param>
+    public void End(bool isNodeStopping)
     {
         lock (_acquiredFrom)
         {
-            _hasEnded = true;
-            foreach (Partition partition in _acquiredFrom) Release(partition);
+            _ending = isNodeStopping && member.KeepsLocks ? new KeepLocks(groupId) : new ReleaseShares(groupId, member);
+            foreach (Partition partition in _acquiredFrom) partition.Share(_ending);
         }
     }
-
-    private void Release(Partition partition) => partition.Share(new ReleaseShares(groupId, member));
 }

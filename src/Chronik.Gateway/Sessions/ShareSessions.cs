@@ -15,11 +15,11 @@ internal sealed class ShareSessions(GatewayLimits limits)
 
     /// <summary>Finds the session of a request, or opens one. Call on the connection's thread.</summary>
     /// <param name="mayOpen">False for a request that only acknowledges.</param>
-    public (ShareSession? Session, KafkaError Error) FindOrOpen(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
+    public (ShareSession? Session, KafkaError Error) FindOrOpen(string groupId, ShareMember member, int epoch, bool mayOpen)
     {
-        ShareSession? known = _byConnection.GetValueOrDefault(connectionId);
-        bool isSameMember = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
-        if (epoch == InitialEpoch && mayOpen) return Open(connectionId, groupId, memberId, isSameMember);
+        ShareSession? known = _byConnection.GetValueOrDefault(member.Connection);
+        bool isSameMember = known is not null && known.GroupId == groupId && known.Member.Id == member.Id;
+        if (epoch == InitialEpoch && mayOpen) return Open(groupId, member, isSameMember);
         if (epoch == InitialEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
         if (!isSameMember) return (null, KafkaError.ShareSessionNotFound);
         if (epoch == FinalEpoch) return (known, KafkaError.None);
@@ -29,18 +29,18 @@ internal sealed class ShareSessions(GatewayLimits limits)
     }
 
     /// <summary>Ends the session of a connection, if it has one. The connection may end at the same time.</summary>
-    public void Close(long connectionId)
+    public void Close(long connectionId, bool isNodeStopping = false)
     {
         if (!_byConnection.TryRemove(connectionId, out ShareSession? session)) return;
-        session.End();
+        session.End(isNodeStopping);
         Interlocked.Decrement(ref _count);
     }
 
     /// <summary>A member that opens its session again on the same connection keeps its acquired records.</summary>
-    private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSameMember)
+    private (ShareSession?, KafkaError) Open(string groupId, ShareMember member, bool isSameMember)
     {
-        if (!isSameMember) Close(connectionId);
-        if (!_byConnection.TryGetValue(connectionId, out ShareSession? session))
+        if (!isSameMember) Close(member.Connection);
+        if (!_byConnection.TryGetValue(member.Connection, out ShareSession? session))
         {
             if (Interlocked.Increment(ref _count) > limits.ShareSessions)
             {
@@ -48,8 +48,8 @@ internal sealed class ShareSessions(GatewayLimits limits)
                 return (null, KafkaError.ShareSessionLimitReached);
             }
 
-            session = new ShareSession(groupId, new ShareMember(memberId, connectionId));
-            _byConnection[connectionId] = session;
+            session = new ShareSession(groupId, member);
+            _byConnection[member.Connection] = session;
         }
 
         session.Restart();

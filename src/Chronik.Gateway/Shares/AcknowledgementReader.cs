@@ -1,4 +1,6 @@
+using System.Text;
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
 namespace Chronik.Gateway.Shares;
@@ -21,10 +23,10 @@ internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)
 
     /// <summary>Adds the records from one offset to another, both included.</summary>
     /// <param name="types">One for each record, or one for all.</param>
-    public void Add(long first, long last, IReadOnlyList<sbyte> types)
+    public void Add(long first, long last, IReadOnlyList<sbyte> types, short delivery, bool isReturn, string? exception)
     {
         if (Error != KafkaError.None) return;
-        (Error, Message) = Check(first, last, types);
+        (Error, Message) = Check(first, last, types, exception);
         if (Error != KafkaError.None) return;
 
         // Each run of records with the same type becomes one acknowledgement.
@@ -34,15 +36,22 @@ internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)
             bool isLast = i + 1 == types.Count;
             if (!isLast && types[i + 1] == types[i]) continue;
             KafkaOffset next = new(isLast ? last + 1 : first + i + 1);
-            _all.Add(new Acknowledgement(new KafkaOffset(first + begin), next, (AcknowledgeType)types[i]));
+            _all.Add(new Acknowledgement(new KafkaOffset(first + begin), next, (AcknowledgeType)types[i])
+            {
+                Delivery = delivery,
+                IsReturn = isReturn,
+                Exception = exception,
+            });
             begin = i + 1;
         }
 
         _next = last + 1;
     }
 
-    private (KafkaError, string?) Check(long first, long last, IReadOnlyList<sbyte> types)
+    private (KafkaError, string?) Check(long first, long last, IReadOnlyList<sbyte> types, string? exception)
     {
+        if (exception is not null && Encoding.UTF8.GetByteCount(exception) > DeadLetterHeaders.ExceptionBytesMax)
+            return (KafkaError.InvalidRequest, $"The text of an exception may have {DeadLetterHeaders.ExceptionBytesMax} bytes.");
         if (first < _next || last < first || last == long.MaxValue)
             return (KafkaError.InvalidRequest, $"The offsets {first} to {last} must rise, from {_next} on.");
         if (types.Count == 0 || (types.Count > 1 && types.Count != last - first + 1))

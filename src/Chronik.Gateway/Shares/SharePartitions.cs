@@ -43,13 +43,14 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     }
 
     /// <summary>Passes the member's acknowledgements to the partition's leader. Completes when they are committed.</summary>
-    public Task<KafkaError> AcknowledgeAsync(PartitionId partitionId, AcknowledgementReader acknowledgements)
+    public Task<KafkaError> AcknowledgeAsync(PartitionId partitionId, AcknowledgementReader acknowledgements, ShareTerms config)
     {
         if (acknowledgements.Error != KafkaError.None) return Task.FromResult(acknowledgements.Error);
         (Partition? partition, KafkaError error) = Find(partitionId);
         if (partition is null) return Task.FromResult(error);
         TaskCompletionSource<KafkaError> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, acknowledgements.All, result.SetResult));
+        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, acknowledgements.All, result.SetResult) { Terms = config });
+        session.TrackAcquired(partition); // A renewal may bring a lock from another connection or leader.
         return result.Task;
     }
 

@@ -20,6 +20,12 @@ internal static class DeadLetterHeaders
     /// <summary>Not in Kafka. In a letter without a copy: the id of the record's topic, whose name may go to a new one.</summary>
     public const string TopicId = Prefix + "topic.id";
 
+    /// <summary>Not in Kafka. The type and the message of the exception with which the last delivery failed, if the member told.</summary>
+    public const string Exception = Prefix + "exception";
+
+    /// <summary>The longest value of <see cref="Exception"/>, in bytes of UTF-8.</summary>
+    public const int ExceptionBytesMax = 512;
+
     // Kafka's two values of Message. Programs compare them for equality.
     public const string Rejected = "Offset rejected by client.";
     public const string DeliveredTooOften = "Offset delivery count exceeded the threshold.";

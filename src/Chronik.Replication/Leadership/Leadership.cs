@@ -17,6 +17,9 @@ internal sealed class Leadership(RaftCore core, TimeProvider time)
     /// <summary>The term in which this member leads, from its election on; null while it does not lead.</summary>
     public Term? Term { get; private set; }
 
+    /// <summary>The timestamp of this member's last election.</summary>
+    public long BegunAt { get; private set; }
+
     /// <summary>True once this member has committed an entry in its term and knows the topic's settings.</summary>
     public bool IsServing { get; set; }
 
@@ -45,6 +48,7 @@ internal sealed class Leadership(RaftCore core, TimeProvider time)
     public void Begin()
     {
         Term = core.Term;
+        BegunAt = time.GetTimestamp();
         AwaitLeader();
     }
 

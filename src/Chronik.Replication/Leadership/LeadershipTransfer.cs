@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// <summary>Transfers leadership to an in-sync replica that is undamaged and able to write its log.</summary>
 internal sealed class LeadershipTransfer(
     GroupContext group, Leadership leadership, FollowerMonitor followers, ReplicaStatistics statistics, AppendQueue appends,
-    IStepper raft)
+    Deliveries deliveries, IStepper raft)
 {
     private readonly RaftCore _core = group.Core;
 
@@ -23,6 +23,7 @@ internal sealed class LeadershipTransfer(
         if (!best.IsSome || !CanLead(best, out _)) return KafkaError.PreferredLeaderNotAvailable;
         target = best;
         appends.Propose(); // Earlier appends are proposed before the transfer begins.
+        if (!group.Has(ReplicaFault.TransferWithoutLocks)) deliveries.Shares?.Propose();
         return raft.Step(RaftInput.TransferTo(target)) ? KafkaError.None : KafkaError.NotLeaderOrFollower;
     }
 

@@ -8,7 +8,7 @@ namespace Chronik.Replication;
 internal abstract record StatePart(byte Format, EntryKind Kind)
 {
     /// <summary>The lowest feature level whose programs know the part.</summary>
-    public int Level => FeatureLevel.Of(Kind);
+    public int Level { get; init; } = FeatureLevel.Of(Kind);
 
     /// <summary>An empty part is not stored, so that programs below its level can read the rest.</summary>
     public abstract bool IsEmptyIn(StateParts parts);

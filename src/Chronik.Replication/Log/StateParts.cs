@@ -18,8 +18,17 @@ internal readonly record struct StateParts(DeliveryStates Deliveries, ShareState
         DeliveryStates.ReadFrom, (deliveries, writer) => deliveries.WriteTo(writer));
 
     private static readonly StatePart<ShareStates> SharesPart = new(
-        Format: 5, EntryKind.Share, parts => parts.Shares, ShareStates.Empty, shares => shares.Groups.IsEmpty,
-        ShareStates.ReadFrom, (shares, writer) => shares.WriteTo(writer));
+        Format: 5, EntryKind.Share, parts => parts.Shares, ShareStates.Empty, shares => shares.Groups.IsEmpty || shares.IsExtended,
+        reader => ShareStates.ReadFrom(reader, isExtended: false), (shares, writer) => shares.WriteTo(writer));
+
+    /// <summary>Takes the place of <see cref="SharesPart"/> while the state needs it.</summary>
+    private static readonly StatePart<ShareStates> ExtendedSharesPart = SharesPart with
+    {
+        Format = 7,
+        Level = FeatureLevel.ExtendedShares,
+        IsEmpty = shares => !shares.IsExtended,
+        Read = reader => ShareStates.ReadFrom(reader, isExtended: true),
+    };
 
     private static readonly StatePart<RemoteLog> RemotePart = new(
         Format: 4, EntryKind.Remote, parts => parts.Remote, RemoteLog.Empty, remote => remote.IsEmpty,
@@ -32,7 +41,10 @@ internal readonly record struct StateParts(DeliveryStates Deliveries, ShareState
 
     /// <param name="find">Returns the bytes of a part; null if it is empty.</param>
     public static StateParts Read(Func<StatePart, BinaryReader?> find) =>
-        new(DeliveriesPart.ReadOrEmpty(find), SharesPart.ReadOrEmpty(find), RemotePart.ReadOrEmpty(find));
+        new(DeliveriesPart.ReadOrEmpty(find), ReadShares(find), RemotePart.ReadOrEmpty(find));
+
+    private static ShareStates ReadShares(Func<StatePart, BinaryReader?> find) =>
+        find(ExtendedSharesPart) is { } reader ? ExtendedSharesPart.Read(reader) : SharesPart.ReadOrEmpty(find);
 
     /// <summary>Notes which parts <see cref="Read"/> asks for. A second list could lack a part, and still compile.</summary>
     private static ImmutableArray<StatePart> ListParts()

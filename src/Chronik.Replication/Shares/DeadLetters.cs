@@ -36,7 +36,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         {
             if (!IsGivenUp) return (null, "the group has no errors.deadletterqueue.topic.name");
             group.Effects.Log($"{group.Name}: {groupId} has no topic for dead letters any more, so {Waiting} records get none");
-            shares.FinishDead(groupId, [.. shares.DeadOf(groupId)]);
+            shares.DropDead(groupId);
             return default;
         }
 
@@ -84,9 +84,16 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
                 remark = $"The record is too large to be copied: {batch.Limit}.";
             }
 
+            if (TryAddWithoutCopy(record, remark)) continue;
+            // The text of an exception must not keep a letter out of a topic for tiny records.
+            if (batch.Count > 0 || !TryAddWithoutCopy(record with { Exception = null }, remark)) return;
+        }
+
+        bool TryAddWithoutCopy(ShareRange record, string? remark)
+        {
             letters.BeginEmptyRecord();
             letters.AddHeader(DeadLetterHeaders.TopicId, _topicId);
-            if (!batch.TryAdd(letters[FinishLetter(letters, record, remark)], picker.Compression)) return;
+            return batch.TryAdd(letters[FinishLetter(letters, record, remark)], picker.Compression);
         }
     }
 
@@ -99,6 +106,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         letter.AddHeader(DeadLetterHeaders.Group, groupId);
         letter.AddHeader(DeadLetterHeaders.DeliveryCount, "", record.Deliveries);
         letter.AddHeader(DeadLetterHeaders.Message, cause);
+        if (record.Exception is { } exception) letter.AddHeader(DeadLetterHeaders.Exception, exception);
         if (remark is not null) letter.AddHeader(DeadLetterHeaders.Remark, remark);
         return letter.EndRecord();
     }

@@ -6,11 +6,13 @@ namespace Chronik.Replication;
 /// A share group on the partition's leader: its records, and the readers that want some. One reader at a time gets an offer, so that no two
 /// read the same part of the log, and each has its turn.
 /// </summary>
-internal sealed class GroupDelivery(string groupId, ShareState state)
+/// <param name="ledSinceMs">When this leader was elected. The locks of earlier leaders begin again then.</param>
+internal sealed class GroupDelivery(string groupId, ShareState state, long ledSinceMs)
 {
     private readonly List<IShareReader> _waiting = [];
     private IShareReader? _offered;
     private bool _isConfigured;
+    private DroppedRecords _dropped = state.Dropped; // As last proposed.
     private KafkaOffset _nothingBelow = KafkaOffset.Unknown; // The last search found no free record before it.
 
     public string GroupId => groupId;
@@ -23,12 +25,33 @@ internal sealed class GroupDelivery(string groupId, ShareState state)
     /// <summary>True if a reader waits, and none has an offer.</summary>
     public bool IsAwaited => _offered is null && _waiting.Count > 0;
 
-    /// <summary>The leader learns the group's settings from its readers.</summary>
+    /// <summary>The leader learns the group's settings from the requests of its members.</summary>
     public void Configure(ShareTerms terms, long nowMs)
     {
         Locks.Terms = terms;
-        if (!_isConfigured) Locks.PauseAgain(nowMs);
+        if (_isConfigured) return;
         _isConfigured = true;
+        Locks.PauseAgain(nowMs);
+        Locks.EndInheritedLocksAt(ledSinceMs + terms.LockMs);
+    }
+
+    /// <summary>What has changed since the last call, as an entry of the log.</summary>
+    public ShareChange TakeChange(KafkaOffset logStart, TimeProvider time)
+    {
+        ShareChange change = new(ShareChangeKind.Update, groupId) { Start = logStart, Ranges = Locks.TakeChanges() };
+        if (Locks.Dropped == _dropped.Count) return change;
+        _dropped = new DroppedRecords(Locks.Dropped, time.GetUtcNow().ToUnixTimeMilliseconds());
+        return change with { Dropped = _dropped };
+    }
+
+    public ShareCounts Count(long nowMs)
+    {
+        // If no member has come to this leader, inherited locks have not ended. But nobody works on their records.
+        bool isDeserted = !_isConfigured && nowMs > ledSinceMs + Locks.Terms.LockMs;
+        long running = isDeserted ? 0 : Locks.Count(part => part.Holder is not null);
+        long dead = Locks.Count(part => part.Death != ShareDeath.None);
+        long delivered = Locks.Count(part => part.Deliveries > 0);
+        return new ShareCounts(running, Retrying: delivered - running - dead, dead, _dropped);
     }
 
     public bool IsWaiting(IShareReader reader) => _waiting.Contains(reader);

@@ -12,6 +12,12 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// <summary>Why these records wait for a dead letter; none if they do not.</summary>
     public ShareDeath Death { get; init; }
 
+    /// <inheritdoc cref="ShareRange.Exception"/>
+    public string? Exception { get; init; }
+
+    /// <summary>True if the records were given up without a letter, and are not counted yet.</summary>
+    public bool IsDropped { get; init; }
+
     /// <summary>Null if no member holds these records.</summary>
     public ShareMember? Holder { get; init; }
 
@@ -23,19 +29,54 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
 
     public bool IsFree => Holder is null && LockedUntilMs == 0 && !IsFinished && Death == ShareDeath.None;
 
-    public static LockedRange Of(ShareRange range) =>
-        new(range.First, range.Next) { Deliveries = range.Deliveries, IsFinished = range.IsFinished, Death = range.Death };
+    /// <summary>True if an earlier leader gave the lock, and its member has not come to this one yet.</summary>
+    public bool IsInherited => ReferenceEquals(Holder, ShareMember.OfEarlierLeader);
 
-    public ShareRange ToWritten() => new(First, Next, Deliveries, IsFinished) { Death = Death };
+    /// <summary>An inherited lock has no end until the leader knows the group's settings.</summary>
+    public static LockedRange Of(ShareRange range) => new(range.First, range.Next)
+    {
+        Deliveries = range.Deliveries,
+        IsFinished = range.IsFinished,
+        Death = range.Death,
+        Exception = range.Exception,
+        Holder = range.IsLocked ? ShareMember.OfEarlierLeader : null,
+        LockedUntilMs = range.IsLocked ? long.MaxValue : 0,
+    };
+
+    public ShareRange ToWritten() =>
+        new(First, Next, Deliveries, IsFinished) { Death = Death, Exception = Exception, IsLocked = Holder is { KeepsLocks: true } };
+
+    /// <summary>
+    /// True if a member may answer for these records. On another connection or leader, it proves that with the number of its delivery:
+    /// the number would be higher if anyone had got the records since.
+    /// </summary>
+    public bool BelongsTo(ShareMember member, short delivery)
+    {
+        if (Holder == member) return true;
+        if (delivery <= 0 || delivery != Deliveries || IsFinished || Death != ShareDeath.None) return false;
+        return Holder is null || IsInherited || Holder.Id == member.Id;
+    }
+
+    public LockedRange Lock(ShareMember member, long untilMs)
+    {
+        bool isNewToLog = Holder is null && member.KeepsLocks;
+        return this with { Holder = member, LockedUntilMs = untilMs, IsUnwritten = IsUnwritten || isNewToLog };
+    }
 
     public LockedRange Finish() => new(First, Next) { IsFinished = true, IsUnwritten = true };
 
-    public LockedRange Fail(ShareTerms terms, ShareDeath death) =>
-        terms.HasDeadLetters ? new(First, Next) { Deliveries = Deliveries, Death = death, IsUnwritten = true } : Finish();
+    public LockedRange Drop() => Finish() with { IsDropped = true };
+
+    public LockedRange Fail(ShareTerms terms, ShareDeath death, string? exception) => terms.HasDeadLetters
+        ? new(First, Next) { Deliveries = Deliveries, Death = death, Exception = exception, IsUnwritten = true }
+        : Drop();
+
+    /// <summary>Frees the records as if the last delivery had not happened.</summary>
+    public LockedRange Return() => new(First, Next) { Deliveries = (short)(Deliveries - 1), IsUnwritten = true };
 
     /// <param name="failedAtMs">When the pause begins; null for none.</param>
-    public LockedRange GiveBack(ShareTerms terms, long? failedAtMs) => Deliveries >= terms.MaxDeliveries
-        ? Fail(terms, ShareDeath.Exhausted)
+    public LockedRange GiveBack(ShareTerms terms, long? failedAtMs, string? exception = null) => Deliveries >= terms.MaxDeliveries
+        ? Fail(terms, ShareDeath.Exhausted, exception)
         : Pause(terms, failedAtMs) with { Holder = null, IsUnwritten = true };
 
     /// <summary>Starts the backoff before the next delivery, if the group has one.</summary>

@@ -2,28 +2,10 @@ using Chronik.Model;
 
 namespace Chronik.Replication;
 
-/// <summary>A member of a share group, on one connection. Its locks end with the connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShareMember(string Id, long Connection);
-
 /// <summary>A batch of the log, as a reader has found it.</summary>
 /// <param name="HasRecords">False if no member should get it: a marker, an aborted batch, or one that compaction has emptied.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bool HasRecords);
-
-/// <summary>What a member did with a record. The numbers are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum AcknowledgeType : sbyte
-{
-    Gap = 0, // There is no record at this offset.
-    Accept = 1,
-    Release = 2,
-    Reject = 3,
-    Renew = 4,
-}
-
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Next, AcknowledgeType Type) : IOffsetRange;
 
 /// <summary>
 /// A partition's records in one share group, as its leader sees them: which are finished, which are free, and which member holds the others
@@ -40,6 +22,9 @@ public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Nex
 /// </remarks>
 internal sealed class RecordLocks
 {
+    /// <summary>Limits the state of a group whose letters cannot be written. Further dead records get letters without the text.</summary>
+    private const int ExceptionsMax = 1_000;
+
     private List<LockedRange> _parts = []; // From Start to End, without gaps. Neighbours are in different states.
     private List<LockedRange> _nextParts = []; // Change builds the new list here. Empty between calls.
     private KafkaOffset _logStart = KafkaOffset.Zero;
@@ -47,6 +32,7 @@ internal sealed class RecordLocks
     public RecordLocks(ShareState state)
     {
         Start = state.Start;
+        Dropped = state.Dropped.Count;
         foreach (ShareRange range in state.Ranges)
         {
             if (range.First > End) _parts.Add(new LockedRange(End, range.First));
@@ -65,6 +51,12 @@ internal sealed class RecordLocks
     /// <summary>True if records were finished or given back, and <see cref="TakeChanges"/> was not called since.</summary>
     public bool HasChanges { get; private set; }
 
+    /// <summary>True if the log should get a lock, and <see cref="TakeChanges"/> was not called since.</summary>
+    public bool HasNewLocks { get; private set; }
+
+    /// <summary>How many records the group has given up without a letter.</summary>
+    public long Dropped { get; private set; }
+
     /// <summary>When the next lock or pause is over; null without any.</summary>
     public long? NextDueMs
     {
@@ -77,19 +69,18 @@ internal sealed class RecordLocks
         }
     }
 
-    public bool IsAnyHeld => _parts.Exists(part => part.Holder is not null);
+    public bool IsAnyHeld => _parts.Exists(part => part.Holder is not null && !part.IsInherited);
 
     public IEnumerable<ShareRange> Dead => _parts.Where(part => part.Death != ShareDeath.None).Select(part => part.ToWritten());
 
-    private long InFlight
+    private long InFlight => Count(part => !part.IsFinished);
+
+    public long Count(Func<LockedRange, bool> matches)
     {
-        get
-        {
-            long records = 0;
-            foreach (LockedRange part in _parts)
-                if (!part.IsFinished) records += part.Next - part.First;
-            return records;
-        }
+        long records = 0;
+        foreach (LockedRange part in _parts)
+            if (matches(part)) records += part.Next - part.First;
+        return records;
     }
 
     /// <summary>Forgets records that were deleted from the log. False if there are none.</summary>
@@ -140,7 +131,7 @@ internal sealed class RecordLocks
         {
             if (!part.IsFree) return part;
             if (range.IsFinished) return part.Finish();
-            return part with { Holder = member, Deliveries = range.Deliveries, LockedUntilMs = nowMs + Terms.LockMs };
+            return part.Lock(member, nowMs + Terms.LockMs) with { Deliveries = range.Deliveries };
         });
         taken.RemoveAll(range => range.IsFinished);
         return taken;
@@ -151,12 +142,21 @@ internal sealed class RecordLocks
     public bool TryAcknowledge(ShareMember member, IReadOnlyList<Acknowledgement> acknowledgements, long nowMs)
     {
         if (!Holds(member, acknowledgements)) return false;
-        Change(acknowledgements, (part, acknowledgement) => part.Holder != member ? part : acknowledgement.Type switch
+        bool hasExceptions = acknowledgements.Any(one => one.Exception is not null);
+        int exceptionsLeft = hasExceptions ? ExceptionsMax - _parts.Count(part => part.Exception is not null) : 0;
+        Change(acknowledgements, (part, acknowledgement) =>
         {
-            AcknowledgeType.Release => part.GiveBack(Terms, nowMs),
-            AcknowledgeType.Reject => part.Fail(Terms, ShareDeath.Rejected),
-            AcknowledgeType.Renew => part with { LockedUntilMs = nowMs + Terms.LockMs },
-            _ => part.Finish(),
+            string? exception = exceptionsLeft > 0 ? acknowledgement.Exception : null;
+            LockedRange changed = acknowledgement.Type switch
+            {
+                AcknowledgeType.Release when acknowledgement.IsReturn => part.Return(),
+                AcknowledgeType.Release => part.GiveBack(Terms, nowMs, exception),
+                AcknowledgeType.Reject => part.Fail(Terms, ShareDeath.Rejected, exception),
+                AcknowledgeType.Renew => part.Lock(member, nowMs + Terms.LockMs),
+                _ => part.Finish(),
+            };
+            if (changed.Exception is not null) exceptionsLeft--;
+            return changed;
         });
         return true;
     }
@@ -174,15 +174,21 @@ internal sealed class RecordLocks
     /// <summary>The log has no times. So a new leader begins each pause again, which is late but never early.</summary>
     public void PauseAgain(long nowMs) => Change(part => part.IsFree ? part.Pause(Terms, nowMs) : part);
 
+    public void EndInheritedLocksAt(long endMs) => Change(part => part.IsInherited ? part with { LockedUntilMs = endMs } : part);
+
     public void Finish(IReadOnlyList<ShareRange> dead) => Change(dead, (part, _) => part.Finish());
 
-    /// <summary>What has changed since the last call, for the partition's log. Taking a record changes nothing there.</summary>
+    /// <summary>Gives up the dead records without their letters.</summary>
+    public void DropDead() => Change(part => part.Death != ShareDeath.None ? part.Drop() : part);
+
+    /// <summary>What has changed since the last call, for the partition's log.</summary>
     public IReadOnlyList<ShareRange> TakeChanges()
     {
         List<ShareRange> changes = [];
         foreach (LockedRange part in _parts)
             if (part.IsUnwritten) changes.Add(part.ToWritten());
         HasChanges = false;
+        HasNewLocks = false;
         Change(part => part with { IsUnwritten = false });
         if (_parts.Count == 0 || !_parts[0].IsFinished) return changes;
         Start = _parts[0].Next;
@@ -250,7 +256,7 @@ internal sealed class RecordLocks
             if (from < Start || acknowledgement.Next > End) return false;
             while (_parts[at].Next <= from) at++;
             for (int i = at; i < _parts.Count && _parts[i].First < acknowledgement.Next; i++)
-                if (_parts[i].Holder != member) return false;
+                if (!_parts[i].BelongsTo(member, acknowledgement.Delivery)) return false;
         }
 
         return true;
@@ -286,7 +292,10 @@ internal sealed class RecordLocks
     /// <summary>Adds a changed part, and joins it with its neighbour if both are in the same state.</summary>
     private void Add(LockedRange part)
     {
-        HasChanges |= part.IsUnwritten;
+        if (part.IsDropped) Dropped += part.Next - part.First;
+        part = part with { IsDropped = false };
+        HasChanges |= part.IsUnwritten && part.Holder is null;
+        HasNewLocks |= part.IsUnwritten && part.Holder is not null;
         bool hasSameState = _nextParts.Count > 0 && _nextParts[^1] with { First = part.First, Next = part.Next } == part;
         if (hasSameState)
             _nextParts[^1] = _nextParts[^1] with { Next = part.Next };

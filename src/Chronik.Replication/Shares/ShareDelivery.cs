@@ -1,11 +1,10 @@
 using Chronik.Model;
-using Chronik.Raft;
 
 namespace Chronik.Replication;
 
 /// <summary>
-/// Delivers the partition's records to share groups while this replica leads. Locks stay in its memory. What became of the records goes
-/// through the partition's log, so the next leader knows it (<see cref="ShareStates"/>).
+/// Delivers the partition's records to share groups while this replica leads. Who holds a record, and until when, stays in its
+/// memory. What became of the records goes through the partition's log, so the next leader knows it (<see cref="ShareStates"/>).
 /// </summary>
 /// <remarks>
 /// A reader fetches for one member. The leader offers it the first free offset; the reader reads the log from there, and then acquires
@@ -14,13 +13,9 @@ namespace Chronik.Replication;
 internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, IStepper raft)
 {
     private readonly Dictionary<string, GroupDelivery> _groups = [];
-    private readonly List<ShareChange> _coordinatorChanges = []; // Not proposed yet.
-    private readonly HashSet<GroupDelivery> _changed = []; // Groups whose records have changed since the last proposal.
-    private readonly List<Action<KafkaError>> _unproposedAnswers = []; // Answers to requests whose change is not proposed yet.
-    private readonly Queue<(LogIndex Index, Action<KafkaError> Answer)> _committing = new();
+    private readonly ShareProposals _proposals = new(group, machine, leadership, raft);
     private Term? _term; // Set while this replica delivers.
-    private bool _isProposalScheduled;
-    private bool _awaitsTransfer;
+    private bool _isLeaving; // True while leadership is about to pass on. The log might not get a new lock any more.
     private bool _hasLoggedLimit;
     private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
@@ -61,8 +56,74 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         AfterChange(_groups[groupId]);
     }
 
+    public void DropDead(string groupId)
+    {
+        _groups[groupId].Locks.DropDead();
+        AfterChange(_groups[groupId]);
+    }
+
+    public void TaskDue(ReplicaTask task)
+    {
+        if (task == ReplicaTask.ExpireShares) Expire();
+        else if (task == ReplicaTask.ProposeLocks) _proposals.OnLockDelayOver();
+        else Propose();
+    }
+
+    /// <summary>Proposes all changes now, also the newest locks.</summary>
+    public void Propose() => _proposals.Propose();
+
+    /// <summary>Called after each step.</summary>
+    public void AfterStep()
+    {
+        Term? servingTerm = leadership.IsServing ? leadership.Term : null;
+        if (servingTerm != _term)
+        {
+            Refuse(KafkaError.NotLeaderOrFollower);
+            _term = servingTerm;
+            _offeredLog = default;
+            if (servingTerm is not null)
+                foreach ((string id, ShareState state) in machine.Shares.Groups) AddGroup(id, state);
+        }
+
+        _proposals.AfterStep();
+        if (_groups.Count == 0) return;
+        UpdateLeaving();
+        if (_offeredLog == (machine.LogStartOffset, machine.Log.NextOffset)) return;
+        _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
+        foreach (GroupDelivery records in _groups.Values)
+        {
+            if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ForgetDeleted(records);
+            Offer(records);
+        }
+    }
+
+    /// <summary>Ends all deliveries. The members ask the next leader.</summary>
+    public void Refuse(KafkaError error)
+    {
+        foreach (GroupDelivery records in _groups.Values) records.Refuse(error);
+        _groups.Clear();
+        _proposals.Refuse(error);
+    }
+
+    private void AddGroup(string groupId, ShareState state)
+    {
+        long ledSinceMs = (long)group.Node.Time.GetElapsedTime(0, leadership.BegunAt).TotalMilliseconds;
+        if (group.Has(ReplicaFault.ForgetLocks)) ledSinceMs -= int.MaxValue;
+        if (group.Has(ReplicaFault.KeepLocksForever)) ledSinceMs += int.MaxValue;
+        _groups.Add(groupId, new GroupDelivery(groupId, state, ledSinceMs));
+    }
+
+    private void UpdateLeaving()
+    {
+        bool isLeaving = group.Core.IsTransferring || !group.Core.Membership.Voters.Contains(group.Self);
+        if (isLeaving == _isLeaving) return;
+        _isLeaving = isLeaving;
+        if (isLeaving) _proposals.ProposeSoon();
+        else _offeredLog = default;
+    }
+
     /// <summary>Takes records back whose members were too slow, and ends pauses.</summary>
-    public void Expire()
+    private void Expire()
     {
         _nextDueMs = long.MaxValue;
         if (!leadership.IsServing) return;
@@ -75,94 +136,22 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
     }
 
-    /// <summary>Proposes all changes since the last call together.</summary>
-    public void Propose()
-    {
-        _isProposalScheduled = false;
-        if (!leadership.IsServing) return;
-        if (group.Core.IsHandingOver)
-        {
-            _awaitsTransfer = true;
-            return;
-        }
-
-        List<ProposedEntry> entries = [];
-        foreach (ShareChange change in _coordinatorChanges) Add(change);
-        foreach (GroupDelivery records in _changed)
-        {
-            IReadOnlyList<ShareRange> ranges = records.Locks.TakeChanges();
-            Add(new ShareChange(ShareChangeKind.Update, records.GroupId) { Start = machine.LogStartOffset, Ranges = ranges });
-        }
-
-        _coordinatorChanges.Clear();
-        _changed.Clear();
-        LogIndex last = group.Core.LastIndex + entries.Count;
-        foreach (Action<KafkaError> answer in _unproposedAnswers) _committing.Enqueue((last, answer));
-        _unproposedAnswers.Clear();
-        if (entries.Count > 0) Invariant.Require(raft.Step(RaftInput.Propose(entries)));
-        foreach (ProposedEntry entry in entries) entry.Payload.Release();
-        AnswerCommitted();
-
-        void Add(ShareChange change) =>
-            entries.Add(new ProposedEntry(EntryKind.Share, group.Core.NextOffset, group.Node.Buffers.Copy(change.ToBytes())));
-    }
-
-    /// <summary>Called after each step.</summary>
-    public void AfterStep()
-    {
-        Term? servingTerm = leadership.IsServing ? leadership.Term : null;
-        if (servingTerm != _term)
-        {
-            Refuse(KafkaError.NotLeaderOrFollower);
-            _term = servingTerm;
-            _offeredLog = default;
-            if (servingTerm is not null)
-                foreach ((string id, ShareState state) in machine.Shares.Groups) _groups.Add(id, new GroupDelivery(id, state));
-        }
-
-        AnswerCommitted();
-        if (_awaitsTransfer && !group.Core.IsHandingOver)
-        {
-            _awaitsTransfer = false;
-            ProposeSoon();
-        }
-
-        if (_groups.Count == 0 || _offeredLog == (machine.LogStartOffset, machine.Log.NextOffset)) return;
-        _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
-        foreach (GroupDelivery records in _groups.Values)
-        {
-            if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ForgetDeleted(records);
-            Offer(records);
-        }
-    }
-
-    /// <summary>Ends all deliveries. What was proposed may still be committed; the members ask the next leader.</summary>
-    public void Refuse(KafkaError error)
-    {
-        foreach (GroupDelivery records in _groups.Values) records.Refuse(error);
-        foreach ((LogIndex _, Action<KafkaError> answer) in _committing) answer(error);
-        foreach (Action<KafkaError> answer in _unproposedAnswers) answer(error);
-        _groups.Clear();
-        _coordinatorChanges.Clear();
-        _changed.Clear();
-        _committing.Clear();
-        _unproposedAnswers.Clear();
-        _awaitsTransfer = false;
-    }
-
     private void AfterChange(GroupDelivery records)
     {
         if (records.Locks.NextDueMs is { } due) ExpireAt(due, NowMs);
         records.SearchAgain();
-        if (records.Locks.HasChanges) ProposeSoon(records);
+        if (records.Locks.HasChanges) _proposals.Add(records);
         Offer(records);
     }
 
-    private ShareTerms TermsOf(AwaitShares wait) => wait.Terms with
-    {
-        MaxDeliveries = group.Has(ReplicaFault.ArchiveAtOnce) ? 1 : wait.Terms.MaxDeliveries,
-        BackoffMs = group.Has(ReplicaFault.SkipPause) ? 0 : wait.Terms.BackoffMs,
-    };
+    private void Configure(GroupDelivery records, ShareTerms terms) => records.Configure(
+        terms with
+        {
+            HasDeadLetters = records.Locks.Terms.HasDeadLetters,
+            MaxDeliveries = group.Has(ReplicaFault.ArchiveAtOnce) ? 1 : terms.MaxDeliveries,
+            BackoffMs = group.Has(ReplicaFault.SkipPause) ? 0 : terms.BackoffMs,
+        },
+        NowMs);
 
     /// <summary>The setting also counts for the records that members hold already.</summary>
     private void RefreshDeadLetterSetting(GroupDelivery records) =>
@@ -170,11 +159,10 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private void Take(ShareInput input, GroupDelivery records)
     {
-        RecordLocks locks = records.Locks;
         switch (input)
         {
             case AwaitShares wait:
-                records.Configure(TermsOf(wait), NowMs);
+                Configure(records, wait.Terms);
                 records.Add(wait.Reader);
                 Offer(records);
                 if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, from: null); // Nothing to offer yet.
@@ -186,13 +174,33 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
                 Acquire(acquire, records);
                 break;
             case AcknowledgeShares done:
-                if (locks.TryAcknowledge(done.Member, done.Acknowledgements, NowMs)) AnswerLater(done.Answer);
-                else done.Answer(KafkaError.InvalidRecordState);
+                Acknowledge(done, records);
                 break;
             case ReleaseShares gone:
-                locks.Release(gone.Member);
+                records.Locks.Release(gone.Member);
+                break;
+            case KeepLocks:
+                Propose();
+                break;
+            case CountShares count:
+                ForgetDeleted(records);
+                count.Answer(records.Count(NowMs));
                 break;
         }
+    }
+
+    private void Acknowledge(AcknowledgeShares done, GroupDelivery records)
+    {
+        if (done.Terms is { } terms) Configure(records, terms);
+        ForgetDeleted(records);
+        if (!records.Locks.TryAcknowledge(done.Member, done.Acknowledgements, NowMs))
+        {
+            done.Answer(KafkaError.InvalidRecordState);
+            return;
+        }
+
+        if (records.Locks.HasNewLocks) _proposals.Add(records); // A renewal may have locked a free record again.
+        _proposals.AnswerLater(done.Answer);
     }
 
     private void Acquire(AcquireShares acquire, GroupDelivery records)
@@ -205,10 +213,17 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
+        if (_isLeaving)
+        {
+            acquire.Answer([]);
+            return;
+        }
+
         long now = NowMs;
         // The planted fault ends all locks, so that the member gets records that others hold.
         if (group.Has(ReplicaFault.DeliverHeld)) records.Locks.Expire(long.MaxValue);
         acquire.Answer(records.Locks.Acquire(acquire.Member, acquire.Found, acquire.Most, acquire.IsExact, now));
+        if (records.Locks.HasNewLocks) _proposals.AddLocks(records);
     }
 
     private void HandleCoordinatorRequest(CoordinatorOrder request)
@@ -231,12 +246,12 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             {
                 if (known.Locks.Dead.Any()) group.Effects.Log($"{group.Name}: {known.GroupId} loses its unwritten dead letters");
                 known.Refuse(KafkaError.NotLeaderOrFollower); // Its readers ask again.
-                _changed.Remove(known);
+                _proposals.Remove(known);
                 _groups.Remove(request.GroupId);
             }
 
-            if (!isDelete) _groups.Add(request.GroupId, new GroupDelivery(request.GroupId, new ShareState(request.Epoch, start, [])));
-            _coordinatorChanges.Add(new ShareChange(isDelete ? ShareChangeKind.Delete : ShareChangeKind.Start, request.GroupId)
+            if (!isDelete) AddGroup(request.GroupId, new ShareState(request.Epoch, start, []));
+            _proposals.Add(new ShareChange(isDelete ? ShareChangeKind.Delete : ShareChangeKind.Start, request.GroupId)
             {
                 Epoch = request.Epoch,
                 Start = start,
@@ -246,14 +261,14 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         {
             // From here on, a late request of an earlier coordinator cannot delete what this one relies on.
             known.Epoch = request.Epoch;
-            _coordinatorChanges.Add(new ShareChange(ShareChangeKind.Update, request.GroupId)
+            _proposals.Add(new ShareChange(ShareChangeKind.Update, request.GroupId)
             {
                 Epoch = request.Epoch,
                 Start = machine.LogStartOffset,
             });
         }
 
-        AnswerLater(request.Answer);
+        _proposals.AnswerLater(request.Answer);
     }
 
     private KafkaError Validate(CoordinatorOrder request, GroupDelivery? known)
@@ -271,29 +286,12 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         return KafkaError.GroupMaxSizeReached;
     }
 
-    /// <summary>Answers once everything that is proposed next is committed, and all before it.</summary>
-    private void AnswerLater(Action<KafkaError> answer)
-    {
-        if (group.Has(ReplicaFault.AcceptBeforeCommit)) answer(KafkaError.None);
-        else _unproposedAnswers.Add(answer);
-        ProposeSoon();
-    }
-
-    private void AnswerCommitted()
-    {
-        while (_committing.TryPeek(out (LogIndex Index, Action<KafkaError> Answer) next) && next.Index <= group.Core.AppliedIndex)
-        {
-            _committing.Dequeue();
-            next.Answer(KafkaError.None);
-        }
-    }
-
     /// <summary>
     /// Offers nothing while disk space is short: each delivery leads to an entry, and deletions need the rest of the space.
     /// </summary>
     private void Offer(GroupDelivery records)
     {
-        if (!records.IsAwaited || !group.Node.Storage.HasRoom) return;
+        if (!records.IsAwaited || _isLeaving || !group.Node.Storage.HasRoom) return;
         ForgetDeleted(records);
         KafkaOffset end = machine.Log.NextOffset;
         records.Offer(records.Locks.Terms.ReadsCommitted ? machine.Producers.Transactions.StableBelow(end) : end);
@@ -304,15 +302,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
         records.SearchAgain();
         // Deleted dead records would hold up retention.
-        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ProposeSoon(records);
-    }
-
-    private void ProposeSoon(GroupDelivery? changed = null)
-    {
-        if (changed is not null) _changed.Add(changed);
-        if (_isProposalScheduled || _awaitsTransfer) return;
-        _isProposalScheduled = true;
-        group.Effects.Schedule(ReplicaTask.ProposeShares);
+        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) _proposals.Add(records);
     }
 
     private void ExpireAt(long dueMs, long nowMs)

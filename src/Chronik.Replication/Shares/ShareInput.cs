@@ -56,7 +56,24 @@ public sealed record AcquireShares(
 public sealed record AcknowledgeShares(
     string GroupId, ShareMember Member, IReadOnlyList<Acknowledgement> Acknowledgements, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
+    /// <summary>The group's settings. A new leader may get answers before any reader has brought them.</summary>
+    internal ShareTerms? Terms { get; init; }
+
     public override void Refuse(KafkaError error) => Answer(error);
+}
+
+/// <param name="Answer">Gets null if this replica does not lead, or does not know the group.</param>
+internal sealed record CountShares(string GroupId, Action<ShareCounts?> Answer) : ShareInput(GroupId)
+{
+    public override void Refuse(KafkaError error) => Answer(null);
+}
+
+/// <summary>This node stops, and has closed a member's connection. The log must get its locks now.</summary>
+internal sealed record KeepLocks(string GroupId) : ShareInput(GroupId)
+{
+    public override void Refuse(KafkaError error)
+    {
+    }
 }
 
 /// <summary>A member is gone: others may have its records.</summary>

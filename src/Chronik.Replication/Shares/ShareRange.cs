@@ -22,6 +22,15 @@ public readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, sh
 {
     /// <summary>Dead records are never delivered again, but are not finished until their letters are on their way.</summary>
     internal ShareDeath Death { get; init; }
+
+    /// <summary>What the member said about the failure of dead records; null if it said nothing.</summary>
+    internal string? Exception { get; init; }
+
+    /// <summary>True if a member holds the records, and will go on with the next leader.</summary>
+    internal bool IsLocked { get; init; }
+
+    /// <summary>True if the range needs <see cref="FeatureLevel.ExtendedShares"/>.</summary>
+    internal bool IsExtended => IsLocked || Exception is not null;
 }
 
 /// <summary>Why records get a dead letter. The log has it in the byte that is 1 for finished records.</summary>

@@ -10,6 +10,8 @@ namespace Chronik.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableArray<ShareRange> Ranges)
 {
+    internal DroppedRecords Dropped { get; init; }
+
     internal KafkaOffset? FirstDead
     {
         get
@@ -46,7 +48,7 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
         }
 
         KeepOldRanges(new KafkaOffset(long.MaxValue));
-        return new ShareState(Epoch, start, ranges.ToImmutable());
+        return this with { Start = start, Ranges = ranges.ToImmutable() };
 
         void KeepOldRanges(KafkaOffset until)
         {

@@ -12,6 +12,8 @@ public sealed class ShareStates
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
 
     private const byte Finished = 1;
+    private const byte Locked = 4;
+    private const byte HasException = 0x80; // A flag: a text follows the range.
 
     private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead)
     {
@@ -24,6 +26,9 @@ public sealed class ShareStates
 
     /// <summary>The ids of the groups that have dead records.</summary>
     internal ImmutableSortedSet<string> GroupsWithDeadRecords { get; }
+
+    /// <summary>True if the state needs <see cref="FeatureLevel.ExtendedShares"/>.</summary>
+    internal bool IsExtended => Groups.Values.Any(state => state.Dropped.Count > 0 || state.Ranges.Any(range => range.IsExtended));
 
     public ShareState? Find(string groupId) => Groups.GetValueOrDefault(groupId);
 
@@ -39,7 +44,8 @@ public sealed class ShareStates
     {
         if (Find(change.GroupId) is not { } state) return this;
         LeaderEpoch epoch = change.Epoch.Value > state.Epoch.Value ? change.Epoch : state.Epoch;
-        return With(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch });
+        DroppedRecords dropped = change.Dropped.Count > 0 ? change.Dropped : state.Dropped;
+        return With(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch, Dropped = dropped });
     }
 
     private ShareStates With(string groupId, ShareState state) =>
@@ -48,6 +54,7 @@ public sealed class ShareStates
 
     internal void WriteTo(BinaryWriter writer)
     {
+        bool isExtended = IsExtended;
         writer.Write(Groups.Count);
         foreach ((string id, ShareState state) in Groups)
         {
@@ -55,17 +62,19 @@ public sealed class ShareStates
             writer.Write(state.Epoch.Value);
             writer.Write(state.Start.Value);
             Write(writer, state.Ranges);
+            if (isExtended) state.Dropped.WriteTo(writer);
         }
     }
 
-    internal static ShareStates ReadFrom(BinaryReader reader)
+    internal static ShareStates ReadFrom(BinaryReader reader, bool isExtended)
     {
         ShareStates states = Empty;
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
             string id = reader.ReadString();
             LeaderEpoch epoch = new(reader.ReadInt32());
-            states = states.With(id, new ShareState(epoch, new KafkaOffset(reader.ReadInt64()), [.. ReadRanges(reader)]));
+            ShareState state = new(epoch, new KafkaOffset(reader.ReadInt64()), [.. ReadRanges(reader)]);
+            states = states.With(id, isExtended ? state with { Dropped = DroppedRecords.ReadFrom(reader) } : state);
         }
 
         return states;
@@ -79,7 +88,14 @@ public sealed class ShareStates
             writer.Write(range.First.Value);
             writer.Write(range.Next.Value);
             writer.Write(range.Deliveries);
-            writer.Write(range.IsFinished ? Finished : (byte)range.Death);
+            writer.Write(range switch
+            {
+                { IsFinished: true } => Finished,
+                { IsLocked: true } => Locked,
+                { Exception: null } => (byte)range.Death,
+                _ => (byte)((byte)range.Death | HasException),
+            });
+            if (range.Exception is { } exception) writer.Write(exception);
         }
     }
 
@@ -92,8 +108,12 @@ public sealed class ShareStates
             KafkaOffset next = new(reader.ReadInt64());
             short deliveries = reader.ReadInt16();
             byte state = reader.ReadByte();
-            ShareDeath death = state == Finished ? ShareDeath.None : (ShareDeath)state;
-            ranges[i] = new ShareRange(first, next, deliveries, state == Finished) { Death = death };
+            ranges[i] = new ShareRange(first, next, deliveries, state == Finished)
+            {
+                IsLocked = state == Locked,
+                Death = state is Finished or Locked ? ShareDeath.None : (ShareDeath)(state & ~HasException),
+                Exception = (state & HasException) != 0 ? reader.ReadString() : null,
+            };
         }
 
         return ranges;
