@@ -4,13 +4,14 @@ namespace Chronik.Clients;
 /// Lets a member of a share group fetch from one leader at a time. Each leader has a reader, and the readers take turns. Thread-safe.
 /// </summary>
 /// <remarks>
-/// If the member asked all leaders at once, it would acquire more records (jobs) than it can begin. Those records would wait although other
-/// members are idle, and each would use up a delivery attempt whenever this member stops.
+/// If the member asked all leaders at once, it would acquire more records (jobs) than it can begin. It would download them in vain, and
+/// with Kafka each would use up a delivery attempt.
 /// </remarks>
 /// <param name="changed">Called when another reader may be next.</param>
 internal sealed class FetchTurns(Action changed)
 {
-    private const int SingleLeaderWaitMs = 500;
+    public const int SingleLeaderWaitMs = 500;
+
     private const int AllLeadersWaitMs = 200; // Divided equally among the leaders.
 
     // A reader loses its turn after this time, so that a silent or throttling leader does not stop the other readers.

@@ -18,6 +18,8 @@ internal readonly record struct JobKey(Guid Topic, int Partition, long Offset);
 /// <summary>A record that a member of a share group has acquired. Only its <see cref="JobQueue"/> changes it.</summary>
 internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 {
+    private CancellationTokenSource? _lockLost; // Without a timer, it needs no disposal.
+
     public ReadRecord Record => record;
 
     public int DeliveryCount => deliveryCount;
@@ -29,7 +31,25 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     /// <summary>Null until the job has ended, or has used up its time.</summary>
     public JobAnswer? Answer { get; set; }
 
-    /// <summary>The reader whose session has the lock; null if the lock is lost.</summary>
+    /// <summary>Why the job has failed, for its dead letter.</summary>
+    public string? Exception { get; set; }
+
+    /// <summary>True once the answer was sent. A leader may have taken it, even if no response came.</summary>
+    public bool IsAnswerSent { get; set; }
+
+    /// <summary>Cancelled when another member may get the record.</summary>
+    public CancellationToken LockLost => LockLostSource.Token;
+
+    /// <summary>False once the member knows that no leader will take an answer.</summary>
+    public bool HasLock { get; set; }
+
+    /// <summary>True if the lock can go on with another connection or leader.</summary>
+    public bool IsLockMovable { get; set; }
+
+    /// <summary>The number of the delivery that gave the lock. It rises if the record comes again while the job runs.</summary>
+    public int LockDelivery { get; set; }
+
+    /// <summary>The reader that renews the lock and sends the answer; null if the lock is lost, or waits for the next reader.</summary>
     public ShareLeaderReader? Holder { get; set; }
 
     public Deadline RenewAt { get; set; }
@@ -41,4 +61,9 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 
     /// <summary>The sum of the job's pauses.</summary>
     public TimeSpan PostponedFor { get; set; }
+
+    private CancellationTokenSource LockLostSource => LazyInitializer.EnsureInitialized(ref _lockLost, () => new());
+
+    /// <summary>The application's callbacks run on another thread, outside the queue's lock.</summary>
+    public void Cancel() => _ = LockLostSource.CancelAsync();
 }

@@ -5,8 +5,9 @@ namespace Chronik.Clients;
 /// and ends each with an answer (an acknowledgement), which the reader sends. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A job's lock is the leader's acquisition lock on the record, and its holder is the reader whose session has that lock. A begun job whose
-/// lock is lost stays known: if its record comes again, the job gets the new lock, and does not run twice.
+/// A job's lock is the leader's acquisition lock on the record, and its holder is the reader whose session has that lock. With Chronik, a
+/// lock moves on to the reader of the next connection or leader. A begun job whose lock is lost is cancelled, but stays known:
+/// if its record comes again, the job gets the new lock, and does not run twice.
 /// </remarks>
 internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 {
@@ -29,12 +30,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         get
         {
-            lock (_lock)
-            {
-                if (!_wantsJobs || _isClosed || _waiting.Count > 0 || _postponed >= PostponedMax) return 0;
-                long leftInTotal = options.MaxTotal is { } total ? total - _acquired : long.MaxValue;
-                return (int)Math.Min(options.MaxJobs - _running, leftInTotal);
-            }
+            lock (_lock) return _wantsJobs && _waiting.Count == 0 && _postponed < PostponedMax ? FreePlaces : 0;
         }
     }
 
@@ -43,6 +39,33 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         get
         {
             lock (_lock) return _waiting.Count + _postponed + _running > 0;
+        }
+    }
+
+    /// <summary>The partitions in which this member has locks.</summary>
+    public int[] LockedPartitions
+    {
+        get
+        {
+            lock (_lock) return [.. _jobs.Values.Where(job => job.HasLock).Select(job => job.Key.Partition).Distinct()];
+        }
+    }
+
+    /// <summary>True if an answer still has to reach a leader.</summary>
+    public bool HasAnswers
+    {
+        get
+        {
+            lock (_lock) return _jobs.Values.Any(job => job is { HasLock: true, Answer: not null });
+        }
+    }
+
+    private int FreePlaces
+    {
+        get
+        {
+            long leftInTotal = options.MaxTotal is { } total ? total - _acquired : long.MaxValue;
+            return _isClosed ? 0 : (int)Math.Min(options.MaxJobs - _running - _waiting.Count, leftInTotal);
         }
     }
 
@@ -80,20 +103,23 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         lock (_lock)
         {
             _isClosed = true;
-            foreach (Job job in _jobs.Values.Where(job => job.State != JobState.Running)) job.Answer ??= JobAnswer.Release;
+            foreach (Job job in _jobs.Values.Where(job => job.State != JobState.Running)) job.Answer ??= JobAnswer.Return;
             _changed.Set();
         }
     }
 
-    public void FinishJob(Job job, JobAnswer answer)
+    /// <param name="cause">Why the job has failed. If this was its last delivery, its dead letter says that.</param>
+    public void FinishJob(Job job, JobAnswer answer, Exception? cause = null)
     {
+        string? exception = cause is null ? null : ShareAnswer.TextOf(cause);
         lock (_lock)
         {
             _running--;
             job.State = JobState.Ended;
             job.Answer = answer;
+            job.Exception = exception;
             job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
-            if (job.Holder is null) LoseLock(job);
+            if (!job.HasLock) LoseLock(job);
             _changed.Set();
         }
     }
@@ -109,7 +135,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 warn($"{options.Topic}: {PostponedMax} records cannot be deserialized at the moment, so this member takes no more");
             job.State = JobState.Postponed;
             job.PostponedFor += pause;
-            if (job.Holder is null) LoseLock(job);
+            if (!job.HasLock) LoseLock(job);
             _changed.Set();
         }
 
@@ -121,43 +147,100 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
-    /// <summary>Takes the records that a reader has acquired.</summary>
-    public void Add(ShareLeaderReader holder, IEnumerable<Job> acquired, TimeSpan lockTime)
+    /// <summary>Takes the records that a reader has acquired. Returns them to a leader that allows it, if the member is full.</summary>
+    /// <returns>False if it returns any.</returns>
+    public bool Add(ShareLeaderReader holder, IEnumerable<Job> acquired, ShareFetcher session)
     {
         lock (_lock)
         {
+            bool keepsAll = true;
             foreach (Job fresh in acquired)
             {
-                bool isKnown = _jobs.TryGetValue(fresh.Key, out Job? known) && known.Answer != JobAnswer.Release;
+                bool isKnown = _jobs.TryGetValue(fresh.Key, out Job? known) && !IsGivenBack(known);
+                if (!isKnown && known is not null) Forget(known);
                 Job job = isKnown ? known! : fresh;
                 _jobs[fresh.Key] = job;
                 job.Holder = holder;
-                ExtendLock(job, lockTime);
+                job.HasLock = true;
+                job.IsLockMovable = session.KeepsLocks;
+                job.LockDelivery = fresh.DeliveryCount;
+                ExtendLock(job, session.LockTime);
                 if (isKnown) continue;
+                if (session.KeepsLocks && FreePlaces <= 0)
+                {
+                    job.Answer = JobAnswer.Return;
+                    job.GiveUpAt = job.LockEnd;
+                    keepsAll = false;
+                    continue;
+                }
+
                 _acquired++;
                 Enqueue(job);
+            }
+
+            return keepsAll;
+        }
+    }
+
+    public bool HaveAnswers(List<Job> jobs, out Task changed)
+    {
+        lock (_lock)
+        {
+            changed = _changed.Next;
+            return jobs.FindLastIndex(job => job.Answer is null) < 0;
+        }
+    }
+
+    /// <summary>Returns the answers and renewals that a reader must send now.</summary>
+    /// <param name="awaitsAnswers">Whether the reader has the lock of a job without an answer.</param>
+    public List<DueAnswer> TakeDue(ShareLeaderReader holder, out bool awaitsAnswers, out Task changed)
+    {
+        lock (_lock)
+        {
+            awaitsAnswers = false;
+            changed = _changed.Next;
+            List<DueAnswer> due = [];
+            foreach (Job job in _jobs.Values)
+            {
+                if (job.Holder != holder) continue;
+                awaitsAnswers |= job.Answer is null;
+                if (job.Answer is null && !job.RenewAt.HasPassed) continue;
+                JobAnswer type = job.Answer ?? JobAnswer.Renew;
+                due.Add(new(job, new(job.Key.Partition, job.Key.Offset, type, (short)job.LockDelivery, job.Exception), job.IsAnswerSent));
+                job.IsAnswerSent = job.Answer is not null;
+            }
+
+            return due;
+        }
+    }
+
+    /// <summary>Gives up the overdue jobs, and cancels those whose lock has run out. Needs no reader, because all may be stuck.</summary>
+    public void CheckDeadlines()
+    {
+        lock (_lock)
+        {
+            foreach (Job job in _jobs.Values)
+            {
+                if (job.GiveUpAt.HasPassed) GiveUp(job);
+                if (job.State == JobState.Running && job.LockEnd.HasPassed) job.Cancel();
             }
         }
     }
 
-    /// <summary>Gives up the overdue jobs, and returns the answers and renewals that a reader must send now.</summary>
-    /// <param name="holdsAny">Whether the reader has any lock.</param>
-    public List<(Job Job, JobAnswer Type)> FindDue(ShareLeaderReader holder, out bool holdsAny, out Task changed)
+    /// <summary>Follows the leaders. A renewal at once shows whether the lock still holds.</summary>
+    /// <param name="readers">The reader of each partition that has one.</param>
+    public void MoveLocks(Guid topicId, IReadOnlyDictionary<int, ShareLeaderReader> readers)
     {
         lock (_lock)
         {
-            holdsAny = false;
-            changed = _changed.Next;
-            List<(Job, JobAnswer)> due = [];
-            foreach (Job job in _jobs.Values)
+            foreach (Job job in _jobs.Values.Where(job => job.HasLock))
             {
-                if (job.GiveUpAt.HasPassed) GiveUp(job);
-                if (job.Holder != holder) continue;
-                holdsAny = true;
-                if (job.Answer is not null || job.RenewAt.HasPassed) due.Add((job, job.Answer ?? JobAnswer.Renew));
+                if (job.Key.Topic != topicId) LoseLock(job); // Its topic was deleted.
+                if (!job.HasLock || !readers.TryGetValue(job.Key.Partition, out ShareLeaderReader? next) || next == job.Holder) continue;
+                if (job.IsLockMovable) job.Holder = next;
+                job.RenewAt = default;
+                _changed.Set();
             }
-
-            return due;
         }
     }
 
@@ -171,29 +254,36 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
-    /// <summary>
-    /// The leader has refused an answer or a renewal. After a refused renewal the lock may still hold, because a group may forbid renewals.
-    /// </summary>
-    public void OnAnswerRefused(ShareLeaderReader holder, Job job, JobAnswer type)
+    /// <summary>The group forbids renewals, so the lock holds until its end.</summary>
+    public void StopRenewing(Job job)
+    {
+        lock (_lock) job.RenewAt = Deadline.Never;
+    }
+
+    /// <summary>The leader has refused an answer or a renewal for good.</summary>
+    public void OnLockLost(ShareLeaderReader holder, Job job)
     {
         lock (_lock)
         {
-            if (job.Holder != holder) return;
-            if (type == JobAnswer.Renew) job.RenewAt = Deadline.Never;
-            else LoseLock(job);
+            if (job.Holder == holder) LoseLock(job);
         }
     }
 
-    /// <summary>A reader's session has ended, or its leader no longer has a partition.</summary>
+    /// <summary>A reader's session has ended, or its leader no longer has a partition. Movable locks wait for the next reader.</summary>
     /// <param name="partition">Null for all.</param>
-    public void LoseLocks(ShareLeaderReader holder, int? partition = null)
+    public void OnLeaderLost(ShareLeaderReader holder, int? partition = null)
     {
         lock (_lock)
         {
-            foreach (Job job in _jobs.Values.Where(job => job.Holder == holder).ToList())
-                if (partition is null || job.Record.Partition == partition) LoseLock(job);
+            foreach (Job job in _jobs.Values.Where(job => job.Holder == holder && (partition is null || job.Key.Partition == partition)))
+            {
+                job.Holder = null;
+                if (!job.IsLockMovable) LoseLock(job);
+            }
         }
     }
+
+    private static bool IsGivenBack(Job job) => job.Answer is JobAnswer.Release or JobAnswer.Return;
 
     private static void ExtendLock(Job job, TimeSpan lockTime)
     {
@@ -205,7 +295,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         job.State = JobState.Waiting;
         job.GiveUpAt = Deadline.In(options.MaxLockTime);
-        if (_isClosed) job.Answer = JobAnswer.Release;
+        if (_isClosed) job.Answer = JobAnswer.Return;
         _waiting.Enqueue(job);
         _wantsJobs = false;
         _changed.Set();
@@ -216,8 +306,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         while (_waiting.TryDequeue(out Job? job))
         {
             if (job.LockEnd.HasPassed) LoseLock(job);
-            if (job.Holder is null) _acquired--; // The job never runs, so another record may take its place.
-            if (job.Holder is null || job.Answer is not null) continue;
+            if (!job.HasLock) _acquired--; // The job never runs, so another record may take its place.
+            if (!job.HasLock || job.Answer is not null) continue;
             _running++;
             job.State = JobState.Running;
             job.GiveUpAt = Deadline.In(options.MaxLockTime);
@@ -228,7 +318,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         return null;
     }
 
-    // For an overdue job: forgets it if its lock is lost, and releases its record unless it has an answer or may still begin.
+    // For an overdue job: forgets it if no reader has it, and releases its record unless it has an answer or may still begin.
     private void GiveUp(Job job)
     {
         if (job.Holder is null) Forget(job);
@@ -244,12 +334,15 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     private void LoseLock(Job job)
     {
         job.Holder = null;
-        if (job.State is JobState.Waiting or JobState.Postponed || job.Answer == JobAnswer.Release) Forget(job);
+        job.HasLock = false;
+        job.Cancel();
+        if (job.State is JobState.Waiting or JobState.Postponed || IsGivenBack(job)) Forget(job);
     }
 
     private void Forget(Job job)
     {
         job.Holder = null;
+        job.HasLock = false;
         if (_jobs.GetValueOrDefault(job.Key) == job) _jobs.Remove(job.Key);
     }
 }

@@ -4,17 +4,8 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>Kafka's types of acknowledgement.</summary>
-internal enum JobAnswer : sbyte
-{
-    Gap,
-    Accept,
-    Release,
-    Reject,
-    Renew,
-}
-
-internal readonly record struct ShareAnswer(int Partition, long Offset, JobAnswer Type);
+/// <summary>Why a partition has refused the answers of a request.</summary>
+internal readonly record struct AnswerError(KafkaError Error, string? Message);
 
 /// <summary>A member's share session with one leader. It ends with the connection. Handles one call at a time.</summary>
 internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember member, Guid topicId)
@@ -26,12 +17,23 @@ internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember mem
     private int _epoch;
     private int[] _partitions = [];
 
-    /// <summary>Acquires records. Their bytes are valid until the next call.</summary>
+    /// <summary>True after the first fetch. Only an open session takes answers.</summary>
+    public bool IsOpen => _epoch > 0;
+
+    /// <summary>True if the leader keeps locks for its successor, and takes returns (<see cref="JobAnswer.Return"/>).</summary>
+    public bool KeepsLocks { get; private set; }
+
+    /// <summary>How long a lock lasts, as the leader last said.</summary>
+    public TimeSpan LockTime { get; private set; }
+
+    /// <summary>Sends answers, but no renewals, and acquires records. Their bytes are valid until the next call.</summary>
     /// <exception cref="ClientException">The session has ended.</exception>
-    public async Task<ShareFetchResponse> FetchAsync(int[] partitions, int maxRecords, int maxWaitMs)
+    public async Task<ShareFetchResponse> FetchAsync(int[] partitions, int maxRecords, int maxWaitMs, IEnumerable<ShareAnswer> answers)
     {
         if (!await leader.ServesAsync(ApiKey.ShareFetch, Version))
             throw new ClientException($"{leader.Address} is too old for the group {member.Group}: it cannot renew locks (Kafka 4.2)");
+        ILookup<int, ShareAnswer> byPartition = ShareAnswer.Join(answers);
+        int[] answered = [.. byPartition.Select(group => group.Key)]; // An answer adds its partition to the session.
         ShareFetchRequest request = new()
         {
             GroupId = member.Group,
@@ -43,27 +45,57 @@ internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember mem
             MaxRecords = maxRecords,
             BatchSize = maxRecords,
             ShareAcquireMode = RecordLimitMode,
+            KeepsLocks = true,
             Topics = [new() { TopicId = topicId }],
-            ForgottenTopicsData = [new() { TopicId = topicId, Partitions = [.. _partitions.Except(partitions)] }],
+            ForgottenTopicsData = [new() { TopicId = topicId, Partitions = [.. _partitions.Concat(answered).Except(partitions)] }],
         };
-        foreach (int added in partitions.Except(_partitions)) request.Topics[0].Partitions.Add(new() { PartitionIndex = added });
+        foreach (int index in partitions.Except(_partitions).Union(answered))
+        {
+            ShareFetchRequest.FetchPartition partition = new() { PartitionIndex = index };
+            request.Topics[0].Partitions.Add(partition);
+            foreach (ShareAnswer one in byPartition[index])
+            {
+                partition.AcknowledgementBatches.Add(new()
+                {
+                    FirstOffset = one.Offset,
+                    LastOffset = one.LastOffset,
+                    AcknowledgeTypes = [one.KafkaType],
+                    DeliveryCount = one.Delivery,
+                    IsReturn = one.Type == JobAnswer.Return,
+                    Exception = one.Exception,
+                });
+            }
+        }
+
         _partitions = partitions;
         ShareFetchResponse answer = await leader.AskAsync(request, Version);
         Refusal.ThrowIfError(member.Group, answer.ErrorCode, answer.ErrorMessage);
+        KeepsLocks = answer.KeepsLocks;
+        NoteLockTime(answer.AcquisitionLockTimeoutMs);
         return answer;
     }
 
     /// <summary>Returns the partitions that have refused their answers.</summary>
     /// <exception cref="ClientException">The session has ended.</exception>
-    public async Task<Dictionary<int, KafkaError>> AcknowledgeAsync(IReadOnlyCollection<ShareAnswer> answers)
+    public async Task<Dictionary<int, AnswerError>> AcknowledgeAsync(IReadOnlyCollection<ShareAnswer> answers)
     {
         ShareAcknowledgeRequest.AcknowledgeTopic topic = new() { TopicId = topicId };
-        foreach (IGrouping<int, ShareAnswer> group in answers.OrderBy(one => one.Offset).GroupBy(one => one.Partition))
+        foreach (IGrouping<int, ShareAnswer> group in ShareAnswer.Join(answers))
         {
             ShareAcknowledgeRequest.AcknowledgePartition partition = new() { PartitionIndex = group.Key };
-            foreach ((_, long offset, JobAnswer type) in group)
-                partition.AcknowledgementBatches.Add(new() { FirstOffset = offset, LastOffset = offset, AcknowledgeTypes = [(sbyte)type] });
             topic.Partitions.Add(partition);
+            foreach (ShareAnswer one in group)
+            {
+                partition.AcknowledgementBatches.Add(new()
+                {
+                    FirstOffset = one.Offset,
+                    LastOffset = one.LastOffset,
+                    AcknowledgeTypes = [one.KafkaType],
+                    DeliveryCount = one.Delivery,
+                    IsReturn = one.Type == JobAnswer.Return,
+                    Exception = one.Exception,
+                });
+            }
         }
 
         ShareAcknowledgeRequest request =
@@ -71,13 +103,19 @@ internal sealed class ShareFetcher(ClientConnection leader, ShareGroupMember mem
         request.IsRenewAck = answers.Any(one => one.Type == JobAnswer.Renew);
         ShareAcknowledgeResponse answer = await leader.AskAsync(request, Version);
         Refusal.ThrowIfError(member.Group, answer.ErrorCode, answer.ErrorMessage);
-        return answer.Responses.SelectMany(one => one.Partitions)
-            .Where(one => one.ErrorCode != 0).ToDictionary(one => one.PartitionIndex, one => (KafkaError)one.ErrorCode);
+        NoteLockTime(answer.AcquisitionLockTimeoutMs);
+        return answer.Responses.SelectMany(one => one.Partitions).Where(one => one.ErrorCode != 0)
+            .ToDictionary(one => one.PartitionIndex, one => new AnswerError(Refusal.OfLeader(one.ErrorCode), one.ErrorMessage));
     }
 
     /// <summary>Ends the session, which frees its remaining records.</summary>
     public Task CloseAsync() => leader.AskAsync(
         new ShareAcknowledgeRequest { GroupId = member.Group, MemberId = member.Id, ShareSessionEpoch = FinalEpoch }, Version);
+
+    private void NoteLockTime(int ms)
+    {
+        if (ms > 0) LockTime = TimeSpan.FromMilliseconds(ms);
+    }
 
     private int NextEpoch()
     {

@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
@@ -6,18 +5,23 @@ namespace Chronik.Clients;
 
 /// <summary>Acquires records from one leader, renews their locks, and sends their answers.</summary>
 /// <remarks>
-/// A job is an acquired record, and its answer is the acknowledgement. A member of a share group has one reader for each leader. The
-/// readers take turns, so that only one fetches at a time.
+/// A job is an acquired record, and its answer is the acknowledgement. A member of a share group has one reader for each leader. An
+/// idle member waits at all leaders at once, and returns the records that it cannot begin. Leaders with a backlog, and those that take no
+/// returns, are asked in turns.
 /// </remarks>
 internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 {
-    private const int ErrorBackoffMs = 500;
     private const int BusyWaitMs = 100; // Short, because answers and renewals cannot be sent while a fetch waits.
 
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
+
+    // Each request with answers waits for the leader's disk. So the short jobs of one fetch get this time to end, and share a request.
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(2);
 
     private readonly JobQueue _jobs = consumer.Jobs;
-    private TimeSpan _lockTime;
+    private bool _hasBacklog; // True if the last fetch got all records that it asked for, or more than the member could take.
+    private Deadline _silentAt = Deadline.In(SilenceMax);
     private Deadline _backoffEnd;
     private Deadline? _drainedAt;
     private volatile bool _isDrained;
@@ -27,49 +31,77 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     /// <summary>True if the leader has had no record for a second. Kafka's first answers are empty while it loads a group.</summary>
     public bool IsDrained => _isDrained;
 
+    /// <summary>True while the leader takes unusually long to answer.</summary>
+    public bool IsSilent => _silentAt.HasPassed;
+
     /// <summary>Completes when neither a partition nor a lock is left, or after the stop.</summary>
     public async Task RunAsync(ShareFetcher fetcher, CancellationToken stop)
     {
+        AnswerSender sender = new(consumer, this, fetcher);
         while (true)
         {
-            bool isLastRound = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
-            List<(Job Job, JobAnswer Type)> due = _jobs.FindDue(this, out bool holdsLocks, out Task changed);
-            if (due.Count > 0) await SendAnswersAsync(fetcher, due);
-            if (isLastRound || (Partitions.Length == 0 && !holdsLocks)) break;
-            bool isReady = Partitions.Length > 0 && _backoffEnd.HasPassed;
-            if (isReady && consumer.Turns.TryTakeTurn(this, out int waitMs) && _jobs.Room is > 0 and int room)
-                await FetchAsync(fetcher, room, holdsLocks ? Math.Min(waitMs, BusyWaitMs) : waitMs);
+            _silentAt = Deadline.In(_backoffEnd.Left + SilenceMax);
+            bool isStopping = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
+            List<DueAnswer> due = _jobs.TakeDue(this, out bool awaitsAnswers, out Task changed);
+            bool mayFetchCarry = due.Count == 0 || (fetcher.KeepsLocks && !due.Exists(one => one.Answer.Type == JobAnswer.Renew));
+            if (!isStopping && mayFetchCarry && MayFetch(fetcher, out int waitMs) && _jobs.Room is > 0 and int room)
+                await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, BusyWaitMs) : waitMs);
+            else if (due.Count > 0) await sender.SendAsync(due);
+            else if (isStopping || (Partitions.Length == 0 && !awaitsAnswers)) break;
             else await changed.WaitAsync(TimeSpan.FromMilliseconds(BusyWaitMs), stop).Quietly();
         }
 
         await fetcher.CloseAsync();
     }
 
-    private async Task FetchAsync(ShareFetcher fetcher, int room, int waitMs)
+    private bool MayFetch(ShareFetcher fetcher, out int waitMs)
+    {
+        waitMs = _hasBacklog ? 0 : FetchTurns.SingleLeaderWaitMs;
+        if (Partitions.Length == 0 || !_backoffEnd.HasPassed) return false;
+        if (!fetcher.KeepsLocks) return consumer.Turns.TryTakeTurn(this, out waitMs);
+        return !_hasBacklog || consumer.Turns.TryTakeTurn(this, out _);
+    }
+
+    private async Task FetchAsync(ShareFetcher fetcher, AnswerSender sender, List<DueAnswer> due, int room, int waitMs)
     {
         // A slow reader usually loses its turn. With MaxTotal it must keep it: two fetches at once could acquire too many records.
-        if (consumer.Options.MaxTotal is not null) consumer.Turns.Hold(this);
-        ShareFetchResponse response = await fetcher.FetchAsync(Partitions, room, waitMs);
+        if (consumer.Options.MaxTotal is not null && !fetcher.KeepsLocks) consumer.Turns.Hold(this);
+        ShareFetchResponse response = await fetcher.FetchAsync(Partitions, room, waitMs, due.Select(one => one.Answer));
         ShareFetchResponse.PartitionData[] all = [.. response.Responses.SelectMany(topic => topic.Partitions)];
-        if (response.AcquisitionLockTimeoutMs > 0) _lockTime = TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs);
         List<ShareAnswer> gaps = [];
-        _jobs.Add(this, [.. all.Where(one => one.AcquiredRecords.Count > 0).SelectMany(one => JobsOf(one, gaps))], _lockTime);
-        bool hasJobs = all.Any(one => one.AcquiredRecords.Count > 0);
+        List<Job> jobs = [.. all.Where(one => one.AcquiredRecords.Count > 0).SelectMany(one => JobsOf(one, gaps))];
+
+        // The results come first, because a released record may be among the new jobs.
+        await sender.HandleResultsAsync(due, all.Where(one => one.AcknowledgeErrorCode != 0).ToDictionary(
+            one => one.PartitionIndex, one => new AnswerError(Refusal.OfLeader(one.AcknowledgeErrorCode), one.AcknowledgeErrorMessage)));
+        bool keepsAll = _jobs.Add(this, jobs, fetcher);
+        bool hasJobs = jobs.Count + gaps.Count > 0;
+        _hasBacklog = jobs.Count >= room || !keepsAll;
+        if (_hasBacklog && keepsAll) await LingerAsync(jobs);
         consumer.Turns.EndTurn(this, hasJobs);
         if (gaps.Count > 0) await fetcher.AcknowledgeAsync(gaps);
+        PlanNextFetch(all, hasJobs, response.ThrottleTimeMs, isPolling: waitMs == 0 && !fetcher.KeepsLocks);
+    }
 
-        ShareFetchResponse.PartitionData? failed = all.FirstOrDefault(one => one.ErrorCode != 0);
+    private async Task LingerAsync(List<Job> jobs)
+    {
+        Task over = Task.Delay(Linger);
+        while (!over.IsCompleted && !_jobs.HaveAnswers(jobs, out Task changed)) await Task.WhenAny(changed, over);
+    }
 
-        // After a fetch without jobs, pause if it failed or if the leader was not allowed to wait. Otherwise the loop would spin.
-        int backoffMs = waitMs == 0 ? BusyWaitMs : 0;
-        if (failed is not null) backoffMs = ErrorBackoffMs;
-        _backoffEnd = Deadline.In(TimeSpan.FromMilliseconds(Math.Max(response.ThrottleTimeMs, hasJobs ? 0 : backoffMs)));
-        bool mayHaveMore = hasJobs || failed is not null || response.ThrottleTimeMs > 0;
+    /// <param name="isPolling">True if the leader was not allowed to wait, and may not be the next time.</param>
+    private void PlanNextFetch(ShareFetchResponse.PartitionData[] all, bool hasJobs, int throttleMs, bool isPolling)
+    {
+        // A failed partition would end each fetch at once. So it is left out until the member has looked for its leader again.
+        ShareFetchResponse.PartitionData[] failed = Array.FindAll(all, one => one.ErrorCode != 0);
+        if (failed.Length > 0) Partitions = [.. Partitions.Except(failed.Select(one => one.PartitionIndex))];
+        _backoffEnd = Deadline.In(TimeSpan.FromMilliseconds(Math.Max(throttleMs, isPolling && !hasJobs ? BusyWaitMs : 0)));
+        bool mayHaveMore = hasJobs || failed.Length > 0 || throttleMs > 0;
         if (mayHaveMore) _drainedAt = null;
         else _drainedAt ??= Deadline.In(DrainTime);
         _isDrained = _drainedAt is { HasPassed: true };
-        if (failed is not null)
-            consumer.Report(Refusal.Of(NameOf(failed.PartitionIndex), Refusal.OfLeader(failed.ErrorCode), failed.ErrorMessage));
+        if (failed is [var first, ..])
+            consumer.Report(Refusal.Of(consumer.NameOf(first.PartitionIndex), Refusal.OfLeader(first.ErrorCode), first.ErrorMessage));
     }
 
     /// <param name="gaps">Gets the acquired offsets that have no record.</param>
@@ -90,41 +122,4 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
         gaps.AddRange(deliveryCounts.Keys.Select(offset => new ShareAnswer(partition, offset, JobAnswer.Gap)));
         return jobs;
     }
-
-    // A partition takes all answers of a request or none, so one lost lock fails them all. They are then sent again in halves, until the
-    // answer with the lost lock is alone.
-    private async Task SendAnswersAsync(ShareFetcher fetcher, IReadOnlyList<(Job Job, JobAnswer Type)> due)
-    {
-        Dictionary<int, KafkaError> errors =
-            await fetcher.AcknowledgeAsync([.. due.Select(one => new ShareAnswer(one.Job.Key.Partition, one.Job.Key.Offset, one.Type))]);
-        foreach (IGrouping<int, (Job Job, JobAnswer Type)> answers in due.GroupBy(one => one.Job.Key.Partition))
-        {
-            switch (errors.GetValueOrDefault(answers.Key))
-            {
-                case KafkaError.None:
-                    foreach ((Job job, JobAnswer type) in answers) _jobs.OnAnswerAccepted(job, type, _lockTime);
-                    break;
-                case KafkaError.InvalidRecordState when answers.Count() > 1:
-                    foreach ((Job, JobAnswer)[] half in answers.Chunk((answers.Count() + 1) / 2))
-                        await SendAnswersAsync(fetcher, half);
-                    break;
-                case KafkaError.InvalidRecordState:
-                    Refuse(answers.First().Job, answers.First().Type);
-                    break;
-                case var error:
-                    _jobs.LoseLocks(this, answers.Key);
-                    consumer.Warn($"{NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
-                    break;
-            }
-        }
-    }
-
-    private void Refuse(Job job, JobAnswer type)
-    {
-        _jobs.OnAnswerRefused(this, job, type);
-        string cause = type == JobAnswer.Renew ? "is lost, or the group has share.renew.acknowledge.enable=false" : "is lost";
-        consumer.Warn($"{NameOf(job.Key.Partition)}: the record at offset {job.Key.Offset} may come again: its lock {cause}");
-    }
-
-    private string NameOf(int partition) => $"{consumer.Options.Topic}-{partition}";
 }
