@@ -11,7 +11,7 @@ namespace Chronik.Simulation;
 
 /// <summary>
 /// A share group that reads every partition. Its members accept, reject, give back, keep records for too long, or are gone; at the end they
-/// accept everything that is left.
+/// accept everything that is left. Every second member takes its locks to the next leader.
 /// </summary>
 internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 {
@@ -98,8 +98,15 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         if (Partitions is not [_, ..] partitions) return;
         Group group = _random.Pick(partitions);
         if (sim.Members?.IsShared(group.Id) == false) return;
+        _connections++;
+        ShareMember member = new($"m{_connections}", _connections) { KeepsLocks = _connections % 2 == 0 };
+        if (PickLeader(group) is { } leader) new Fetch(this, leader, member).Begin();
+    }
+
+    private ReplicaHost? PickLeader(Group group)
+    {
         ReplicaHost[] leaders = [.. sim.Nodes.Select(node => node.Replicas[group.Index]).Where(host => host is { IsShownAsLeader: true })!];
-        if (leaders.Length > 0) new Fetch(this, _random.Pick(leaders), new ShareMember("m", ++_connections)).Begin();
+        return leaders.Length > 0 ? _random.Pick(leaders) : null;
     }
 
     /// <summary>One request of a member: records, and what becomes of them.</summary>
@@ -150,13 +157,53 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
             Send(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), taken => _taken = taken ?? []));
             _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
             _letters.Delivered(_taken);
-            if (_taken.Count > 0) Later(_random.Between(0, client._stopped ? 10_000 : 3_000_000), Finish);
+            if (_taken.Count == 0) return;
+            long workTime = _random.Between(0, client._stopped ? 10_000 : 3_000_000);
+            if (!member.KeepsLocks)
+            {
+                Later(workTime, Finish);
+                return;
+            }
+
+            if (_random.Chance(0.5)) Renew();
+            host.Sim.After(workTime, FinishAtPresentLeader);
         }
+
+        /// <summary>Once the renewal is answered, the log has the lock.</summary>
+        private void Renew()
+        {
+            long shortestLock = (long)((client._terms.LockMs - 1) * 1000 * (1 - host.Sim.Parameters.Skew)); // On the fastest clock.
+            _checker.Renews(member, _taken, until: host.Sim.Now + shortestLock);
+            bool isLogged = host.Node.Metadata.Level >= FeatureLevel.ExtendedShares;
+            Send(new AcknowledgeShares(GroupId, member, AnswersOf(AcknowledgeType.Renew), error =>
+            {
+                if (error == KafkaError.None && isLogged) _checker.IsRenewed(member);
+            }));
+        }
+
+        private void FinishAtPresentLeader()
+        {
+            bool isSameLog = client._checkers[host.Group] == _checker && client.Partitions.Contains(host.Group);
+            if (!isSameLog || client.PickLeader(host.Group) is not { } leader) return;
+            Fetch moved = new(client, leader, member) { _taken = _taken };
+            moved.Later(0, moved.Finish);
+        }
+
+        private List<Acknowledgement> AnswersOf(AcknowledgeType type, bool isReturn = false) =>
+        [
+            .. _taken.Select(range => new Acknowledgement(range.First, range.Next, type)
+            {
+                Delivery = member.KeepsLocks ? range.Deliveries : default,
+                IsReturn = isReturn,
+                Exception = member.KeepsLocks ? "it failed" : null,
+            }),
+        ];
 
         private void Finish()
         {
             if (!client._stopped && _random.Chance(0.2))
             {
+                _checker.EndsRenewed(_taken);
                 _checker.GivesBack(host, member);
                 Send(new ReleaseShares(GroupId, member));
                 return;
@@ -170,10 +217,13 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
         private void Acknowledge(AcknowledgeType type, LogPlace? output)
         {
-            List<Acknowledgement> all = [.. _taken.Select(range => new Acknowledgement(range.First, range.Next, type))];
+            bool isReturn = type == AcknowledgeType.Release && member.KeepsLocks && _random.Chance(0.3);
+            List<Acknowledgement> all = AnswersOf(type, isReturn);
+            _checker.EndsRenewed(_taken);
             if (type != AcknowledgeType.Release) _checker.Tries(all);
             _letters.Acknowledges(all, isAnswered: false);
             _checker.GivesBack(host, member, pause: type == AcknowledgeType.Release ? client._terms.BackoffMs * 1000L : 0);
+            if (isReturn) _checker.Returns(host, _taken);
             Send(new AcknowledgeShares(GroupId, member, all, error =>
             {
                 if (error != KafkaError.None || type == AcknowledgeType.Release || host.HasEnded) return;
@@ -181,7 +231,8 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 _checker.Finishes(all);
                 if (output is { } written) host.Sim.Store!.Check.Consistency.Accepted(new(host.Group, all[0].First.Value), written);
                 _letters.Acknowledges(all, isAnswered: true);
-            }));
+            })
+            { Terms = client._terms });
         }
 
         private void Send(ShareInput input) => host.Input(() =>

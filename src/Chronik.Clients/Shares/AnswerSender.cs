@@ -25,7 +25,7 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
             switch (error)
             {
                 case KafkaError.None:
-                    foreach (DueAnswer one in answers) _jobs.OnAnswerAccepted(one.Job, one.Answer.Type, fetcher.LockTime);
+                    foreach (DueAnswer one in answers) _jobs.OnAnswerAccepted(reader, one.Job, one.Answer.Type, fetcher.LockTime);
                     break;
                 case KafkaError.InvalidRecordState when answers.Count() > 1:
                     foreach (DueAnswer[] half in answers.Chunk((answers.Count() + 1) / 2)) await SendAsync(half);
@@ -33,16 +33,21 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
                 case KafkaError.InvalidRecordState:
                     OnRefused(answers.First(), message);
                     break;
-                case var _ when error.IsRetriable() && fetcher.KeepsLocks:
-                    _jobs.OnLeaderLost(reader, answers.Key);
-                    consumer.FindLeaders();
-                    break;
                 default:
-                    foreach (DueAnswer one in answers) _jobs.OnLockLost(reader, one.Job);
-                    consumer.Warn($"{consumer.NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
+                    OnLeaderRefused(answers, error);
                     break;
             }
         }
+    }
+
+    private void OnLeaderRefused(IGrouping<int, DueAnswer> answers, KafkaError error)
+    {
+        if (!error.IsRetriable())
+            foreach (DueAnswer one in answers) _jobs.OnLockLost(reader, one.Job);
+        _jobs.OnLeaderLost(reader, answers.Key);
+        consumer.FindLeaders();
+        if (answers.Any(one => !one.Job.HasLock))
+            consumer.Warn($"{consumer.NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
     }
 
     private void OnRefused(DueAnswer due, string? message)

@@ -18,6 +18,8 @@ internal readonly record struct JobKey(Guid Topic, int Partition, long Offset);
 /// <summary>A record that a member of a share group has acquired. Only its <see cref="JobQueue"/> changes it.</summary>
 internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 {
+    private const int RenewalsPerLock = 3;
+
     private CancellationTokenSource? _lockLost; // Without a timer, it needs no disposal.
 
     public ReadRecord Record => record;
@@ -52,6 +54,12 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     /// <summary>The reader that renews the lock and sends the answer; null if the lock is lost, or waits for the next reader.</summary>
     public ShareLeaderReader? Holder { get; set; }
 
+    /// <summary>The reader whose leader last gave or renewed the lock. Closing its session would release the record.</summary>
+    public ShareLeaderReader? ConfirmedBy { get; set; }
+
+    /// <summary>True if the record was delivered again while the job ran.</summary>
+    public bool HasComeAgain { get; set; }
+
     public Deadline RenewAt { get; set; }
 
     public Deadline LockEnd { get; set; }
@@ -63,6 +71,26 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     public TimeSpan PostponedFor { get; set; }
 
     private CancellationTokenSource LockLostSource => LazyInitializer.EnsureInitialized(ref _lockLost, () => new());
+
+    /// <summary>A job for the delivery that came while this one ran, with its lock.</summary>
+    public Job ForNewDelivery() => new(topicId, record, LockDelivery)
+    {
+        HasLock = HasLock,
+        IsLockMovable = IsLockMovable,
+        LockDelivery = LockDelivery,
+        Holder = Holder,
+        ConfirmedBy = ConfirmedBy,
+        RenewAt = RenewAt,
+        LockEnd = LockEnd,
+    };
+
+    /// <summary>A leader has given or renewed the lock.</summary>
+    public void ExtendLock(ShareLeaderReader reader, TimeSpan lockTime)
+    {
+        ConfirmedBy = reader;
+        RenewAt = Deadline.In(lockTime / RenewalsPerLock);
+        LockEnd = Deadline.In(lockTime);
+    }
 
     /// <summary>The application's callbacks run on another thread, outside the queue's lock.</summary>
     public void Cancel() => _ = LockLostSource.CancelAsync();

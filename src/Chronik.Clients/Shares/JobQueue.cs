@@ -12,7 +12,6 @@ namespace Chronik.Clients;
 internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 {
     private const int PostponedMax = 1000;
-    private const int RenewalsPerLock = 3;
 
     private readonly Lock _lock = new();
     private readonly Signal _changed = new();
@@ -115,6 +114,14 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         lock (_lock)
         {
             _running--;
+            // The failure belongs to the earlier delivery, so it must not use up the new one.
+            if (answer == JobAnswer.Release && job is { HasComeAgain: true, HasLock: true, Answer: null })
+            {
+                _jobs[job.Key] = job.ForNewDelivery();
+                Enqueue(_jobs[job.Key]);
+                Forget(job);
+            }
+
             job.State = JobState.Ended;
             job.Answer = answer;
             job.Exception = exception;
@@ -164,7 +171,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 job.HasLock = true;
                 job.IsLockMovable = session.KeepsLocks;
                 job.LockDelivery = fresh.DeliveryCount;
-                ExtendLock(job, session.LockTime);
+                job.HasComeAgain = isKnown;
+                job.ExtendLock(holder, session.LockTime);
                 if (isKnown) continue;
                 if (session.KeepsLocks && FreePlaces <= 0)
                 {
@@ -202,8 +210,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             List<DueAnswer> due = [];
             foreach (Job job in _jobs.Values)
             {
+                // Old metadata may have moved a lock away from its true leader, whose session must then stay open.
+                awaitsAnswers |= job.Holder == holder ? job.Answer is null : job.HasLock && job.ConfirmedBy == holder;
                 if (job.Holder != holder) continue;
-                awaitsAnswers |= job.Answer is null;
                 if (job.Answer is null && !job.RenewAt.HasPassed) continue;
                 JobAnswer type = job.Answer ?? JobAnswer.Renew;
                 due.Add(new(job, new(job.Key.Partition, job.Key.Offset, type, (short)job.LockDelivery, job.Exception), job.IsAnswerSent));
@@ -245,11 +254,11 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     }
 
     /// <summary>The leader has taken an answer or a renewal.</summary>
-    public void OnAnswerAccepted(Job job, JobAnswer type, TimeSpan lockTime)
+    public void OnAnswerAccepted(ShareLeaderReader reader, Job job, JobAnswer type, TimeSpan lockTime)
     {
         lock (_lock)
         {
-            if (type == JobAnswer.Renew) ExtendLock(job, lockTime);
+            if (type == JobAnswer.Renew) job.ExtendLock(reader, lockTime);
             else Forget(job);
         }
     }
@@ -285,12 +294,6 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 
     private static bool IsGivenBack(Job job) => job.Answer is JobAnswer.Release or JobAnswer.Return;
 
-    private static void ExtendLock(Job job, TimeSpan lockTime)
-    {
-        job.RenewAt = Deadline.In(lockTime / RenewalsPerLock);
-        job.LockEnd = Deadline.In(lockTime);
-    }
-
     private void Enqueue(Job job)
     {
         job.State = JobState.Waiting;
@@ -306,8 +309,13 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         while (_waiting.TryDequeue(out Job? job))
         {
             if (job.LockEnd.HasPassed) LoseLock(job);
-            if (!job.HasLock) _acquired--; // The job never runs, so another record may take its place.
-            if (!job.HasLock || job.Answer is not null) continue;
+            if (!job.HasLock || job.Holder != job.ConfirmedBy) // The leader may have released the record.
+            {
+                job.Answer ??= JobAnswer.Return;
+                _acquired--; // The job never runs, so another record may take its place.
+            }
+
+            if (job.Answer is not null) continue;
             _running++;
             job.State = JobState.Running;
             job.GiveUpAt = Deadline.In(options.MaxLockTime);

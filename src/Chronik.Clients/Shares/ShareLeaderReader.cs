@@ -43,8 +43,15 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             _silentAt = Deadline.In(_backoffEnd.Left + SilenceMax);
             bool isStopping = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
             List<DueAnswer> due = _jobs.TakeDue(this, out bool awaitsAnswers, out Task changed);
-            bool mayFetchCarry = due.Count == 0 || (fetcher.KeepsLocks && !due.Exists(one => one.Answer.Type == JobAnswer.Renew));
-            if (!isStopping && mayFetchCarry && MayFetch(fetcher, out int waitMs) && _jobs.Room is > 0 and int room)
+
+            // A fetch may wait for long. Renewals and returns need their result at once.
+            if (due.Exists(one => !fetcher.KeepsLocks || one.Answer.Type is JobAnswer.Renew or JobAnswer.Return))
+            {
+                await sender.SendAsync(due);
+                due.Clear();
+            }
+
+            if (!isStopping && MayFetch(fetcher, out int waitMs) && _jobs.Room is > 0 and int room)
                 await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, BusyWaitMs) : waitMs);
             else if (due.Count > 0) await sender.SendAsync(due);
             else if (isStopping || (Partitions.Length == 0 && !awaitsAnswers)) break;

@@ -23,8 +23,7 @@ internal sealed class LeadershipTransfer(
         if (!best.IsSome || !CanLead(best, out _)) return KafkaError.PreferredLeaderNotAvailable;
         target = best;
         appends.Propose(); // Earlier appends are proposed before the transfer begins.
-        if (!group.Has(ReplicaFault.TransferWithoutLocks)) deliveries.Shares?.Propose();
-        return raft.Step(RaftInput.TransferTo(target)) ? KafkaError.None : KafkaError.NotLeaderOrFollower;
+        return TransferTo(target) ? KafkaError.None : KafkaError.NotLeaderOrFollower;
     }
 
     /// <summary>Called while this leader cannot take writes: transfers leadership to a replica that can, if there is one.</summary>
@@ -32,7 +31,13 @@ internal sealed class LeadershipTransfer(
     {
         if (!_core.HasCommittedInTerm || _core.IsHandingOver) return;
         NodeId successor = Successor([]);
-        if (successor.IsSome) raft.Step(RaftInput.TransferTo(successor));
+        if (successor.IsSome) TransferTo(successor);
+    }
+
+    private bool TransferTo(NodeId successor)
+    {
+        if (!group.Has(ReplicaFault.TransferWithoutLocks)) deliveries.Shares?.Propose();
+        return raft.Step(RaftInput.TransferTo(successor));
     }
 
     /// <summary>The longest log wins, then the first voter. Voters to avoid are chosen only if there is no other.</summary>

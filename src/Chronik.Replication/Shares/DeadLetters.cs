@@ -65,13 +65,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         else if (config.CopiesRecords) whyNoCopy = "The user who configured the group's letters may not read this topic.";
 
         RecordRewriter letters = new();
-        Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(range => range.First.Value) : [];
-        RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
-        {
-            letters.BeginRecord(record, dropped: DeadLetterHeaders.Prefix);
-            letters.AddHeader(DeadLetterHeaders.Copied, "true");
-            return FinishLetter(letters, toCopy[record.Offset.Value], remark: null);
-        });
+        RecordPicker picker = NewPicker(letters, copiesRecords ? dead : []);
         foreach (ShareRange record in dead)
         {
             if (!picker.TryPick(record.First.Value, out Range? copy)) return;
@@ -81,6 +75,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
             {
                 if (batch.TryAdd(letters[whole], picker.Compression)) continue;
                 if (batch.Count > 0) return; // It may fit alone.
+                if (record.Exception is not null && TryAddCopy(batch, record with { Exception = null })) continue; // The copy matters more.
                 remark = $"The record is too large to be copied: {batch.Limit}.";
             }
 
@@ -95,6 +90,24 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
             letters.AddHeader(DeadLetterHeaders.TopicId, _topicId);
             return batch.TryAdd(letters[FinishLetter(letters, record, remark)], picker.Compression);
         }
+    }
+
+    private bool TryAddCopy(DeliveryBatch batch, ShareRange record)
+    {
+        RecordRewriter letters = new();
+        RecordPicker picker = NewPicker(letters, [record]);
+        return picker.TryPick(record.First.Value, out Range? copy) && copy is { } whole && batch.TryAdd(letters[whole], picker.Compression);
+    }
+
+    private RecordPicker NewPicker(RecordRewriter letters, ShareRange[] dead)
+    {
+        Dictionary<long, ShareRange> toCopy = dead.ToDictionary(range => range.First.Value);
+        return new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
+        {
+            letters.BeginRecord(record, dropped: DeadLetterHeaders.Prefix);
+            letters.AddHeader(DeadLetterHeaders.Copied, "true");
+            return FinishLetter(letters, toCopy[record.Offset.Value], remark: null);
+        });
     }
 
     private Range FinishLetter(RecordRewriter letter, ShareRange record, string? remark)

@@ -52,8 +52,8 @@ internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
     /// </summary>
     public bool BelongsTo(ShareMember member, short delivery)
     {
-        if (Holder == member) return true;
-        if (delivery <= 0 || delivery != Deliveries || IsFinished || Death != ShareDeath.None) return false;
+        if (delivery <= 0) return Holder == member;
+        if (delivery != Deliveries || IsFinished || Death != ShareDeath.None) return false;
         return Holder is null || IsInherited || Holder.Id == member.Id;
     }
 

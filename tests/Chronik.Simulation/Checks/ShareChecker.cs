@@ -5,11 +5,14 @@ namespace Chronik.Simulation.Checks;
 
 /// <summary>
 /// What a share group was told about one partition. A leader gives a record to one member at a time. A record whose acceptance was answered
-/// is delivered by no leader again. The start passes only records that are finished, and never falls.
+/// is delivered by no leader again. The start passes only records that are finished, and never falls. A renewed lock binds
+/// later leaders, too.
 /// </summary>
 internal sealed class ShareChecker(string name)
 {
     private readonly Dictionary<(ReplicaHost Leader, Term Term, long Offset), (ShareMember Member, long Until)> _held = [];
+    private readonly Dictionary<long, (ShareMember Member, long Until)> _renewals = []; // By offset, in the simulation's time.
+    private readonly HashSet<ShareMember> _renewed = [];
     private readonly HashSet<long> _finished = []; // The member had an answer.
     private readonly HashSet<long> _mayBeFinished = [];
     private readonly Dictionary<long, int> _deliveries = [];
@@ -37,11 +40,31 @@ internal sealed class ShareChecker(string name)
                 (ReplicaHost, Term, long) key = (leader, leader.Core.Term, at);
                 if (_held.TryGetValue(key, out (ShareMember Member, long Until) held) && held.Until > leader.Node.Now + 1_000)
                     throw Violation($"node {leader.Node.Id} gives record {at} to {member}, and {held.Member} has it");
+                if (_renewals.Remove(at, out held) && _renewed.Contains(held.Member) && held.Until > leader.Sim.Now)
+                    throw Violation($"node {leader.Node.Id} gives record {at} to {member}, and {held.Member} has renewed its lock");
                 _held[key] = (member, until);
                 _deliveries[at] = _deliveries.GetValueOrDefault(at) + 1;
                 if (_deliveries[at] >= ShareTerms.Default.MaxDeliveries) _mayBeFinished.Add(at);
             }
         }
+    }
+
+    public void Renews(ShareMember member, IReadOnlyList<ShareRange> ranges, long until)
+    {
+        foreach (long at in OffsetsOf(ranges)) _renewals[at] = (member, until);
+    }
+
+    public void IsRenewed(ShareMember member) => _renewed.Add(member);
+
+    public void EndsRenewed(IReadOnlyList<ShareRange> ranges)
+    {
+        foreach (long at in OffsetsOf(ranges)) _renewals.Remove(at);
+    }
+
+    /// <summary>Returned records have no pause.</summary>
+    public void Returns(ReplicaHost leader, IReadOnlyList<ShareRange> ranges)
+    {
+        foreach (long at in OffsetsOf(ranges)) _held.Remove((leader, leader.Core.Term, at));
     }
 
     /// <param name="pause">For so long, the records still count as held.</param>
@@ -83,6 +106,9 @@ internal sealed class ShareChecker(string name)
             if (batch.First <= at && at < batch.Next) return batch.Next;
         throw Violation($"the start passes {at}");
     }
+
+    private static IEnumerable<long> OffsetsOf(IReadOnlyList<ShareRange> ranges) =>
+        ranges.SelectMany(range => Enumerable.Sequence(range.First.Value, range.Next.Value - 1, 1));
 
     private static void Add(HashSet<long> set, KafkaOffset first, KafkaOffset next)
     {

@@ -12,6 +12,7 @@ public sealed class PlantTests
     [
         .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
         .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants, .. TransactionTests.OwnPlants,
+        .. ShareTests.OwnPlants,
     ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
@@ -70,6 +71,8 @@ public sealed class PlantTests
         { "PublishBeforeCopy", 4, 200 },
         { "AnnounceEarly", 4, 200 },
         { "DeliverHeld", 1, 100 },
+        { "ForgetLocks", 1, 100 },
+        { "KeepLocksForever", 1, 100 },
         { "DeliverWithoutLease", 6, 1_000 },
         { "AcceptBeforeCommit", 1, 400 },
         { "ForgetRevoked", 1, 100 },

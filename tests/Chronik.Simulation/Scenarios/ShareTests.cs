@@ -1,3 +1,5 @@
+using Chronik.Model;
+using Chronik.Replication;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -5,6 +7,8 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>A share group beside all other clients, while leaders change.</summary>
 public sealed class ShareTests
 {
+    public static readonly string[] OwnPlants = [nameof(ReplicaFault.TransferWithoutLocks)];
+
     [Fact]
     [Trait("Tier", "2")]
     public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 36);
@@ -19,4 +23,35 @@ public sealed class ShareTests
         scenario.Finish();
         Assert.True(scenario.Sim.Shares.Accepted >= 20);
     }
+
+    [Theory]
+    [InlineData(null, KafkaError.None)]
+    [InlineData(nameof(ReplicaFault.TransferWithoutLocks), KafkaError.InvalidRecordState)]
+    public void A_lock_from_the_last_moment_before_a_transfer_holds_at_the_next_leader(string? plant, KafkaError expected)
+    {
+        using Scenario scenario = new(Parameters.Calm(1), plant is null ? null : Plant.Find(plant));
+        scenario.Until(() => scenario.Nodes.All(node => node.Metadata.Level == FeatureLevel.Newest), "level");
+        scenario.Produce(2);
+        ReplicaHost first = scenario.AwaitLeader();
+        Send(first, new CoordinatorOrder("g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
+        scenario.Sim.RunFor(200_000);
+        ShareMember member = new("m", Connection: 1) { KeepsLocks = true };
+        List<ShareRange> taken = [];
+        FoundBatch[] found = [new(KafkaOffset.Zero, new KafkaOffset(2), HasRecords: true)];
+        AcquireShares acquire = new("g", Reader: null!, member, found, Most: 1, IsExact: true, ranges => taken.AddRange(ranges ?? []));
+        Send(first, acquire);
+        first.Node.Do(() => first.Input(() => first.Replica.TransferLeadership(NodeId.None, [], out _)));
+        Send(first, acquire);
+        ShareRange held = Assert.Single(taken);
+
+        ReplicaHost next = scenario.AwaitLeader(without: first.Node.Id);
+        KafkaError? answer = null;
+        Acknowledgement accept = new(held.First, held.Next, AcknowledgeType.Accept) { Delivery = held.Deliveries };
+        Send(next, new AcknowledgeShares("g", member with { Connection = 2 }, [accept], error => answer = error));
+        scenario.Until(() => answer is not null, "answer");
+        Assert.Equal(expected, answer);
+    }
+
+    private static void Send(ReplicaHost host, ShareInput input) =>
+        host.Node.Do(() => host.Input(() => host.Replica.HandleShareInput(input)));
 }

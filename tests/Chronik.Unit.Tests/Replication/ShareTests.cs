@@ -56,7 +56,7 @@ public sealed class ShareTests
         Assert.Equal(["h"], read.With(Copy(new ShareChange(ShareChangeKind.Delete, "g"))).Groups.Keys);
 
         byte[] newer = update.ToBytes();
-        newer[0]++;
+        newer[0] = 3;
         Assert.Throws<InvalidDataException>(() => ShareChange.Read(newer));
 
         static ShareChange Copy(ShareChange change) => ShareChange.Read(change.ToBytes());
