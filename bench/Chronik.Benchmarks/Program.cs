@@ -10,6 +10,9 @@ switch (args)
     case ["test-brokers", .. var rest]:
         await TestBrokerRun.RunAsync(rest);
         return 0;
+    case ["workers", string system, string servers, string queue, string limit, string workers]:
+        await WorkerRun.RunAsync(system, servers, queue, limit, workers);
+        return 0;
     case [['-', ..], ..]:
         AllocationRun.Run(args);
         return 0;
@@ -21,6 +24,7 @@ switch (args)
               hosting CHRONIK RECORDS       Chronik.Hosting beside Confluent.Kafka
               storage [FOLDER [SECONDS]]    the storage alone
               test-brokers [COUNT]          starts of Chronik.Testing
+              workers ...                   the client that bench/workers.py starts
               --filter PATTERN              allocations, with any options of BenchmarkDotNet
             """);
         return 2;
