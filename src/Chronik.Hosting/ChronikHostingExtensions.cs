@@ -59,7 +59,8 @@ public static class ChronikHostingExtensions
 
     /// <summary>
     /// Adds an actor that writes to a topic. Your actors get it as <c>IRequiredActor&lt;ChronikProducer&lt;T&gt;&gt;</c>, or from the
-    /// registry, and send <see cref="Produce{T}"/> to it.
+    /// registry, and send <see cref="Produce{T}"/> to it. If a type has several producers, the registry has the first one, and
+    /// <see cref="ChronikProducerOf"/> finds each.
     /// </summary>
     /// <typeparam name="T">The type of the values: string, byte[], or a type that is written as JSON.</typeparam>
     /// <param name="akka">The application's actor system.</param>
@@ -74,8 +75,16 @@ public static class ChronikHostingExtensions
         akka.WithActors((system, registry) =>
         {
             IActorCluster.Of(system); // Throws at the start if the application has configured no cluster.
-            registry.Register<ChronikProducer<T>>(system.ActorOf(ChronikProducer<T>.Props(topic, options), $"chronik-producer-{topic}"));
+            registry.TryRegister<ChronikProducer<T>>(RegisteredProducers.Of(system).Start<T>(topic, options));
         });
+
+    /// <summary>The actor that WithChronikProducer has added for a type and a topic.</summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <param name="system">The application's actor system. It must have started.</param>
+    /// <param name="topic">The topic.</param>
+    /// <exception cref="InvalidOperationException">There is no such producer.</exception>
+    public static IActorRef ChronikProducerOf<T>(this ActorSystem system, string topic)
+        where T : class => RegisteredProducers.Of(system).Get<T>(topic);
 
     /// <summary>Sets the serializer for all keys and values of one type, in producers, subscriptions and streams.</summary>
     /// <typeparam name="T">The type, exactly as the producers and subscriptions name it.</typeparam>
