@@ -54,7 +54,7 @@ public sealed class ChronikHostingOptions
             ("chronik.node-id", NodeId.ToString(CultureInfo.InvariantCulture)),
             ("chronik.groups.initial-rebalance-delay", "0"), // Actors get their first record at once.
             .. Cluster(),
-            .. Settings.Select(setting => (setting.Key, setting.Value)),
+            .. Settings.Select(setting => (setting.Key, SettingSpelling.ForBroker(setting.Key, setting.Value))),
         ]);
     }
 

@@ -61,7 +61,7 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
             IReadOnlyList<SettingRow> actual = await TopicSettings.ReadAsync(cluster, topic);
             foreach ((string name, string value) in SettingsOf(topic))
             {
-                if (actual.Any(row => row.Name == name && row.Value == Amounts.ToBrokerValue(name, value))) continue;
+                if (actual.Any(row => row.Name == name && SettingSpelling.AreSame(name, value, row.Value))) continue;
                 warn($"{topic} exists without {name}={value}. TopicSettings only apply to new topics: use `chronik topic config`");
             }
         }
