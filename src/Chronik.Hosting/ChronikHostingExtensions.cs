@@ -29,9 +29,9 @@ public static class ChronikHostingExtensions
         return akka
             .WithActors(async (system, _, services) =>
             {
-                ILoggerFactory logs = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
+                ILogger log = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Chronik");
                 StartTopics topics = new(options.Topics, options.TopicSettings);
-                await HostedBroker.StartAsync(system, loaded, topics, logs.CreateLogger("Chronik")).ConfigureAwait(false);
+                await HostedBroker.StartAsync(system, loaded, topics, options.WorkerName, log).ConfigureAwait(false);
             })
             .WithHealthCheck("chronik", (system, _, _) => Task.FromResult(HostedBroker.HealthOf(system)), tags: ["ready"]);
     }
@@ -116,7 +116,8 @@ public static class ChronikHostingExtensions
 
     /// <summary>
     /// Adds a background service that reads a topic as a queue, in a share group. It needs no actor system. When the host stops, running
-    /// jobs may finish within its ShutdownTimeout.
+    /// jobs may finish within its ShutdownTimeout. The health check "chronik-queues" reports whether all queues are read. An error that no
+    /// retry cures stops the host, with exit code 1.
     /// </summary>
     /// <typeparam name="T">The type of the values: string, byte[], JSON, or a type whose serializer is a singleton service.</typeparam>
     /// <param name="services">The application's services.</param>
@@ -125,7 +126,8 @@ public static class ChronikHostingExtensions
     /// <param name="group">The share group. A new group skips existing records, unless its share.auto.offset.reset says otherwise.</param>
     /// <param name="handler">
     /// Does a job, with the services of a new scope. The record is done when the handler returns. After an exception, it is delivered
-    /// again, unless that is a <see cref="RejectRecordException"/>.
+    /// again, unless that is a <see cref="RejectRecordException"/>. The token is cancelled when the record's lock is lost, after
+    /// MaxLockTime, and when the host's time to stop is over.
     /// </param>
     /// <param name="configure">Sets the concurrency, the login and other options.</param>
     /// <exception cref="ChronikStartException">An address or an option is not understood.</exception>
@@ -141,7 +143,9 @@ public static class ChronikHostingExtensions
         ChronikQueueOptions options = new();
         configure?.Invoke(options);
         options.Check(bootstrapServers);
-        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime);
+        ShareOptions share =
+            new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = options.Connection.EffectiveWorkerName };
+        QueueHealth.AddOnce(services);
 
         // AddHostedService would drop a second queue with the same type of values.
         return services.AddSingleton<IHostedService>(provider => new QueueService<T>(provider, bootstrapServers, share, options, handler));

@@ -24,6 +24,12 @@ public sealed class ChronikHostingOptions
     /// <summary>The broker's id. Each broker of a cluster needs its own.</summary>
     public int NodeId { get; set; } = 1;
 
+    /// <summary>
+    /// The name of this application's members in share groups, which the console shows. It need not be unique, and is shortened to 27
+    /// characters. Null means the machine's name with the process id.
+    /// </summary>
+    public string? WorkerName { get; set; }
+
     /// <summary>Topics that the broker creates at its start if they do not exist, with their number of partitions.</summary>
     public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>();
 
@@ -38,6 +44,7 @@ public sealed class ChronikHostingOptions
     /// <exception cref="ChronikStartException">Two options contradict each other, or one does not exist.</exception>
     internal ChronikOptions Load()
     {
+        WorkerNames.Check(WorkerName);
         if (Settings.ContainsKey("chronik.data")) throw new ChronikStartException($"Set {nameof(Data)} instead of chronik.data.");
         if (Port is < 0 or > ushort.MaxValue)
             throw new ChronikStartException($"{nameof(Port)} = {Port} is not a port: use 0 for a free one, or a number up to 65535.");

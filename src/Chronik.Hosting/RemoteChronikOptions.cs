@@ -38,6 +38,12 @@ public sealed class RemoteChronikOptions
     /// </summary>
     public string? InstanceName { get; set; }
 
+    /// <summary>
+    /// The name of this application's members in share groups, which the console shows. It need not be unique, and is shortened to 27
+    /// characters. Null means <see cref="InstanceName"/>, or else the machine's name with the process id.
+    /// </summary>
+    public string? WorkerName { get; set; }
+
     /// <summary>Topics that the application creates at its start if they do not exist, with their number of partitions.</summary>
     public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>();
 
@@ -46,9 +52,12 @@ public sealed class RemoteChronikOptions
     /// </summary>
     public IDictionary<string, Dictionary<string, string>> TopicSettings { get; } = new Dictionary<string, Dictionary<string, string>>();
 
+    internal string? EffectiveWorkerName => WorkerName ?? InstanceName;
+
     /// <exception cref="ChronikStartException">An option is not understood, or needs another one.</exception>
     internal void Check(string bootstrapServers)
     {
+        WorkerNames.Check(WorkerName);
         bool hasUser = User is not null;
         bool hasPassword = Password is not null;
         if (hasUser != hasPassword) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");

@@ -18,8 +18,13 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     private volatile TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously); // Renewed in each round.
     private volatile string? _lastFailure;
     private Deadline _problemAt = Deadline.In(ProblemDelay);
+    private volatile ShareGroupMember? _member;
 
     public ShareOptions Options => options;
+
+    public bool WarnsOfSkippedRecords { get; init; }
+
+    public bool HasJoined => _member is { HasJoined: true };
 
     public JobQueue Jobs { get; } = new(options, warn);
 
@@ -52,7 +57,8 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         using CancellationTokenSource abort = new();
         await using CancellationTokenRegistration leaving = stop.Register(() => abort.CancelAfter(LeaveTimeout));
         using KafkaCluster cluster = new(dialer, timeout, abort.Token);
-        ShareGroupMember member = new(cluster, options.Group, options.Topic);
+        NewGroupCheck? check = WarnsOfSkippedRecords ? new(dialer, options, warn) : null;
+        ShareGroupMember member = _member = new(cluster, options.Group, options.Topic, options.WorkerName, check);
         TopicLeaders leaders = new(cluster, options.Topic, timeout);
         await using Timer deadlines = new(_ => Jobs.CheckDeadlines(), null, DeadlineInterval, DeadlineInterval);
         TimeSpan backoff = RetryTimeout.Backoff;

@@ -12,4 +12,7 @@ internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, Tim
     /// delivery attempts.
     /// </summary>
     public long? MaxTotal { get; init; }
+
+    /// <summary>The beginning of the member's id; null for the machine and the process.</summary>
+    public string? WorkerName { get; init; }
 }

@@ -19,6 +19,8 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
 
     public string InstanceName { get; } = options.InstanceName ?? Guid.NewGuid().ToString("N");
 
+    public string? WorkerName => options.EffectiveWorkerName;
+
     public bool IsStopping => false;
 
     public TimeSpan MetadataMaxAge => TimeSpan.FromSeconds(30);

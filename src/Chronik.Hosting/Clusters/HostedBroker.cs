@@ -40,6 +40,8 @@ internal sealed class HostedBroker : IExtension, IActorCluster
 
     public string InstanceName => $"{Node.Id.Value}";
 
+    public string? WorkerName { get; private init; }
+
     public bool IsStopping => _isStopping || _host.Ended.IsCompleted;
 
     public TimeSpan MetadataMaxAge => TimeSpan.Zero;
@@ -54,7 +56,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
 
     /// <summary>Starts a broker. Completes when the broker serves clients and the topics exist.</summary>
     /// <exception cref="ChronikStartException">The broker cannot start. The message says what to change.</exception>
-    public static async Task StartAsync(ActorSystem system, ChronikOptions options, StartTopics topics, ILogger log)
+    public static async Task StartAsync(ActorSystem system, ChronikOptions options, StartTopics topics, string? workerName, ILogger log)
     {
         IActorCluster.RequireNone(system);
         ChronikHost host = await StartAsync(options, log).ConfigureAwait(false);
@@ -69,7 +71,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
             throw;
         }
 
-        HostedBroker broker = new(host);
+        HostedBroker broker = new(host) { WorkerName = workerName };
         system.RegisterExtension(new Id(broker));
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "chronik-subscriptions", broker.Subscriptions.StopAsync);

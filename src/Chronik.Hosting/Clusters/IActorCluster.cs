@@ -22,6 +22,9 @@ internal interface IActorCluster
     /// <summary>Tells this application's members of a group from those of other applications.</summary>
     string InstanceName { get; }
 
+    /// <inheritdoc cref="ShareOptions.WorkerName"/>
+    string? WorkerName { get; }
+
     /// <summary>True once a lost connection cannot be opened again.</summary>
     bool IsStopping { get; }
 

@@ -16,7 +16,7 @@ public sealed class ChronikQueueOptions
     /// <summary>The options for values that are JSON; null for JsonSerializerOptions.Web.</summary>
     public JsonSerializerOptions? Json { get; set; }
 
-    /// <summary>The login, TLS and topics.</summary>
+    /// <summary>The login, TLS, topics and the worker's name.</summary>
     public RemoteChronikOptions Connection { get; } = new();
 
     /// <exception cref="ChronikStartException">An option is not understood.</exception>
@@ -32,5 +32,5 @@ public sealed class ChronikQueueOptions
 /// <summary>
 /// A queue's handler or deserializer throws this to give up. The record goes to the group's dead-letter topic, if it has one.
 /// </summary>
-/// <param name="message">The cause, for the application's log.</param>
+/// <param name="message">The cause, for the application's log and the dead letter.</param>
 public sealed class RejectRecordException(string message) : Exception(message);

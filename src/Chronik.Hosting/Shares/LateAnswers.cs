@@ -19,7 +19,8 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
     private readonly UnansweredJobs _jobs;
 
     /// <param name="suspect">The job that the actor was handling; null if any job may have caused the failure.</param>
-    public LateAnswers(IActorRef subscription, UnansweredJobs jobs, Job? suspect)
+    /// <param name="cause">The actor's exception; null if it is unknown.</param>
+    public LateAnswers(IActorRef subscription, UnansweredJobs jobs, Job? suspect, Exception? cause)
     {
         _jobs = jobs;
         Receive<Akka.Event.DeadLetter>(letter =>
@@ -29,7 +30,7 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
         });
         Receive<SuspectTimedOut>(_ =>
         {
-            jobs.Release(job => suspect is null || job == suspect);
+            jobs.Release(job => suspect is null || job == suspect, cause);
             if (jobs.IsEmpty) Context.Stop(Self);
         });
         Receive<AnswersTimedOut>(_ => Context.Stop(Self));
@@ -37,9 +38,9 @@ internal sealed class LateAnswers : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static void Start(ActorSystem system, IActorRef subscription, UnansweredJobs jobs, Job? suspect)
+    public static void Start(ActorSystem system, IActorRef subscription, UnansweredJobs jobs, Job? suspect, Exception? cause)
     {
-        Props props = Props.Create(() => new LateAnswers(subscription, jobs, suspect)).WithDeploy(Deploy.Local);
+        Props props = Props.Create(() => new LateAnswers(subscription, jobs, suspect, cause)).WithDeploy(Deploy.Local);
         system.EventStream.Subscribe(((ExtendedActorSystem)system).SystemActorOf(props), typeof(Akka.Event.DeadLetter));
     }
 

@@ -16,13 +16,19 @@ internal sealed class QueueMember
     public QueueMember(IDialer dialer, ShareOptions options, ReadProblems problems)
     {
         Problems = problems;
-        _consumer = new(dialer, IActorCluster.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure));
+        _consumer = new(dialer, IActorCluster.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure))
+        {
+            WarnsOfSkippedRecords = true,
+        };
         _running = Task.Run(RunAsync);
     }
 
     public JobQueue Jobs => _consumer.Jobs;
 
     public ShareOptions Options => _consumer.Options;
+
+    /// <summary>Why the member cannot read; null if it can, or has been interrupted only briefly.</summary>
+    public string? Problem => _consumer.Problem ?? (_consumer.HasJoined ? null : "the worker has not joined the group yet");
 
     /// <summary>Changes when another actor takes the member over.</summary>
     public ReadProblems Problems { get; set; }
@@ -48,7 +54,7 @@ internal sealed class QueueMember
             Problems.Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
 
         // PostponedFor is the sum of the job's pauses so far. Using it as the next pause gives an exponential backoff.
-        if (givesUp) Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release);
+        if (givesUp) Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
         else _ = Jobs.PostponeAsync(job, TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks)));
     }
 

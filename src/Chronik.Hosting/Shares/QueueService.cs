@@ -23,8 +23,11 @@ internal sealed class QueueService<T>(
     private readonly MessageReader _messages = new(
         share.Topic, new MessageFactory<T>(), new RecordFormat(services, options.Json), new Traces(servers, share.Topic, share.Group));
 
+    private volatile QueueMember? _member;
+
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
+        services.GetRequiredService<QueueHealth>().Watch(FindProblem);
         _dialer.Warn = Warn;
         await new StartTopics(options.Connection.Topics, options.Connection.TopicSettings).CreateAsync(_dialer, Warn, cancellationToken);
         await base.StartAsync(cancellationToken);
@@ -51,6 +54,7 @@ internal sealed class QueueService<T>(
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stopping);
         CancellationToken abort = _abort.Token;
         QueueMember member = new(_dialer, share, new ReadProblems(share.Topic, share.Group, Warn, cause => _failed.TrySetException(cause)));
+        _member = member;
         List<Task> running = [];
         while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
         {
@@ -69,37 +73,57 @@ internal sealed class QueueService<T>(
         await Task.WhenAll(running).WaitAsync(abort).Quietly();
         await Task.WhenAll(running).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
         await member.StopAsync();
-        if (_failed.Task.IsCompleted) await _failed.Task; // Throws the failure.
+        _member = null;
+        if (!_failed.Task.IsCompleted) return;
+        WorkerProcess.Of(services).OnQueueFailed(services);
+        await _failed.Task; // Throws the failure.
+    }
+
+    private string? FindProblem()
+    {
+        string? cause = _failed.Task.Exception?.InnerException?.Message
+            ?? (_member is { } member ? member.Problem : "the worker is not running");
+        return cause is null ? null : $"{share.Topic} cannot be read in the group {share.Group}: {cause}";
     }
 
     private async Task RunAsync(QueueMember member, Job job, CancellationToken abort)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(abort, job.LockLost);
         limit.CancelAfter(share.MaxLockTime);
         ReadMessage read = await _messages.ReadAsync(job.Record, job.DeliveryCount);
         if (read.Failure is { } failure) member.RetryUnreadable(job, failure);
-        else member.Jobs.FinishJob(job, await HandleAsync((Received<T>)read.Message, read.Span, limit.Token));
+        else if (await HandleAsync(job, read, limit.Token) is not { } cause) member.Jobs.FinishJob(job, JobAnswer.Accept);
+        else member.Jobs.FinishJob(job, cause is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, cause);
     }
 
-    private async Task<JobAnswer> HandleAsync(Received<T> record, Activity? span, CancellationToken limit)
+    /// <summary>Returns why the job has failed; null if it is done.</summary>
+    private async ValueTask<Exception?> HandleAsync(Job job, ReadMessage read, CancellationToken limit)
     {
-        Activity.Current = span;
+        Received<T> record = (Received<T>)read.Message;
+        Activity.Current = read.Span;
         try
         {
             await using (AsyncServiceScope scope = services.CreateAsyncScope()) await handler(record, scope.ServiceProvider, limit);
-            Traces.EndSpan(span);
-            return JobAnswer.Accept;
+            Traces.EndSpan(read.Span);
+            return null;
         }
         catch (Exception e)
         {
-            Traces.EndSpan(span, SpanError.Of(e));
-            bool hasTimedOut = limit.IsCancellationRequested && !_abort.IsCancellationRequested;
-            string when = hasTimedOut ? $" after MaxLockTime = {share.MaxLockTime}" : "";
+            Traces.EndSpan(read.Span, SpanError.Of(e));
+            string when = limit.IsCancellationRequested ? WhenCancelled(job) : "";
             _log.LogWarning(
                 e, "{Topic}-{Partition}: delivery {Delivery} of the record at offset {Offset} has failed{When}",
                 record.Topic, record.Partition, record.DeliveryCount, record.Offset, when);
-            return e is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release;
+
+            // "A task was canceled" would tell the reader of a dead letter nothing.
+            return e is OperationCanceledException && when != "" ? new OperationCanceledException($"The job was cancelled{when}.", e) : e;
         }
+    }
+
+    private string WhenCancelled(Job job)
+    {
+        if (_abort.IsCancellationRequested) return " after the host's time to stop was over";
+        return job.LockLost.IsCancellationRequested ? " after its lock was lost" : $" after MaxLockTime = {share.MaxLockTime}";
     }
 
     private void Warn(string problem) => _log.LogWarning("{Problem}", problem);

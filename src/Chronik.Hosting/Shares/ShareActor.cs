@@ -15,6 +15,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 {
     private readonly Subscriptions _subscriptions = IActorCluster.Of(Context.System).Subscriptions;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ParentErrors _parentErrors = new(Context.System, Context.Parent);
     private readonly QueueMember _member;
     private readonly MessageReader _messages;
     private readonly Guid _incarnation = Guid.NewGuid(); // Messages from before a restart of this actor are ignored.
@@ -25,6 +26,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
     public ShareActor(ShareOptions options, MessageFactory messages)
     {
+        options = options with { WorkerName = IActorCluster.Of(Context.System).WorkerName };
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
         ReadProblems problems =
@@ -61,14 +63,16 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
+        _parentErrors.Listen();
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.FromSeconds(1));
         Context.Parent.Tell(new Identify(_incarnation));
     }
 
     protected override void PostStop()
     {
+        _parentErrors.StopListening();
         if (_isDraining) _unanswered.Release(_ => true);
-        if (!_unanswered.IsEmpty) LateAnswers.Start(Context.System, Self, _unanswered, _jobAtParent);
+        if (!_unanswered.IsEmpty) LateAnswers.Start(Context.System, Self, _unanswered, _jobAtParent, _parentErrors.TakeLastException());
         if (_jobBeingRead is not null) _ = _member.Jobs.PostponeAsync(_jobBeingRead, TimeSpan.Zero); // Back into the queue.
         _stopped.SetResult();
         _ = ParkOrLeaveAsync(Context.Parent.Path);
@@ -114,6 +118,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
         _unanswered.Add(job, read.Span);
         _jobAtParent = job;
+        _parentErrors.TakeLastException(); // Discards any earlier exception, which is not about this job.
         Context.Parent.Tell(read.Message);
         Context.Parent.Tell(new Identify(_incarnation));
     }

@@ -27,17 +27,17 @@ internal sealed class UnansweredJobs(JobQueue queue) : INoSerializationVerificat
         _ => false,
     };
 
-    public void Release(Func<Job, bool> matches)
+    public void Release(Func<Job, bool> matches, Exception? cause = null)
     {
         foreach ((int, long) position in _jobs.Where(entry => matches(entry.Value.Job)).Select(entry => entry.Key).ToList())
-            End(position, JobAnswer.Release, SpanError.NotAcknowledged);
+            End(position, JobAnswer.Release, SpanError.NotAcknowledged, cause);
     }
 
-    private bool End((int, long) position, JobAnswer answer, SpanError? error)
+    private bool End((int, long) position, JobAnswer answer, SpanError? error, Exception? cause = null)
     {
         if (!_jobs.Remove(position, out (Job Job, Activity? Span) ended)) return false;
         Traces.EndSpan(ended.Span, error);
-        queue.FinishJob(ended.Job, answer);
+        queue.FinishJob(ended.Job, answer, cause);
         return true;
     }
 }

@@ -16,6 +16,8 @@ public sealed class SecuredFixture : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-access-").FullName;
     private ChronikBroker? _broker;
 
+    internal string BootstrapServers => _broker!.BootstrapServers;
+
     public async Task InitializeAsync() => _broker = await ChronikBroker.StartAsync(options =>
     {
         options.Users["admin"] = Login.Password;
