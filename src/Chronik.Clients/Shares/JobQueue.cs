@@ -334,6 +334,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         bool mayStillBegin = job.State != JobState.Running && !_nextBeginDeadline.HasPassed;
         if (mayStillBegin) return;
         job.Answer = JobAnswer.Release;
+        job.Exception = ShareAnswer.TextOf(new TimeoutException($"The job has no answer after MaxLockTime = {options.MaxLockTime}."));
         warn($"{options.Topic}-{job.Record.Partition}: the record at offset {job.Record.Offset} has no answer after "
             + $"MaxLockTime = {options.MaxLockTime}, so its delivery has failed");
     }

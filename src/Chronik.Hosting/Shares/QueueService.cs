@@ -104,6 +104,7 @@ internal sealed class QueueService<T>(
         try
         {
             await using (AsyncServiceScope scope = services.CreateAsyncScope()) await handler(record, scope.ServiceProvider, limit);
+            job.LockLost.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
             Traces.EndSpan(read.Span);
             return null;
         }

@@ -124,6 +124,16 @@ public sealed class JobTests(BrokerFixture broker) : IClassFixture<BrokerFixture
     }
 
     [Fact]
+    public async Task A_handler_that_returns_because_its_lock_has_ended_has_not_done_its_job()
+    {
+        await FillAsync("long");
+        await broker.OutputAsync($"group config {_name} share.record.lock.duration.ms=15000 share.renew.acknowledge.enable=false");
+        using IHost host = await StartAsync((job, _, stop) => Task.WhenAny(Task.Delay(job.DeliveryCount == 1 ? -1 : 0, stop)));
+        await Eventually.TrueAsync(() => Runs == "long1 long2");
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task The_command_takes_only_the_records_that_it_prints()
     {
         await FillAsync("a b c d e f g");
