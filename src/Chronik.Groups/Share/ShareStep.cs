@@ -10,6 +10,9 @@ namespace Chronik.Groups;
 internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ShareGroup, ShareGroupMember>(before, table, timings)
 {
+    /// <summary>Part of the topics' hash, so that a group which an older assignor has assigned gets a new assignment.</summary>
+    private const long AssignorVersion = 1;
+
     /// <summary>True when no member has partitions yet, so that the next assignment need not wait.</summary>
     protected override bool IsIdle => base.IsIdle || Before.Initialized.Count == 0;
 
@@ -47,8 +50,19 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
             Topics = names is null || names.SequenceEqual(member.Topics) ? member.Topics : NameList.From(names),
         };
         MustRebalance |= !updated.Topics.Equals(member.Topics);
-        PutMember(updated);
+        PutMember(Image.Members.ContainsKey(member.Id) ? updated : updated with { Target = FirstTarget(updated.Topics) });
         return null;
+    }
+
+    /// <summary>Until the next assignment is due, a new member reads the partitions of another member with the same topics.</summary>
+    private PartitionSet FirstTarget(NameList topics)
+    {
+        if ((Image.Members.Count + 1L) * Image.Initialized.Count > SimpleAssignor.PairsMax) return PartitionSet.Empty;
+        PartitionSet target = Image.Members.Values.FirstOrDefault(other => other.Topics.Equals(topics))?.Target ?? PartitionSet.Empty;
+
+        // The other member may have changed its topics since the last assignment.
+        bool isSubscribed = target.ByTopic().All(part => Topics.FindTopic(part.Topic) is { } topic && topics.Contains(topic.Name));
+        return isSubscribed ? target : PartitionSet.Empty;
     }
 
     protected override void ApplyEvent(GroupInput input)
@@ -73,7 +87,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         Image = Image with { ComparedWith = Topics };
         NameList names = NameList.From(Image.Members.Values.SelectMany(member => member.Topics));
         CataloguedTopic[] subscribed = ExistingTopics(names);
-        bool hasNewEpoch = RaiseEpochIfChanged(TopicsHash.Of(subscribed));
+        bool hasNewEpoch = RaiseEpochIfChanged(TopicsHash.Of(subscribed) ^ AssignorVersion);
         if (hasNewEpoch) UpdatePartitions(subscribed);
     }
 

@@ -24,6 +24,14 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_further_member_gets_all_partitions_with_its_first_heartbeat()
+    {
+        Join("one");
+        Assert.Equal([0, 1, 2, 3], Assignment("two"));
+        Assert.Equal([0, 1, 2, 3], Assignment("one"));
+    }
+
+    [Fact]
     public void Leaders_that_do_not_answer_are_asked_again()
     {
         Beat("one", 0, out _);
@@ -118,7 +126,7 @@ public class ShareGroupTests
         Answer();
         _rig.HoldWrites = false;
         _rig.Commit();
-        Assert.Equal(2, Assignment("one").Length);
+        Assert.Equal(4, Assignment("one").Length);
     }
 
     [Theory]

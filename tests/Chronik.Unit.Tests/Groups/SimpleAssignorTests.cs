@@ -6,29 +6,29 @@ namespace Chronik.Groups.Tests;
 public class SimpleAssignorTests
 {
     [Theory]
-    [InlineData(1, 4)]
-    [InlineData(3, 4)]
-    [InlineData(4, 4)]
-    [InlineData(7, 4)]
-    [InlineData(9, 2)]
-    [InlineData(200, 7)]
-    public void Every_partition_has_members_and_every_member_has_partitions(int members, int partitions)
+    [InlineData(1, 4, 1)]
+    [InlineData(3, 4, 3)]
+    [InlineData(9, 2, 9)]
+    [InlineData(200, 200, 200)]
+    [InlineData(251, 200, 250)] // Just beyond the bound.
+    [InlineData(100, 1_100, 45)]
+    [InlineData(10, 20_000, 3)]
+    [InlineData(2, 12_000, 1)] // More would not fit into a session.
+    public void Each_partition_has_as_many_members_as_the_bounds_allow(int members, int partitions, int each)
     {
-        PartitionSet[] targets = Assign(members, partitions, previous: null);
-        int each = (members + partitions - 1) / partitions;
-        Assert.All(targets, target => Assert.InRange(target.Count, 1, (each * partitions / members) + 1));
-        ILookup<int, PartitionId> readers = targets.SelectMany(target => target).ToLookup(one => one.Id.Partition, one => one.Id);
-        Assert.All(Enumerable.Range(0, partitions), partition => Assert.InRange(readers[partition].Count(), 1, each));
+        PartitionSet[] targets = Assign(members, partitions, [.. Assign(members - 1, partitions, previous: null), PartitionSet.Empty]);
+        Assert.InRange(targets.Max(target => target.Count) - targets.Min(target => target.Count), 0, 1);
+        IEnumerable<int> readers = targets.SelectMany(target => target).CountBy(one => one.Id.Partition).Select(count => count.Value);
+        Assert.Equal(Enumerable.Repeat(each, partitions), readers);
         Assert.Equal(targets, Assign(members, partitions, targets)); // Without changes, nothing moves.
     }
 
     [Fact]
     public void Members_keep_what_they_had()
     {
-        PartitionSet[] before = Assign(2, 6, previous: null);
-        PartitionSet[] after = Assign(3, 6, [.. before, PartitionSet.Empty]);
-        Assert.All(after.Take(2), (target, i) => Assert.True(target.IsSubsetOf(before[i])));
-        Assert.Equal([2, 2, 2], after.Select(target => target.Count));
+        PartitionSet[] before = Assign(60, 1_000, previous: null);
+        Assert.All(Assign(61, 1_000, [.. before, PartitionSet.Empty]).Take(60), (target, i) => Assert.True(target.IsSubsetOf(before[i])));
+        Assert.All(Assign(59, 1_000, before), (target, i) => Assert.InRange(before[i].Except(target).Count, 0, before[i].Count / 10));
     }
 
     [Fact]
