@@ -81,6 +81,7 @@ internal sealed class NodeMetrics : IDisposable
         [
             new("requests", () => gateway.RequestBytesInUse, () => gateway.RequestBytesLimit),
             new("answers", () => gateway.AnswerBytesInUse, () => gateway.Limits.MaxAnswerMemory),
+            new("share-batches", () => gateway.ShareDispatchers.Memory.Used, () => gateway.ShareDispatchers.Memory.Limit),
             new("wal-queue", () => storage.Wal.QueueBytes, () => options.Storage.WalQueueBytes),
             new("schemas", () => node.Schemas.IsValueCreated ? node.Schemas.Value.Bytes : 0, () => options.Broker.SchemaMemory),
             new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
@@ -169,7 +170,7 @@ internal sealed class NodeMetrics : IDisposable
     {
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
-            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index.");
+            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index, share-batches.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

@@ -13,7 +13,7 @@ public sealed class QuotaTests
 {
     private const double MegabytePerSecond = 1_000_000;
 
-    private static readonly QuotaEntity Anonymous = new("ANONYMOUS");
+    internal static readonly QuotaEntity Anonymous = new("ANONYMOUS");
 
     /// <summary>Each connection sends its next request as soon as its pause is over. The clock jumps there.</summary>
     [Theory]

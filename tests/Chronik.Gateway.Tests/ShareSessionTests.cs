@@ -83,20 +83,6 @@ public sealed class ShareSessionTests
     }
 
     [Fact]
-    public async Task Only_batches_that_the_member_may_get_are_read()
-    {
-        await using GatewayHost host = await GatewayHost.StartAsync();
-        host.Node.CreateTopic("t");
-        using KafkaClient client = await host.ConnectAsync();
-        byte[] batch = KafkaClient.Batch("one", "two");
-        for (int i = 0; i < 5; i++) await client.CallAsync(KafkaClient.Produce("t", batch), 9);
-        FoundBatches records = await FoundBatches.ReadAsync(
-            store: null, host.Node.Find(new TopicPartition("t", 0))!, KafkaOffset.Zero, maxBytes: 50 << 20, maxRecords: 3,
-            readsCommitted: false);
-        Assert.Equal((2, 2 * batch.Length), (records.Found.Count, records.Length));
-    }
-
-    [Fact]
     public async Task A_fetch_asks_only_leaders_that_may_have_records_and_only_until_it_is_full()
     {
         const int Partitions = 40;
@@ -117,17 +103,14 @@ public sealed class ShareSessionTests
         ShareFetchRequest request = Fetch(0, "member");
         request.Topics = [new() { TopicId = topic.Id.Value }];
         for (int i = 0; i < Partitions; i++) request.Topics[0].Partitions.Add(new() { PartitionIndex = i });
-        Assert.Empty((await member.CallAsync(request, Version)).Responses);
-        Assert.Equal(0, asked);
-
-        (request.MaxWaitMs, request.MaxRecords) = (600_000, 1);
-        Task<ShareFetchResponse> waiting = member.CallAsync(request, Version);
+        request.MaxRecords = 1;
         await ProduceAsync(Partitions - 1);
-        Assert.Equal((Partitions - 1, 1), ((await waiting).Responses.Single().Partitions.Single().PartitionIndex, asked));
+        ShareFetchResponse response = await member.CallAsync(request, Version);
+        Assert.Equal((Partitions - 1, 1), (response.Responses.Single().Partitions.Single().PartitionIndex, asked));
 
         for (int i = 0; i < Partitions; i++) await ProduceAsync(i);
-        Assert.Single((await member.CallAsync(request, Version)).Responses.Single().Partitions);
-        Assert.InRange(asked, 2, 5);
+        request.MaxRecords = 3;
+        Assert.Equal((3, 4), ((await member.CallAsync(request, Version)).Responses.Single().Partitions.Count, asked));
 
         Task ProduceAsync(int partition)
         {

@@ -2,7 +2,7 @@ using Akka.Event;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
-using Chronik.Gateway.Shares;
+using Chronik.Gateway.Queues;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Tests;
@@ -103,11 +103,26 @@ public sealed class TieredReadTests : IDisposable
             Assert.Equal((0, offset), (answer.ErrorCode, answer.Offset));
         }
 
+        BatchCache cache = new(Find(host, 0), host.Services.ShareDispatchers.Memory);
         for (KafkaOffset from = KafkaOffset.Zero; from.Value < 20; from += 1)
         {
-            FoundBatches found = await FoundBatches.ReadAsync(_reader, Find(host, 0), from, 1 << 20, maxRecords: 1, readsCommitted: true);
+            FoundBatches found = await cache.ReadAsync(_reader, from, 1 << 20, maxRecords: 1, readsCommitted: true);
             Assert.Equal([new FoundBatch(from, from + 1, HasRecords: true)], found.Found);
         }
+    }
+
+    [Fact]
+    public async Task A_share_group_reads_from_the_store_and_keeps_no_batch_of_an_object_that_has_gone()
+    {
+        await using GatewayHost host = await StartAsync(partitions: 1, cacheMiB: 16, count: 2, objects: 1);
+        BatchCache cache = new(Find(host, 0), host.Services.ShareDispatchers.Memory);
+        ShareRange second = new(new KafkaOffset(1), new KafkaOffset(2), Deliveries: 1, IsFinished: false);
+        Assert.Equal(second.First, new RecordBatchView((await ReadAsync(_reader)).Cut([second]).Span).BaseOffset);
+        Assert.Single((await ReadAsync(store: null)).Found);
+        host.Node.Show("t", view => view with { Remote = RemoteLog.Empty });
+        Assert.Empty((await ReadAsync(_reader)).Found);
+
+        ValueTask<FoundBatches> ReadAsync(RemoteReader? store) => cache.ReadAsync(store, second.First, 1 << 20, 1, readsCommitted: true);
     }
 
     private static Partition Find(GatewayHost host, int index) => host.Node.Find(new TopicPartition("t", index))!;

@@ -43,6 +43,12 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         return isSent;
     }
 
+    /// <summary>Counts records that are sent in any case, and sets the request's pause.</summary>
+    public void ChargeFetch(Request request, long bytes)
+    {
+        if (_quotas.IsUsed) request.PauseMs = CountForPause(request, QuotaKeys.ConsumerByteRate, bytes);
+    }
+
     /// <summary>Counts an answered request, writes the longest of its pauses into the answer, and pauses the connection.</summary>
     public void Charge(Request request)
     {

@@ -5,6 +5,7 @@ using Chronik.Broker.Schemas;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Memory;
+using Chronik.Gateway.Queues;
 using Chronik.Gateway.Sessions;
 using Chronik.Gateway.Tls;
 using Chronik.Model;
@@ -45,6 +46,7 @@ public sealed class GatewayServices
             settings.Limits.MaxAnswerMemory, settings.Limits.AnswerMemoryGrace, settings.Limits.RequestMemoryPatience, time);
         Sessions = new FetchSessions(settings.Limits, time);
         ShareSessions = new ShareSessions(settings.Limits);
+        ShareDispatchers = new ShareDispatchers(settings.Limits, time);
         Quotas = new QuotaManager(node, time);
         metrics.Clients = Quotas;
     }
@@ -113,6 +115,8 @@ public sealed class GatewayServices
 
     /// <summary>The members of share groups that read here.</summary>
     internal ShareSessions ShareSessions { get; }
+
+    internal ShareDispatchers ShareDispatchers { get; }
 
     /// <summary>Counts what clients use of their quotas.</summary>
     internal QuotaManager Quotas { get; }

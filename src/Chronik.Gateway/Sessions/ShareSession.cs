@@ -22,6 +22,8 @@ internal sealed class ShareSession(string groupId, ShareMember member)
     /// <summary>Partitions that had records last are at the end, so that none starves.</summary>
     public IReadOnlyCollection<PartitionId> Partitions => _partitions;
 
+    public bool Contains(PartitionId partition) => _nodes.ContainsKey(partition);
+
     public void Add(PartitionId partition)
     {
         if (!_nodes.ContainsKey(partition)) _nodes.Add(partition, _partitions.AddLast(partition));

@@ -110,6 +110,12 @@ public sealed record GatewayLimits
     /// </summary>
     public int ShareSessions { get; init; } = 10_000;
 
+    /// <summary>
+    /// Memory for the batches that share groups take in parts. When it is full, each fetch reads its batch again, and a compressed batch is
+    /// sent whole. Fixed.
+    /// </summary>
+    internal long ShareBatchMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32;
+
     /// <summary>Partitions in one DescribeTopicPartitions response. Clients read the rest with the cursor. Fixed.</summary>
     public int DescribePartitions { get; init; } = 2_000;
 

@@ -1,7 +1,8 @@
-using System.Threading.Channels;
+using System.Runtime.CompilerServices;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Queues;
 using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -11,188 +12,197 @@ using Chronik.Storage;
 
 namespace Chronik.Gateway.Shares;
 
-/// <summary>
-/// One ShareFetch: acquires records for a member of a share group (KIP-932). Disposing it ends the wait.
-/// </summary>
+/// <summary>One ShareFetch: acquires records for a member of a share group (KIP-932). Once disposed, it acquires nothing more.</summary>
 /// <remarks>
-/// For each partition, the leader offers the first available record, the fetch reads batches from there, and the leader locks them for the
-/// member. The fetch starts with a few partitions, and doubles their number in each round until the response is full. If no partition has
-/// available records, it waits up to MaxWaitMs for the first that has some.
+/// A partition's leader offers its first free record, the fetch reads batches from there, and the leader locks them for the member. The
+/// fetch first tries the partitions that no other fetch is using, until its response is full. If it has got nothing, it waits for its turn
+/// at any partition (<see cref="ShareDispatcher"/>).
 /// </remarks>
-internal sealed class ShareFetchOperation : IDisposable
+/// <param name="responseFor">Returns a partition's part of the response, and adds it if necessary.</param>
+internal sealed class ShareFetchOperation(
+    GatewayServices services, ShareFetchRequest body, Request request, ShareSession session, ShareTerms config,
+    Func<PartitionId, ShareFetchResponse.PartitionData> responseFor) : IDisposable
 {
     private const sbyte RecordLimitMode = 1; // share.acquire.mode = record_limit
-    private const int FirstRoundPartitions = 4;
 
-    private readonly GatewayServices _services;
-    private readonly ShareFetchRequest _body;
-    private readonly Request _request;
-    private readonly ShareSession _session;
-    private readonly ShareTerms _config;
-    private readonly Func<PartitionId, ShareFetchResponse.PartitionData> _responseFor;
-    private readonly Channel<ShareOffer> _offers = Channel.CreateUnbounded<ShareOffer>(new UnboundedChannelOptions { SingleReader = true });
-    private readonly List<ShareReader> _readers = [];
-    private readonly List<CaughtUpPartition> _caughtUp = [];
-    private int _bytesLeft;
-    private int _recordsLeft;
-    private int _pendingFirstOffers; // Readers without a first answer. RequestOffer counts up, HandleOfferAsync down.
+    /// <summary>How long a fetch with MaxWaitMs = 0 waits for its turn. A fetch before it may be waiting for the object store.</summary>
+    private const int TurnWaitMs = 500;
+
+    private readonly long _beganAt = services.Time.GetTimestamp();
+    private readonly List<PartitionId> _served = [];
+    private int _bytesLeft = request.Connection.Quota.LimitFetch(request, Math.Min(body.MaxBytes, services.Limits.MaxFetchBytes));
+    private int _recordsLeft = body.MaxRecords;
     private bool _mustAnswer; // The response has records, an error or a quota's pause, so the fetch must not wait for more.
-    private volatile bool _isTimedOut;
+    private bool _isDisposed;
+    private WaitingFetch? _wait;
 
-    /// <param name="responseFor">Returns a partition's part of the response, and adds it if necessary.</param>
-    public ShareFetchOperation(
-        GatewayServices services, ShareFetchRequest body, Request request, ShareSession session, ShareTerms config,
-        Func<PartitionId, ShareFetchResponse.PartitionData> responseFor)
+    private bool IsDisposed => Volatile.Read(ref _isDisposed);
+
+    private bool HasRoom => _recordsLeft > 0 && _bytesLeft > 0 && !IsDisposed;
+
+    private bool WantsNewRecords => body.MinBytes > 0 && body.MaxWaitMs > 0;
+
+    private TimeSpan TimeLeft =>
+        TimeSpan.FromMilliseconds(WantsNewRecords ? body.MaxWaitMs : TurnWaitMs) - services.Time.GetElapsedTime(_beganAt);
+
+    public void Dispose()
     {
-        _services = services;
-        _body = body;
-        _request = request;
-        _session = session;
-        _config = config;
-        _responseFor = responseFor;
-        _bytesLeft = request.Connection.Quota.LimitFetch(request, Math.Min(body.MaxBytes, services.Limits.MaxFetchBytes));
-        _recordsLeft = body.MaxRecords;
+        Interlocked.Exchange(ref _isDisposed, true);
+        Volatile.Read(ref _wait)?.End();
     }
-
-    private bool HasRoom => _recordsLeft > 0 && _bytesLeft > 0;
-
-    /// <summary>Ends the wait.</summary>
-    public void Dispose() => _offers.Writer.TryComplete();
 
     public async Task RunAsync(SharePartitions partitions)
     {
-        Queue<PartitionId> remaining = new(_session.Partitions);
-        TimeSpan maxWait = TimeSpan.FromMilliseconds(_body.MinBytes <= 0 ? 0 : Math.Max(0, _body.MaxWaitMs));
-        await using ITimer timer = _services.Time.CreateTimer(_ => EndWait(), null, maxWait, Timeout.InfiniteTimeSpan);
+        if (!HasRoom)
+        {
+            if (WantsNewRecords) await WaitAsync(NewWait()).ConfigureAwait(false); // Otherwise the client would ask again at once.
+            return;
+        }
+
+        ShareDispatcher dispatcher = services.ShareDispatchers.Enter(session.GroupId);
         try
         {
-            // Even with MaxWaitMs = 0, the fetch waits for the first offer of each partition in the round.
-            for (int roundSize = FirstRoundPartitions; remaining.Count > 0 && HasRoom; roundSize *= 2)
+            dispatcher.Configure(config);
+            List<Partition> led = await TakeFreeRecordsAsync(dispatcher, partitions).ConfigureAwait(false);
+            if (!_mustAnswer && !WantsNewRecords) RefreshAcknowledged(dispatcher, partitions);
+            while (!_mustAnswer && !IsDisposed && TimeLeft > TimeSpan.Zero)
             {
-                while (_pendingFirstOffers < roundSize && remaining.TryDequeue(out PartitionId partitionId))
-                    RequestOffer(partitions, partitionId);
-                while (_pendingFirstOffers > 0)
-                    if (!await HandleOffersAsync().ConfigureAwait(false)) return;
+                WaitingFetch wait = NewWait();
+                dispatcher.Add(wait, led, WantsNewRecords);
+                ShareOffer? offer = await WaitAsync(wait).ConfigureAwait(false);
+                dispatcher.Remove(wait);
+                if (offer is null) break;
+                await TakeAsync(dispatcher, offer.Value).ConfigureAwait(false);
             }
 
-            if (_mustAnswer || _isTimedOut) return;
-            foreach ((PartitionId partitionId, Partition partition, KafkaOffset end) in _caughtUp)
-                CreateReader(partitionId, partition).WatchLog(end);
-            while (!_mustAnswer && !_isTimedOut)
-                if (!await HandleOffersAsync().ConfigureAwait(false)) return;
+            foreach (PartitionId partitionId in _served) session.MoveToEnd(partitionId);
         }
         finally
         {
-            foreach (ShareReader reader in _readers) reader.Withdraw();
+            services.ShareDispatchers.Leave(dispatcher);
         }
     }
 
-    /// <summary>
-    /// Requests an offer. If all records of the partition are acknowledged or archived, adds the partition to <c>_caughtUp</c> instead.
-    /// </summary>
-    private void RequestOffer(SharePartitions partitions, PartitionId partitionId)
+    /// <summary>Returns the partitions that it has looked at.</summary>
+    private async ValueTask<List<Partition>> TakeFreeRecordsAsync(ShareDispatcher dispatcher, SharePartitions partitions)
     {
-        (Partition? partition, KafkaError error) = partitions.Find(partitionId);
-        if (partition is null)
+        List<Partition> led = [];
+        WaitingFetch wait = NewWait();
+        foreach (PartitionId partitionId in session.Partitions)
         {
-            Refuse(partitionId, error);
-            return;
-        }
-
-        PartitionView view = partition.View;
-        if (view.Shares.Find(_session.GroupId)?.CountOpen(view.LogStartOffset, view.HighWatermark) == 0)
-        {
-            _caughtUp.Add(new CaughtUpPartition(partitionId, partition, view.HighWatermark));
-            return;
-        }
-
-        ShareReader reader = CreateReader(partitionId, partition);
-        reader.AwaitsFirstOffer = true;
-        _pendingFirstOffers++;
-        reader.RequestOffer(_config);
-    }
-
-    private ShareReader CreateReader(PartitionId partitionId, Partition partition)
-    {
-        _readers.Add(new ShareReader(partitionId, partition, _session, _offers.Writer));
-        return _readers[^1];
-    }
-
-    /// <summary>Waits for an offer, and handles all that have arrived. False when the fetch has ended.</summary>
-    private async Task<bool> HandleOffersAsync()
-    {
-        if (!await _offers.Reader.WaitToReadAsync().ConfigureAwait(false)) return false;
-        while (_offers.Reader.TryRead(out ShareOffer offer)) await HandleOfferAsync(offer).ConfigureAwait(false);
-        return true;
-    }
-
-    private void EndWait()
-    {
-        _isTimedOut = true;
-        _offers.Writer.TryWrite(default); // Wakes the loop.
-    }
-
-    private async Task HandleOfferAsync(ShareOffer offer)
-    {
-        if (offer.Reader is not { } reader) return; // The empty offer from EndWait.
-        if (reader.AwaitsFirstOffer) _pendingFirstOffers--;
-        reader.AwaitsFirstOffer = false;
-        if (reader.IsWatchingLog)
-        {
-            reader.RequestOffer(_config); // New records have arrived.
-            return;
-        }
-
-        if (offer.Error != KafkaError.None)
-        {
-            Refuse(reader.PartitionId, offer.Error);
-            return;
-        }
-
-        // Nothing to read if the leader has no available record yet, or if the reader no longer wants an offer.
-        if (offer.From is not { } from || !reader.HasRequestedOffer) return;
-        if (HasRoom) await ReadAsync(reader, from).ConfigureAwait(false);
-        else reader.Withdraw();
-    }
-
-    private async Task ReadAsync(ShareReader reader, KafkaOffset from)
-    {
-        try
-        {
-            // This may wait for the disk, which the connection's thread must not do.
-            FoundBatches records = await Task.Run(() => FoundBatches.ReadAsync(
-                _services.Node.RemoteReader, reader.Partition, from, _bytesLeft, _recordsLeft, _config.ReadsCommitted))
-                .ConfigureAwait(false);
-            if (!_request.Connection.Quota.TryChargeFetch(_request, records.Length))
+            (Partition? partition, KafkaError error) = partitions.Find(partitionId);
+            if (partition is null)
             {
-                _bytesLeft = 0;
-                _mustAnswer = true; // The client asks again after its pause.
-                reader.Withdraw();
-                return;
+                Refuse(partitionId, error);
+                continue;
             }
 
-            bool isRecordLimit = _body.ShareAcquireMode == RecordLimitMode;
-            IReadOnlyList<ShareRange>? acquired =
-                await reader.AcquireAsync(records.Found, _recordsLeft, isRecordLimit).ConfigureAwait(false);
-            if (acquired is null) Refuse(reader.PartitionId, KafkaError.NotLeaderOrFollower);
-            else if (acquired.Count == 0) reader.RequestOffer(_config); // These batches had no records for members.
-            else AddToResponse(reader, records, acquired);
+            led.Add(partition);
+            if (!dispatcher.TryAsk(partition, wait, _beganAt)) continue;
+            if (await ResultOf(wait) is { } offer) await TakeAsync(dispatcher, offer).ConfigureAwait(false);
+            if (!HasRoom) break;
+            wait = NewWait();
+        }
+
+        return led;
+    }
+
+    /// <summary>The request's own acknowledgements may free records, which the leader has not offered yet.</summary>
+    private void RefreshAcknowledged(ShareDispatcher dispatcher, SharePartitions partitions)
+    {
+        foreach (ShareFetchRequest.FetchTopic topic in body.Topics)
+        {
+            foreach (ShareFetchRequest.FetchPartition named in topic.Partitions)
+            {
+                if (named.AcknowledgementBatches.Count == 0) continue;
+                (Partition? partition, _) = partitions.Find(new PartitionId(new TopicId(topic.TopicId), named.PartitionIndex));
+                if (partition is not null) dispatcher.Refresh(partition);
+            }
+        }
+    }
+
+    /// <summary>This and <see cref="Dispose"/> each write before they read, so at least one of them ends the wait.</summary>
+    private WaitingFetch NewWait()
+    {
+        WaitingFetch wait = new(session);
+        Interlocked.Exchange(ref _wait, wait);
+        if (IsDisposed) wait.End();
+        return wait;
+    }
+
+    private async ValueTask<ShareOffer?> WaitAsync(WaitingFetch wait)
+    {
+        TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling(TimeLeft.TotalMilliseconds)));
+        using ITimer timer = services.Time.CreateTimer(static wait => ((WaitingFetch)wait!).End(), wait, left, Timeout.InfiniteTimeSpan);
+        return await ResultOf(wait);
+    }
+
+    /// <summary>Always continues on the thread pool: a read may wait for the disk, which the connection's thread must not do.</summary>
+    private static ConfiguredTaskAwaitable<ShareOffer?> ResultOf(WaitingFetch wait) =>
+        wait.Result.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+    private async ValueTask TakeAsync(ShareDispatcher dispatcher, ShareOffer offer)
+    {
+        ShareReader reader = offer.Reader;
+        if (offer.Error != KafkaError.None)
+        {
+            Refuse(reader.Partition.Id, offer.Error);
+            return;
+        }
+
+        FoundBatches? batches = null;
+        try
+        {
+            batches = await ReadAsync(reader, offer.From).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (batches is null) dispatcher.Decline(reader); // Also after an exception: the whole group waits for this offer.
+        }
+
+        if (batches is null) return;
+        bool isExact = body.ShareAcquireMode == RecordLimitMode;
+        IReadOnlyList<ShareRange>? acquired =
+            await dispatcher.AcquireAsync(reader, session.Member, batches.Found, _recordsLeft, isExact).ConfigureAwait(false);
+        if (acquired is null) Refuse(reader.Partition.Id, KafkaError.NotLeaderOrFollower);
+        else if (acquired.Count > 0) AddToResponse(reader, batches, acquired);
+    }
+
+    /// <summary>Null if the fetch cannot use the offer.</summary>
+    private async ValueTask<FoundBatches?> ReadAsync(ShareReader reader, KafkaOffset from)
+    {
+        // The size is known only once the records are acquired. So a client gets them unless it is above its quota already.
+        if (!request.Connection.Quota.TryChargeFetch(request, bytes: 0))
+        {
+            _bytesLeft = 0;
+            _mustAnswer = true; // The client asks again after its pause.
+            return null;
+        }
+
+        try
+        {
+            FoundBatches batches = await reader.Batches
+                .ReadAsync(services.Node.RemoteReader, from, _bytesLeft, _recordsLeft, reader.Terms.ReadsCommitted).ConfigureAwait(false);
+            return IsDisposed ? null : batches;
         }
         catch (StorageException e)
         {
-            Log.HandlerFailed(_services.Log, e, _request.Api, _request.Version);
-            Refuse(reader.PartitionId, KafkaError.KafkaStorageError);
-            reader.Withdraw();
+            Log.HandlerFailed(services.Log, e, request.Api, request.Version);
+            Refuse(reader.Partition.Id, KafkaError.KafkaStorageError);
+            return null;
         }
     }
 
-    private void AddToResponse(ShareReader reader, FoundBatches records, IReadOnlyList<ShareRange> acquired)
+    private void AddToResponse(ShareReader reader, FoundBatches batches, IReadOnlyList<ShareRange> acquired)
     {
         _mustAnswer = true;
-        ReadOnlyMemory<byte> batches = records.Slice(acquired);
-        _bytesLeft -= batches.Length;
-        ShareFetchResponse.PartitionData data = _responseFor(reader.PartitionId);
-        data.Records = new MemoryRecords(batches);
+        session.TrackAcquired(reader.Partition);
+        ReadOnlyMemory<byte> records = batches.Cut(acquired);
+        reader.Batches.DropUsedUp(acquired);
+        request.Connection.Quota.ChargeFetch(request, records.Length);
+        _bytesLeft -= records.Length;
+        ShareFetchResponse.PartitionData data = responseFor(reader.Partition.Id);
+        data.Records = new MemoryRecords(records);
         foreach (ShareRange range in acquired)
         {
             _recordsLeft -= (int)(range.Next - range.First);
@@ -200,15 +210,12 @@ internal sealed class ShareFetchOperation : IDisposable
                 new() { FirstOffset = range.First.Value, LastOffset = range.Next.Value - 1, DeliveryCount = range.Deliveries });
         }
 
-        _session.MoveToEnd(reader.PartitionId);
+        _served.Add(reader.Partition.Id);
     }
 
     private void Refuse(PartitionId partitionId, KafkaError error)
     {
         _mustAnswer = true;
-        _responseFor(partitionId).ErrorCode = (short)error;
+        responseFor(partitionId).ErrorCode = (short)error;
     }
-
-    /// <summary>A partition in which the group has finished all records before <paramref name="End"/>.</summary>
-    private readonly record struct CaughtUpPartition(PartitionId PartitionId, Partition Partition, KafkaOffset End);
 }

@@ -62,7 +62,7 @@ internal sealed class BatchLayout
         return true;
     }
 
-    private static (long Time, int Offset) DeltasOf(ReadOnlySpan<byte> record)
+    public static (long Time, int Offset) DeltasOf(ReadOnlySpan<byte> record)
     {
         RecordScanner fields = new(record);
         fields.Take(1); // The attributes.

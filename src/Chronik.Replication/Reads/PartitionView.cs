@@ -73,6 +73,9 @@ public sealed record PartitionView
     /// <summary>Only committed batches.</summary>
     public required PartitionLog Log { get; init; }
 
+    /// <summary>Stays the same object until <see cref="Log"/> adds, replaces or deletes a segment. Unlike the view, it changes.</summary>
+    internal object LogFiles => Log.Segments;
+
     public required EpochHistory Epochs { get; init; }
 
     public required TopicConfig Config { get; init; }

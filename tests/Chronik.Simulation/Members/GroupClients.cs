@@ -219,7 +219,9 @@ internal sealed class GroupClients : IWorkload
             partition => (Work[])[new(Guid.Empty, partition), new(Guid.Empty, partition, IsStandby: true)]);
         if (!Has(SimConsumer.Group, Subscription.SelectMany(PartitionsOf))) return SimConsumer.Group;
         if (!Has(SimStreamsThread.Group, tasks)) return SimStreamsThread.Group;
-        return Has(ShareClient.GroupId, PartitionsOf(World.Topics.Data)) ? null : ShareClient.GroupId;
+        HashSet<Work> shared = [.. PartitionsOf(World.Topics.Data)];
+        bool eachHasAll = Running.OfType<SimShareMember>().All(member => shared.SetEquals(member.Owned.Keys));
+        return eachHasAll && Has(ShareClient.GroupId, shared) ? null : ShareClient.GroupId;
 
         bool Has(string group, IEnumerable<Work> all) =>
             Running.Where(member => member.GroupId == group).SelectMany(member => member.Owned.Keys).ToHashSet().SetEquals(all);

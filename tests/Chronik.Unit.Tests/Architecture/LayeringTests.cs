@@ -83,8 +83,8 @@ public sealed partial class LayeringTests
     /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>
     private static readonly string[] GatewayFolders =
     [
-        "Settings", "Access", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "FatalAnswers", "Services", "Forwarding",
-        "Network", "Produce", "Fetch", "Shares", "Topics", "Telemetry", "Handlers",
+        "Settings", "Access", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "Queues", "FatalAnswers", "Services",
+        "Forwarding", "Network", "Produce", "Fetch", "Shares", "Topics", "Telemetry", "Handlers",
     ];
 
     [Fact]

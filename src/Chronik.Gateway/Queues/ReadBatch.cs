@@ -1,0 +1,24 @@
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Queues;
+
+/// <summary>A batch in a <see cref="BatchChunk"/>. Without bytes, it stands for offsets that were deleted.</summary>
+internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, int end)
+{
+    private Lazy<ExpandedBatch?>? _expanded;
+
+    public BatchChunk Chunk => chunk;
+
+    public FoundBatch Found => found;
+
+    /// <summary>The position in the chunk's bytes.</summary>
+    public int Start => start;
+
+    public int End => end;
+
+    public ReadOnlyMemory<byte> Bytes => chunk.Bytes[start..end];
+
+    /// <summary>Null if the batch must be sent whole. Only the first call does the work; other threads wait for it.</summary>
+    public ExpandedBatch? Expand() => LazyInitializer.EnsureInitialized(ref _expanded, () => new(() => chunk.Expand(Bytes))).Value;
+}
