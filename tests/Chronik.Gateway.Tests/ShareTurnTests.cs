@@ -70,11 +70,12 @@ public sealed class ShareTurnTests
     public async Task The_leader_learns_new_settings_from_the_next_fetch()
     {
         await using ShareRig rig = await ShareRig.StartAsync();
-        await WaitAsync(rig, 1);
+        KafkaClient member = await rig.ConnectAsync();
+        await rig.FetchAsync(member);
         rig.Host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
         ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.delivery.count.limit", "7")]);
         await rig.Host.Node.SubmitAsync(new AlterConfigs([config]), Eventually.Timeout);
-        await rig.FetchAsync(await rig.ConnectAsync());
+        await rig.FetchAsync(member);
         Assert.Equal(7, rig.Terms.MaxDeliveries);
     }
 

@@ -26,7 +26,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         (ShareSession? session, KafkaError error) =
             Services.ShareSessions.FindOrOpen(body.GroupId, member, body.ShareSessionEpoch, mayOpen: false);
         if (session is null) return Refused(error);
-        ShareTerms config = SharePartitions.ConfigOf(Services.Node, session.GroupId);
+        ShareTerms config = request.Connection.ShareConfig.Of(session.GroupId);
         SharePartitions partitions = new(Services, request, session);
         List<PendingAcknowledgement> acknowledging = [];
         foreach (ShareAcknowledgeRequest.AcknowledgeTopic topic in body.Topics)

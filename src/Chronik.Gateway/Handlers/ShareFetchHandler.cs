@@ -23,7 +23,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         request.ReleaseFrame(); // A long poll must not hold request memory. The body does not point into the frame.
         if (string.IsNullOrEmpty(body.GroupId)) return new(Refused(KafkaError.InvalidGroupId));
         if (string.IsNullOrEmpty(body.MemberId)) return new(Refused(KafkaError.InvalidRequest));
-        ShareTerms config = SharePartitions.ConfigOf(Services.Node, body.GroupId);
+        ShareTerms config = request.Connection.ShareConfig.Of(body.GroupId);
         Dictionary<PartitionId, AcknowledgementReader> acknowledged = ReadAcknowledgements(body, config);
         if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
             return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));

@@ -130,6 +130,9 @@ internal sealed class KafkaConnection
     /// <summary>Created on first use. For the connection actor's thread.</summary>
     public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
 
+    /// <summary>Created on first use. For the connection actor's thread.</summary>
+    public ShareConfigCache ShareConfig => field ??= new ShareConfigCache(Services.Node);
+
     /// <summary>Produce requests that wait for a transaction coordinator or for schemas. For the connection actor's thread.</summary>
     public OrderedWork WaitingProduces => _waitingProduces ??= new OrderedWork(this);
 

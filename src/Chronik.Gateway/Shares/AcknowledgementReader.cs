@@ -23,7 +23,7 @@ internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)
 
     /// <summary>Adds the records from one offset to another, both included.</summary>
     /// <param name="types">One for each record, or one for all.</param>
-    public void Add(long first, long last, IReadOnlyList<sbyte> types, short delivery, bool isReturn, string? exception)
+    public void Add(long first, long last, IReadOnlyList<sbyte> types, short delivery = 0, bool isReturn = false, string? exception = null)
     {
         if (Error != KafkaError.None) return;
         (Error, Message) = Check(first, last, types, exception);

@@ -1,4 +1,3 @@
-using Chronik.Broker;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
@@ -17,22 +16,6 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
 
     /// <summary>The addresses of the leaders that <see cref="LeaderOf"/> has returned so far.</summary>
     public IEnumerable<BrokerAddress> Leaders => _leaders?.Values ?? Enumerable.Empty<BrokerAddress>();
-
-    /// <summary>The present configuration of a share group.</summary>
-    public static ShareTerms ConfigOf(IBrokerNode node, string groupId)
-    {
-        GroupConfig config = GroupConfigs.Parse(node.Metadata, groupId, node.Id, node.Settings);
-        return new ShareTerms
-        {
-            LockMs = config.ShareLockDurationMs,
-            MaxDeliveries = config.ShareDeliveryCountLimit,
-            MaxInFlight = config.SharePartitionMaxLocks,
-            MayRenew = config.ShareAllowsRenewal,
-            ReadsCommitted = config.ShareReadsCommitted,
-            BackoffMs = config.ShareBackoffMs,
-            BackoffMaxMs = config.ShareBackoffMaxMs,
-        };
-    }
 
     /// <summary>Finds a partition that this node leads.</summary>
     public (Partition? Partition, KafkaError Error) Find(PartitionId partitionId)
