@@ -27,7 +27,11 @@ public readonly record struct SharePlace(PartitionId Partition, long Offset = -1
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Open">How many records are not finished yet; -1 if that is not known.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ShareAnswer(KafkaError Error, long Start = -1, int Epoch = 0, long Open = -1);
+public readonly record struct ShareAnswer(KafkaError Error, long Start = -1, int Epoch = 0, long Open = -1)
+{
+    /// <summary>Null unless the request was to describe, and the leader has counted.</summary>
+    internal ShareTally? Tally { get; init; }
+}
 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupEffects : CoordinatorEffects

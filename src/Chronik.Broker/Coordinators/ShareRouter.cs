@@ -23,11 +23,15 @@ internal sealed record ShareStatePartition(Guid Topic, int Partition, long Offse
 internal sealed record ShareStateResponse(IReadOnlyList<ShareStateResult> Results) : IRpcMessage;
 
 /// <summary>The fields of a <see cref="ShareAnswer"/>.</summary>
-internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open);
+/// <param name="Tally">Older versions neither send nor read it.</param>
+internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open, ShareTally? Tally = null);
 
 /// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
 internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient rpc)
 {
+    /// <summary>A replica that hangs or has stopped must not hold back the offsets, which its view has.</summary>
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(0.5);
+
     /// <summary>Returns one answer for each partition, and never fails.</summary>
     public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder request, LeaderEpoch coordinatorEpoch) =>
         ShareRetries.SendAsync(request, rest => SendOnceAsync(rest, coordinatorEpoch), node.Time);
@@ -54,7 +58,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
                 ShareStateResult? result = answer?.Results.ElementAtOrDefault(i);
                 answers[indexes[i]] = result is null
                     ? new ShareAnswer(ErrorWithoutAnswer(request.Partitions[indexes[i]]))
-                    : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
+                    : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open) { Tally = result.Tally };
             }
         })).ConfigureAwait(false);
         return answers;
@@ -81,6 +85,8 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
             error = await answer.Task.ConfigureAwait(false);
         }
 
+        ShareTally? tally =
+            request.Kind == ShareOrderKind.Describe ? await CountAsync(partition, request.GroupId).ConfigureAwait(false) : null;
         PartitionView view = partition.View;
         if (view.Shares.Find(request.GroupId) is not { } state)
             return new ShareStateResult(error, Start: -1, view.Epoch.Value, Open: -1);
@@ -91,7 +97,23 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         bool startsInHiddenJump = node.Metadata.Image.HidesJumps() && start > shownEnd && start <= view.HighWatermark;
         if (startsInHiddenJump) start = shownEnd;
         long unfinishedRecords = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(shownEnd, view.HighWatermark);
-        return new ShareStateResult(error, start.Value, view.Epoch.Value, unfinishedRecords);
+        return new ShareStateResult(error, start.Value, view.Epoch.Value, unfinishedRecords, tally);
+    }
+
+    private async Task<ShareTally?> CountAsync(Partition partition, string group)
+    {
+        TaskCompletionSource<ShareCounts?> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        partition.Share(new CountShares(group, answer.SetResult));
+        try
+        {
+            return await answer.Task.WaitAsync(CountTimeout, node.Time).ConfigureAwait(false) is { } counts
+                ? new ShareTally(counts.Running, counts.Retrying, counts.Dead, counts.Dropped.Count, counts.Dropped.LastAtMs)
+                : null;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -44,6 +44,7 @@ internal static class GroupCommands
             {
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
+                problems.AddRange(DropWarning.Of(group, DateTimeOffset.UtcNow).Select(drop => $"{drop.InWords()}. {DropWarning.Cure}"));
                 foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 
@@ -53,34 +54,7 @@ internal static class GroupCommands
                 return;
             }
 
-            foreach (GroupDetails group in groups)
-            {
-                if (session.Terminal.IsOutputRead)
-                {
-                    string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
-                    session.PrintSuccess(
-                        $"{TerminalText.Escape(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
-                }
-
-                Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");
-                foreach (LagRow row in group.Partitions)
-                {
-                    IEnumerable<string> offsets = new[] { row.Committed, row.End, row.Lag }.Select(WholeNumbers.Text);
-                    table.Add([row.Topic, $"{row.Partition}", .. offsets, row.Client ?? "-"]);
-                }
-
-                table.Write(session.Terminal);
-                if (!session.Terminal.IsOutputRead || group.Members.Count == 0) continue;
-                session.PrintSuccess(string.Empty);
-                Table members = new("MEMBER", "READS");
-                foreach (MemberRow member in group.Members)
-                {
-                    string reads = member.Partitions.Count > 0 ? string.Join(", ", member.Partitions) : "no partition";
-                    members.Add(member.Id, member.WaitsFor.Count > 0 ? $"{reads}; waits for {string.Join(", ", member.WaitsFor)}" : reads);
-                }
-
-                members.Write(session.Terminal);
-            }
+            foreach (GroupDetails group in groups) GroupTables.Print(session, group);
         });
         return command;
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
@@ -12,7 +13,12 @@ internal sealed record GroupDetails(
 /// <param name="End">The end of the partition; null if no leader answers.</param>
 /// <param name="Lag">How many records the group has not committed yet; null if unknown.</param>
 /// <param name="Client">The client that reads the partition now.</param>
-internal sealed record LagRow(string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client);
+internal sealed record LagRow(string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client)
+{
+    /// <summary>Only for a share group; null if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobCounts? Jobs { get; init; }
+}
 
 /// <summary>Collects the members, committed offsets and lag of a group of any kind.</summary>
 internal static class GroupDescription
@@ -51,7 +57,10 @@ internal static class GroupDescription
                 TopicPartition key = new(topic, partition);
                 long? end = ends.Find(partition);
                 long? lag = progress.LagOf(key, starts.Find(partition), end);
-                rows.Add(new LagRow(topic, partition, progress.Committed.Find(key), end, lag, readers.GetValueOrDefault(key)));
+                rows.Add(new LagRow(topic, partition, progress.Committed.Find(key), end, lag, readers.GetValueOrDefault(key))
+                {
+                    Jobs = progress.JobsOf(key),
+                });
             }
         }
 

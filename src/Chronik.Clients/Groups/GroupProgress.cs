@@ -7,6 +7,7 @@ namespace Chronik.Clients;
 internal sealed class GroupProgress
 {
     private readonly Dictionary<TopicPartition, long?> _shareLags = [];
+    private readonly Dictionary<TopicPartition, JobCounts?> _jobs = [];
 
     /// <summary>The committed offsets. For a share group: the first record that is not finished.</summary>
     public Dictionary<TopicPartition, long> Committed { get; } = [];
@@ -39,11 +40,15 @@ internal sealed class GroupProgress
                 TopicPartition partition = new(topic.TopicName, one.PartitionIndex);
                 if (one is { ErrorCode: 0, StartOffset: >= 0 }) progress.Committed[partition] = one.StartOffset;
                 progress._shareLags[partition] = one is { ErrorCode: 0, Lag: >= 0 } ? one.Lag : null;
+                progress._jobs[partition] = JobCounts.Of(one);
             }
         }
 
         return progress;
     }
+
+    /// <summary>Null if unknown, and unless this is a share group.</summary>
+    public JobCounts? JobsOf(TopicPartition partition) => _jobs.GetValueOrDefault(partition);
 
     /// <summary>
     /// How many records the group has not finished; null if that is unknown. Without an offset, all records count. Deleted ones never do.

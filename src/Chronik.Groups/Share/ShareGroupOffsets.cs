@@ -145,6 +145,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
                 resultsToFill[i].StartOffset = answers[i].Start;
                 resultsToFill[i].LeaderEpoch = answers[i].Epoch;
                 resultsToFill[i].Lag = answers[i].Open;
+                answers[i].Tally?.CopyTo(resultsToFill[i]);
             }
 
             done();

@@ -8,8 +8,6 @@ namespace Chronik.WebConsole;
 /// <summary>Lists, describes, resets and deletes groups.</summary>
 internal static class GroupsApi
 {
-    private const int RangesMax = 20;
-
     public static async Task<GroupPage> ListAsync(ApiCall call)
     {
         GroupPage page = await call.Api.View.Groups.PageAsync(
@@ -34,7 +32,7 @@ internal static class GroupsApi
             .OrderBy(member => member.WaitsFor.Count == 0).ThenBy(member => member.Partitions.Count > 0)
             .ThenBy(member => member.Id, StringComparer.Ordinal).Take(ListQuery.RowsMax)
             .Select(member => new MemberSummary(
-                member.Id, member.Client, member.Host.TrimStart('/'), InShort(member.Partitions),
+                member.Id, member.Client, member.Host.TrimStart('/'), PartitionRanges.InShort(member.Partitions),
                 Total(member.Partitions.Select(one => lags.GetValueOrDefault(one))), member.WaitsFor));
         long? lag = Total(lags.Values);
 
@@ -144,21 +142,5 @@ internal static class GroupsApi
 
         // Without __consumer_offsets there is no group, and asking for a coordinator would create that topic.
         return call.Metadata.Topics.ContainsKey(TopicNames.ConsumerOffsets) ? id : throw Refusal.Of(id, KafkaError.GroupIdNotFound);
-    }
-
-    /// <summary>Partitions as ranges, such as "orders 0–2, 5; returns 1".</summary>
-    private static string InShort(IEnumerable<TopicPartition> partitions)
-    {
-        IEnumerable<string> topics = partitions.GroupBy(one => one.Topic, one => one.Partition)
-            .OrderBy(one => one.Key, StringComparer.Ordinal)
-            .Select(topic =>
-            {
-                // Within a range, the number minus its place in the list is the same.
-                IEnumerable<string> ranges = topic.Order().Index().GroupBy(one => one.Item - one.Index, one => one.Item)
-                    .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}–{range.Last()}");
-                return $"{topic.Key} {Words.FirstFew(ranges, RangesMax)}";
-            });
-        string[] all = [.. topics];
-        return string.Join("; ", all.Take(RangesMax)) + (all.Length > RangesMax ? $"; {all.Length - RangesMax} more topics" : "");
     }
 }
