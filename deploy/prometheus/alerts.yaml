@@ -252,6 +252,14 @@ groups:
           summary: 'The group {{ $labels.group }} has not moved in {{ $labels.topic }} for {{ $value | humanizeDuration }}'
           runbook: docs/troubleshooting.md#a-group-is-stuck
 
+      # It rests on the time of the last drop. An increase of the count would miss a group whose series begins above 0.
+      - alert: ChronikGroupDropsRecords
+        expr: time() - max by (job, group, topic) (max_over_time(chronik_group_last_drop_timestamp_seconds[1h])) < 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The group {{ $labels.group }} has dropped failed records of {{ $labels.topic }}; give it a dead-letter topic'
+          runbook: docs/troubleshooting.md#a-group-drops-records
+
       - alert: ChronikNewDeadLetters
         expr: sum by (job) (increase(chronik_dead_letters_written_total[15m])) > 0
         labels: {severity: ticket}

@@ -30,11 +30,18 @@ internal static class GroupSeries
         "chronik_group_stalled_seconds", "seconds", Pair,
         "For how long a record has waited while the group did not move in its partition.");
 
+    private static readonly GaugeFamily Dropped = new(
+        "chronik_group_dropped_records", "records", Pair,
+        "Records that a share group has given up without a dead letter, since it began or was reset.");
+
+    private static readonly GaugeFamily LastDrop = new(
+        "chronik_group_last_drop_timestamp_seconds", "seconds", Pair, "When the group dropped the last of these records, in Unix time.");
+
     private static readonly GaugeFamily Omitted = new(
         "chronik_group_lags_omitted", "pairs", ["reason"],
         "Pairs of a group and a topic without series, by reason: limit (too many), acl (the caller may not describe both).");
 
-    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Omitted];
+    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Dropped, LastDrop, Omitted];
 
     /// <param name="lags">The worst lag comes first.</param>
     /// <param name="sees">Whether the caller may see a group or a topic.</param>
@@ -47,6 +54,12 @@ internal static class GroupSeries
         Records.Write(target, shown.Select(series => (series.Labels, series.Lag.Records)));
         Age.Write(target, shown.Select(series => (series.Labels, series.Lag.AgeMs / 1000)));
         Stalled.Write(target, shown.Select(series => (series.Labels, series.Lag.StalledMs / 1000)));
+
+        // A count that lacks a partition would fall during an election, and then seem to rise.
+        Dropped.Write(
+            target, shown.Where(series => series.Lag.Jobs is { IsPartial: false })
+                .Select(series => (series.Labels, series.Lag.Jobs?.Dropped)));
+        LastDrop.Write(target, shown.Select(series => (series.Labels, series.Lag.Jobs?.LastDropMs / 1000)));
         int overLimit = byVisibility[true].Count() - shown.Length;
         int forbidden = byVisibility[false].Count();
         Omitted.Write(target, [("reason=\"limit\"", overLimit), ("reason=\"acl\"", forbidden)]);

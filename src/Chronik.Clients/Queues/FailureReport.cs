@@ -3,10 +3,14 @@ namespace Chronik.Clients;
 /// <summary>
 /// The deliveries that are blocked, and the open dead letters: those that nobody has resent or dismissed. The largest counts come first.
 /// </summary>
-/// <param name="More">How many rows are left out of the two lists.</param>
+/// <param name="More">How many rows are left out of the lists.</param>
 /// <param name="IsIncomplete">True if a node did not answer, or if some letters are not counted yet.</param>
 internal sealed record FailureReport(
-    IReadOnlyList<BlockedDelivery> Blocked, IReadOnlyList<FailedRecords> Letters, int More, bool IsIncomplete);
+    IReadOnlyList<BlockedDelivery> Blocked, IReadOnlyList<FailedRecords> Letters, int More, bool IsIncomplete)
+{
+    /// <summary>The groups that have recently dropped records; null from old versions.</summary>
+    public IReadOnlyList<DropWarning>? Dropped { get; init; }
+}
 
 /// <param name="Topic">The topic in which the records wait.</param>
 /// <param name="Group">The group whose dead letters cannot be written; null for a schedule.</param>

@@ -73,6 +73,16 @@ internal sealed class ClusterGroups
         };
     }
 
+    /// <summary>The recent drops of all groups, the largest first.</summary>
+    /// <param name="sees">Whether the caller may see a group or a topic.</param>
+    public async Task<(DropWarning[] Rows, bool IsIncomplete)> DropsAsync(Func<AclResourceType, string, bool> sees)
+    {
+        GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
+        IEnumerable<DropWarning> seen = snapshot.Groups.SelectMany(group => group.DropWarnings(DateTimeOffset.UtcNow))
+            .Where(row => sees(AclResourceType.Group, row.Group) && sees(AclResourceType.Topic, row.Topic));
+        return ([.. seen.OrderByDescending(row => row.Count)], snapshot.IsIncomplete);
+    }
+
     /// <summary>The verdict that the list has for a group; null if there is none.</summary>
     /// <param name="seesTopic">Only these topics count.</param>
     public async Task<LagVerdict?> VerdictAsync(string id, Func<string, bool> seesTopic)

@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.WebConsole;
 
 /// <summary>Some of a node's groups, and the number of all of them.</summary>
@@ -41,6 +43,9 @@ internal sealed record GroupReport(
     /// <summary>Null if no failure is known.</summary>
     public FailureMarks? Failures { get; init; }
 
+    public IEnumerable<DropWarning> DropWarnings(DateTimeOffset now) =>
+        (Topics ?? []).Select(topic => DropWarning.Of(Id, topic.Topic, topic.Jobs, now)).OfType<DropWarning>();
+
     /// <summary>The same group with these topics, and with the sums of their figures.</summary>
     public GroupReport With(IReadOnlyList<TopicLag> topics)
     {
@@ -61,6 +66,9 @@ internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLa
 {
     /// <summary>Only between nodes: the few partitions by which the group is judged; null without lag, and from old versions.</summary>
     public IReadOnlyList<LagPlace>? Places { get; init; }
+
+    /// <summary>Only for a share group; null if unknown, and from old versions.</summary>
+    public JobCounts? Jobs { get; init; }
 }
 
 /// <summary>The groups that are stuck, behind or stopped.</summary>

@@ -21,6 +21,7 @@ internal sealed class NodeGroups
     private const int GroupBytes = 200;
     private const int TopicBytes = 100;
     private const int PlaceBytes = 150;
+    private const int JobsBytes = 160;
     private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
     private const int DescribesAtOnce = 32; // Heartbeats wait behind these requests.
 
@@ -66,7 +67,8 @@ internal sealed class NodeGroups
     }
 
     // The name counts twice, because it may also appear in the group's worst partition.
-    private static int BytesOf(TopicLag topic) => TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0));
+    private static int BytesOf(TopicLag topic) =>
+        TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0)) + (topic.Jobs is null ? 0 : JobsBytes);
 
     private async Task<GroupList> CollectAsync()
     {

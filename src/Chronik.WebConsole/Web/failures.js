@@ -1,14 +1,15 @@
-// Blocked schedules and dead letters: the findings of the overview, and the badges of topics and groups.
+// Blocked schedules, dead letters and dropped records: the findings of the overview, and the badges of topics and groups.
 import { html } from './html.js';
 import { link } from './address.js';
-import { plural } from './format.js';
+import { count, duration, plural } from './format.js';
 import { Badge } from './parts.js';
 
 /**
  * @typedef {import('./outage.js').Finding} Finding
  * @typedef {{topic: string, group: string | null, waiting: number, cause: string | null}} Blocked
  * @typedef {{topic: string, group: string | null, count: number, isPartial: boolean, doubt: string | null}} Letters
- * @typedef {{isBlocked: boolean, openLetters: number, isPartial: boolean}} Marks
+ * @typedef {{topic: string, group: string, count: number, isPartial: boolean, ageSeconds: number}} Drops
+ * @typedef {{isBlocked: boolean, openLetters: number, isPartial: boolean, dropped: number}} Marks
  */
 
 const shownMax = 3;
@@ -36,12 +37,22 @@ function aboutLetters({ topic, group, count, isPartial, doubt }) {
   };
 }
 
-/** @type {(failures: {data?: {blocked: Blocked[], letters: Letters[], more: number}}) => Finding[]} */
+/** @type {(row: Drops) => Finding} */
+const aboutDrops = row => ({
+  kind: 'warn',
+  what: `The group ${row.group} has dropped ${row.isPartial ? 'at least ' : ''}${plural(row.count, 'failed record')} of ${row.topic}.`,
+  more: `The last drop was ${duration(row.ageSeconds)} ago. This warning ends 24 h after it.`,
+  todo: 'To keep failed records, a group needs the setting errors.deadletterqueue.topic.name.',
+  href: link(['groups', row.group, 'settings'], {}),
+});
+
+/** @type {(failures: {data?: {blocked: Blocked[], dropped?: Drops[], letters: Letters[], more: number}}) => Finding[]} */
 export function findingsOfFailures({ data }) {
   if (!data) return [];
-  const shown = [...data.blocked.slice(0, shownMax).map(aboutBlocked), ...data.letters.slice(0, shownMax).map(aboutLetters)];
-  const rest = data.blocked.length + data.letters.length + data.more - shown.length;
-  const what = `Schedules and dead letters have ${plural(rest, 'more problem')}.`;
+  const kinds = [data.blocked.map(aboutBlocked), (data.dropped ?? []).map(aboutDrops), data.letters.map(aboutLetters)];
+  const shown = kinds.flatMap(all => all.slice(0, shownMax));
+  const rest = kinds.flat().length + data.more - shown.length;
+  const what = `Schedules and queues have ${plural(rest, 'more problem')}.`;
   return rest ? [...shown, { kind: 'warn', what, todo: 'This command lists more:', command: 'status' }] : shown;
 }
 
@@ -56,5 +67,6 @@ export const TopicFailures = ({ topic, marks }) => marks.isBlocked
   : html`<a class="within" href=${lettersLink(topic)}><${LetterBadge} ...${marks} /></a>`;
 
 /** @param {{marks: Marks}} props */
-export const GroupFailures = ({ marks }) =>
-  marks.isBlocked ? html`<${Badge} kind="bad">letters blocked<//>` : html`<${LetterBadge} ...${marks} />`;
+export const GroupFailures = ({ marks }) => html`
+  ${marks.isBlocked ? html`<${Badge} kind="bad">letters blocked<//>` : html`<${LetterBadge} ...${marks} />`}
+  ${marks.dropped > 0 && html` <${Badge} kind="warn" title="Given up without a dead letter">${count(marks.dropped)} dropped<//>`}`;

@@ -13,3 +13,19 @@ tests:
       - {eval_time: 10m, expr: &firing 'count by (alertname, group) (ALERTS{alertstate="firing"})', exp_samples: []}
       - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikGroupStuck", group="hangs"}', value: 1}]}
       - {eval_time: 30m, expr: *firing, exp_samples: []}
+
+  # The group has no series before its first drop, in minute 5. Its series moves to another node in minute 20, while the alert fires, and
+  # back in minute 80, after the alert has ended. It drops again in minute 100.
+  - interval: 1m
+    input_series:
+      - series: 'chronik_group_last_drop_timestamp_seconds{job="chronik", instance="a", group="drops", topic="t"}'
+        values: _x5 300x14 stale _x61 300x17 6000x5
+      - series: 'chronik_group_last_drop_timestamp_seconds{job="chronik", instance="b", group="drops", topic="t"}'
+        values: _x23 300x56 stale
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - {eval_time: 5m, expr: *firing, exp_samples: &drops [{labels: '{alertname="ChronikGroupDropsRecords", group="drops"}', value: 1}]}
+      - {eval_time: 21m, expr: *firing, exp_samples: *drops}
+      - {eval_time: 66m, expr: *firing, exp_samples: []}
+      - {eval_time: 83m, expr: *firing, exp_samples: []}
+      - {eval_time: 101m, expr: *firing, exp_samples: *drops}

@@ -1,3 +1,4 @@
+using Chronik.Clients;
 using Chronik.Http;
 using Chronik.Security;
 
@@ -14,12 +15,25 @@ internal sealed class FailureWatches(ConsoleApi api)
     private const int IdleMaxMs = 300_000;
 
     private static readonly TimeSpan CacheAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), CacheAge);
     private readonly Dictionary<Client, Watch> _watches = [];
 
-    /// <summary>Waits up to 3 s for fresh figures. For the report about failures.</summary>
-    public Task<SeenFailures> CurrentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromSeconds(3));
+    /// <summary>Waits up to 3 s for fresh figures, and adds the groups that drop records.</summary>
+    public async Task<FailureReport> ReportAsync(HttpCaller caller)
+    {
+        Task<SeenFailures> seen = WithinAsync(caller, ReportTimeout);
+        try
+        {
+            (DropWarning[] drops, bool lacksGroups) = await api.View.Groups.DropsAsync(caller.Sees).WaitAsync(ReportTimeout);
+            return (await seen).Report(drops, lacksGroups);
+        }
+        catch (TimeoutException)
+        {
+            return (await seen).Report(drops: [], lacksGroups: true);
+        }
+    }
 
     /// <summary>Waits only briefly, and then returns the previous figures. For pages that must not wait for a slow count.</summary>
     public Task<SeenFailures> RecentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromMilliseconds(250));

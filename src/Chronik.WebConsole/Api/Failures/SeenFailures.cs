@@ -29,17 +29,21 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             .OrderByDescending(row => row.Count).ThenBy(row => row.Topic, StringComparer.Ordinal),
     ];
 
-    public FailureReport Report() => new(
+    public FailureReport Report(DropWarning[] drops, bool lacksGroups) => new(
         [.. Blocked.Take(ListQuery.Rows)], [.. Letters.Take(ListQuery.Rows)],
-        More: Blocked.Skip(ListQuery.Rows).Count() + Letters.Skip(ListQuery.Rows).Count(),
-        IsIncomplete: isLate || blocked.IsIncomplete || !counter.IsComplete);
+        More: Blocked.Skip(ListQuery.Rows).Count() + Letters.Skip(ListQuery.Rows).Count() + drops.Skip(ListQuery.Rows).Count(),
+        IsIncomplete: isLate || lacksGroups || blocked.IsIncomplete || !counter.IsComplete)
+    {
+        Dropped = [.. drops.Take(ListQuery.Rows)],
+    };
 
     public FailureMarks? OfTopic(string topic) =>
         MarksOf(Blocked.Any(row => row.Group is null && row.Topic == topic), [.. Letters.Where(row => row.Topic == topic)],
-            isUncounted: false);
+            isUncounted: false, dropped: 0);
 
-    public FailureMarks? OfGroup(string group) =>
-        MarksOf(Blocked.Any(row => row.Group == group), [.. Letters.Where(row => row.Group == group)], UncountedTopicOf(group) is not null);
+    public FailureMarks? OfGroup(string group, IEnumerable<DropWarning> drops) =>
+        MarksOf(Blocked.Any(row => row.Group == group), [.. Letters.Where(row => row.Group == group)], UncountedTopicOf(group) is not null,
+            drops.Sum(row => row.Count));
 
     public IEnumerable<Finding> FindingsOf(string group)
     {
@@ -60,9 +64,9 @@ internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, Block
             : new("note", Unknown, "You need Read on their topic.");
     }
 
-    private static FailureMarks? MarksOf(bool isBlocked, FailedRecords[] letters, bool isUncounted) =>
-        isBlocked || isUncounted || letters.Length > 0
-            ? new(isBlocked, letters.Sum(row => row.Count), isUncounted || letters.Any(row => row.IsPartial))
+    private static FailureMarks? MarksOf(bool isBlocked, FailedRecords[] letters, bool isUncounted, long dropped) =>
+        isBlocked || isUncounted || letters.Length > 0 || dropped > 0
+            ? new(isBlocked, letters.Sum(row => row.Count), isUncounted || letters.Any(row => row.IsPartial), dropped)
             : null;
 
     /// <summary>The group's topic for letters, if that may have letters that are not counted.</summary>

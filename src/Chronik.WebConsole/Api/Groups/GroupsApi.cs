@@ -14,7 +14,8 @@ internal static class GroupsApi
             call.List with { Order = call.Choice("order", otherwise: "name", "name", "lag", "condition") },
             call.QueryText("topic"), call.Caller.Sees);
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
-        return page with { Rows = [.. page.Rows.Select(row => row with { Failures = failures.OfGroup(row.Id) })] };
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return page with { Rows = [.. page.Rows.Select(row => row with { Failures = failures.OfGroup(row.Id, row.DropWarnings(now)) })] };
     }
 
     public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
@@ -41,9 +42,11 @@ internal static class GroupsApi
         PartitionLag[] page = await WithAgesAsync(
             call, group.Kind, query.PageOf<LagRow>(sortsByLag ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
         SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
+        DropWarning[] drops = DropWarning.Of(group, DateTimeOffset.UtcNow);
         Finding[] ofDeadLetters =
         [
             .. (await Backlogs.LetterProblemsAsync(call.Cluster, group)).Select(problem => new Finding("bad", problem)),
+            .. drops.Select(drop => new Finding("warn", $"The group has {drop.InWords()}.", DropWarning.Cure)),
             .. failures.FindingsOf(group.Group),
         ];
         Finding[] findings = GroupFindings.Join(ofDeadLetters, GroupFindings.Of(group, lagHistory, laggingOnlyByMarkers, verdict));
@@ -52,7 +55,7 @@ internal static class GroupsApi
             findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, lagHistory,
             call.OperationsOn(AclResource.Group(group.Group)))
         {
-            Failures = failures.OfGroup(group.Group),
+            Failures = failures.OfGroup(group.Group, drops),
             Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,
             BehindSeconds = page.Select(row => row.BehindSeconds).Append(verdict?.AgeMs / 1000).Max(),
         };

@@ -48,12 +48,12 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
     /// <summary>The group's lag in each of its topics, from the records that are loaded.</summary>
     public IEnumerable<GroupLag> LagsOf(GroupReport group) => (group.Topics ?? []).Select(topic =>
     {
-        if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, Records: 0, AgeMs: 0, StalledMs: 0);
+        if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, Records: 0, AgeMs: 0, StalledMs: 0, topic.Jobs);
         (LagPlace Place, UnreadRecord? First)[] places =
             [.. (topic.Places ?? []).Select(place => (place, unread.Find(BacklogOf((topic.Topic, place)))))];
         return new GroupLag(
             group.Id, topic.Topic, topic.Lag, places.Max(one => LagRules.AgeMs(one.First, NowMs)),
-            places.Max(one => (long?)LagRules.StalledMs(one.Place, one.First, NowMs)));
+            places.Max(one => (long?)LagRules.StalledMs(one.Place, one.First, NowMs)), topic.Jobs);
     });
 
     /// <summary>The age of the oldest unread record of each backlog, in seconds; null if unknown.</summary>

@@ -1,11 +1,13 @@
 using Chronik.Broker;
+using Chronik.Clients;
 
 namespace Chronik.WebConsole;
 
 /// <summary>A group's lag in one topic. A figure is null if it is unknown.</summary>
 /// <param name="AgeMs">The age of the oldest unread record.</param>
 /// <param name="StalledMs">The longest time for which a record has waited while the group did not advance in its partition.</param>
-internal sealed record GroupLag(string Group, string Topic, long? Records, long? AgeMs, long? StalledMs);
+/// <param name="Jobs">Only for a share group.</param>
+internal sealed record GroupLag(string Group, string Topic, long? Records, long? AgeMs, long? StalledMs, JobCounts? Jobs = null);
 
 /// <summary>
 /// The lags of the groups that this node coordinates, for the metrics. A measurement asks other nodes, so no caller waits for one. Each
@@ -48,8 +50,10 @@ internal sealed class GroupLags(ChronikNode node, NodeGroups groups, TimeProvide
             await _judge.LoadWorstAsync(readers).ConfigureAwait(false);
 
             // A short standstill is only the time between two commits. Ranking by it would exchange the series at each scrape.
+            // A group that drops all its records has no lag, but its alert needs the series.
             IEnumerable<GroupLag> ranked = readers.SelectMany(_judge.LagsOf)
-                .OrderByDescending(lag => lag.StalledMs >= LagRules.StandstillMs).ThenByDescending(lag => lag.Records);
+                .OrderByDescending(lag => DropWarning.Of(lag.Group, lag.Topic, lag.Jobs, time.GetUtcNow()) is not null)
+                .ThenByDescending(lag => lag.StalledMs >= LagRules.StandstillMs).ThenByDescending(lag => lag.Records);
             _last = new Measurement(began, [.. ranked]);
         }
         catch (Exception e)

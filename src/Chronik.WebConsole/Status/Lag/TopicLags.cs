@@ -41,6 +41,7 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         return new TopicLag(topic, sum, worst, worstLag, committed)
         {
             Places = places.Count == 0 ? null : [.. stalled.Take(PlacesOfEachKind).Union(largest.Take(PlacesOfEachKind))],
+            Jobs = JobCounts.Sum(Enumerable.Range(0, logs.Count).Select(i => progress?.JobsOf(new(topic, i)))),
         };
     }
 
