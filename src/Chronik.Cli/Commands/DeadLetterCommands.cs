@@ -89,7 +89,8 @@ internal sealed class DeadLetterCommands(Runner run)
                 table.Add([
                     LocalTime.Format(letter.Timestamp, session.Terminal.IsOutputRead), $"{letter.Partition}", $"{letter.Offset}",
                     RecordPrinter.Cell(letter.Origin?.ToString()), RecordPrinter.Cell(letter.Group), WholeNumbers.Text(letter.Deliveries),
-                    .. State(letter.IsHandled ? "handled" : "open"), RecordPrinter.Cell(letter.Cause)]);
+                    .. State(letter.IsHandled ? "handled" : "open"),
+                    RecordPrinter.Cell(letter.Exception is null ? letter.Cause : $"{letter.Cause} {letter.Exception}")]);
             }
 
             return table;

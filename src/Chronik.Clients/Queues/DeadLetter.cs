@@ -22,6 +22,9 @@ internal sealed record DeadLetter(
     /// <summary>True if the letter was sent back or dismissed. Only lists set this.</summary>
     public bool IsHandled { get; init; }
 
+    /// <summary>The type and the message of the handler's exception. Only Chronik's own member of a share group reports it.</summary>
+    public string? Exception { get; init; }
+
     /// <summary>True if the copy has all headers. Kafka copies none, and a subscription leaves out Chronik's own.</summary>
     internal bool IsWhole { get; private init; }
 
@@ -45,6 +48,7 @@ internal sealed record DeadLetter(
         long? deliveries = NumberOf(record, DeadLetterHeaders.DeliveryCount);
         return new(partition, record.Offset.Value, record.Timestamp, origin, group, deliveries, cause, hasCopy)
         {
+            Exception = record.HeaderText(DeadLetterHeaders.Exception),
             IsWhole = copied == "true",
             TopicId = record.HeaderText(DeadLetterHeaders.TopicId),
         };

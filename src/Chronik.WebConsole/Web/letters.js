@@ -10,7 +10,8 @@ import { Badge, Filter, Loaded, say, Soft, Switch, Table } from './parts.js';
 import { placeOfRow, recordAnchor, rowButton } from './queues.js';
 
 /** @typedef {import('./queues.js').Place & {topic: string}} Origin */
-/** @typedef {{origin?: Origin, group?: string, deliveries?: number, cause?: string, hasCopy: boolean, isHandled: boolean}} Letter */
+/** @typedef {{cause?: string, exception?: string}} Reason */
+/** @typedef {Reason & {origin?: Origin, group?: string, deliveries?: number, hasCopy: boolean, isHandled: boolean}} Letter */
 /** @typedef {{letter: Letter, record: import('./queues.js').Content}} LetterRow */
 /** @typedef {{count: number, byGroup: Record<string, number>, isPartial: boolean, doubt?: string}} Open */
 /** @typedef {{rows: LetterRow[], hasMore: boolean, open: Open, ends: number[]}} LetterList */
@@ -28,6 +29,9 @@ const letterButtons = ({ letter: { origin, isHandled }, record }, choose) => htm
     ${!isHandled && rowButton('Dismiss', record, below => choose({ action: dismiss, below }))}
   </div>`;
 
+/** @param {Reason} reason */
+const causeCell = ({ cause, exception }) => exception ? html`${exception}<small class="reason">${cause}</small>` : cause ?? '–';
+
 /**
  * @param {string} topic
  * @param {boolean} hasState
@@ -35,14 +39,17 @@ const letterButtons = ({ letter: { origin, isHandled }, record }, choose) => htm
  * @returns {({title: string, kind?: string, cell: (row: LetterRow) => unknown} | false)[]}
  */
 const letterColumns = (topic, hasState, choose) => [
-  { title: 'Time', kind: 'plain', cell: row => recordAnchor(topic, row.record, moment(row.record.timestamp)) },
+  { title: 'Time', kind: 'plain whole', cell: row => recordAnchor(topic, row.record, moment(row.record.timestamp).slice(0, 19)) },
   {
-    title: 'Origin',
+    title: 'Origin', kind: 'unbroken',
     cell: ({ letter: { origin } }) => origin ? recordAnchor(origin.topic, origin, `${origin.topic}-${placeOfRecord(origin)}`) : '–',
   },
-  { title: 'Group', cell: ({ letter: { group } }) => group ? html`<a href=${link(['groups', group])}>${group}</a>` : '–' },
+  {
+    title: 'Group', kind: 'unbroken',
+    cell: ({ letter: { group } }) => group ? html`<a href=${link(['groups', group])}>${group}</a>` : '–',
+  },
   { title: 'Deliveries', kind: 'n', cell: row => row.letter.deliveries ?? '–' },
-  { title: 'Cause', cell: row => row.letter.cause ?? '–' },
+  { title: 'Cause', kind: 'plain cause', cell: row => causeCell(row.letter) },
   { title: 'Value', cell: row => codeCell(row.record.value) ?? html`<${Soft}>${row.letter.hasCopy ? 'tombstone' : 'not copied'}<//>` },
   hasState && { title: 'State', cell: row => row.letter.isHandled ? html`<${Badge}>handled<//>` : html`<${Badge} kind="warn">open<//>` },
   { title: 'Action', kind: 'plain', cell: row => letterButtons(row, choose) },
