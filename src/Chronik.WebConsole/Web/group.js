@@ -7,8 +7,11 @@ import { Chart } from './charts.js';
 import { lettersLink } from './failures.js';
 import { count, duration, known, plural } from './format.js';
 import { behindColumn, behindOf, GroupState } from './groups.js';
+import { jobColumns, JobFigures } from './jobs.js';
 import { Badge, Figure, Heading, Loaded, Pager, say, Section, Soft, Table } from './parts.js';
+import { QueueSettings } from './queueSettings.js';
 import { ResetDialog } from './reset.js';
+import { Workers } from './workers.js';
 
 function Partitions({ group, order }) {
   const top = Math.max(1, ...group.rows.map(row => row.lag ?? 0));
@@ -29,6 +32,7 @@ function Partitions({ group, order }) {
         },
         { title: 'End', kind: 'n changing', cell: row => html`<${Figure} value=${row.end} />` },
         { title: 'Lag', kind: 'n changing barred', order: 'lag', cell: lag },
+        ...group.kind === 'share' ? jobColumns : [],
         behindColumn,
       ]} />
     <${Pager} page=${group} />`;
@@ -71,6 +75,31 @@ function LagChart({ history }) {
     <//>`;
 }
 
+const Findings = ({ id, findings, kind = '' }) => html`
+  <div class="findings ${kind}">
+    ${findings.map(one => html`
+      <div class="notice ${one.level}">
+        <b>${one.letterTopic ? html`<a class="within" href=${lettersLink(one.letterTopic, id)}>${one.text}</a>` : one.text}</b>
+        ${one.advice && html`<p>${one.advice}</p>`}
+      </div>`)}
+  </div>`;
+
+/** A share group may have hundreds of workers and partitions, so each list has its tab. */
+function Queue({ group, tab, order, params }) {
+  const tabs = [['', 'Workers'], ['partitions', 'Partitions'], ['settings', 'Settings']].map(([part, title]) =>
+    html`<a href=${link(['groups', group.id, part].filter(Boolean))} aria-current=${tab === part ? 'page' : null}>${title}</a>`);
+  const content = () => {
+    if (tab === 'settings') return html`<${QueueSettings} group=${group} params=${params} />`;
+    if (tab === 'partitions') return html`<${Partitions} group=${group} order=${order} />`;
+    return html`<${Workers} group=${group} params=${params} /><${LagChart} history=${group.history} />`;
+  };
+  return html`
+    <${JobFigures} queue=${group} />
+    <${Findings} id=${group.id} findings=${group.findings} kind="calm" />
+    <nav class="tabs" aria-label="Queue">${tabs}</nav>
+    ${content()}`;
+}
+
 function DeleteDialog({ id, onClose }) {
   const done = () => {
     go(['groups']);
@@ -81,7 +110,7 @@ function DeleteDialog({ id, onClose }) {
       requestOf=${() => ({ method: 'DELETE', ...groupPlace(id) })} />`;
 }
 
-export function Group({ parts: [, id], params }) {
+export function Group({ parts: [, id, tab = ''], params }) {
   const { path, params: named } = groupPlace(id);
   const order = params.order ?? 'lag';
   const answer = usePolled(path, { ...named, order, offset: params.offset }, 2);
@@ -94,14 +123,8 @@ export function Group({ parts: [, id], params }) {
       ${group?.may.includes('Delete') && html`
         <${Opener} label="Delete group" kind="risky">${close => html`<${DeleteDialog} id=${id} onClose=${close} />`}<//>`}
     <//>
-    <${Loaded} of=${answer}>${() => html`
-      <div class="findings">
-        ${group.findings.map(one => html`
-          <div class="notice ${one.level}">
-            <b>${one.letterTopic ? html`<a class="within" href=${lettersLink(one.letterTopic, id)}>${one.text}</a>` : one.text}</b>
-            ${one.advice && html`<p>${one.advice}</p>`}
-          </div>`)}
-      </div>
+    <${Loaded} of=${answer}>${() => group.kind === 'share' ? html`<${Queue} ...${{ group, tab, order, params }} />` : html`
+      <${Findings} id=${id} findings=${group.findings} />
       <${Figures} group=${group} />
       <${Section} title="Partitions"><${Partitions} group=${group} order=${order} /><//>
       ${group.memberCount > 0 && html`<${Section} title="Members"><${Members} group=${group} /><//>`}

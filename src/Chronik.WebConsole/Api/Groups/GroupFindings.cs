@@ -28,7 +28,7 @@ internal static class GroupFindings
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
         Finding? judged = OfVerdict(group, verdict);
-        Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past));
+        Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past, IsShared(group)));
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
             ? [UnknownLag(group), UnassignedLag(group), pace, Skew(group, lag), IdleMembers(group)]
@@ -59,7 +59,7 @@ internal static class GroupFindings
     /// True if records after a committed offset were deleted unread. That lowers the lag, so a trend would mistake it for reading.
     /// </summary>
     private static bool HasDeletedLag(GroupDetails group) =>
-        group.Kind != GroupRoster.Share && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);
+        !IsShared(group) && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);
 
     private static Finding NoMembers(GroupDetails group, long lag, LagVerdict? verdict)
     {
@@ -106,6 +106,7 @@ internal static class GroupFindings
     /// <summary>The verdict as a finding. Null for a stopped group, which <see cref="NoMembers"/> reports.</summary>
     private static Finding? OfVerdict(GroupDetails group, LagVerdict? verdict) => verdict?.Condition switch
     {
+        LagCondition.Stuck when IsShared(group) => new Finding(Bad, $"The group is stuck. {verdict.Reason}", verdict.Advice),
         LagCondition.Stuck => new Finding(Bad, $"The group is stuck. {verdict.Reason}", $"{ReaderOf(group, verdict)}{verdict.Advice}"),
         LagCondition.Behind => new Finding(Warn, $"The group is behind. {verdict.Reason}", verdict.Advice),
         LagCondition.CatchingUp => new Finding(Note, $"The group catches up. {verdict.Reason}"),
@@ -118,7 +119,7 @@ internal static class GroupFindings
             ? $"{client} reads this partition. "
             : "";
 
-    private static Finding? Trend(IReadOnlyList<LagSample> samples)
+    private static Finding? Trend(IReadOnlyList<LagSample> samples, bool isShared)
     {
         if (samples.Count == 0) return null;
         LagSample now = samples[^1];
@@ -138,13 +139,12 @@ internal static class GroupFindings
             ? new Finding(
                 Note, $"The group catches up: {rates}. At this rate it needs "
                 + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (readRate - writeRate), int.MaxValue)))}.")
-            : new Finding(
-                Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
+            : new Finding(Warn, $"The group does not catch up: {rates}.", LagVerdict.AdviceIfSlow(isShared));
     }
 
     private static Finding? Skew(GroupDetails group, long lag)
     {
-        if (lag < MinNotableLag || group.Partitions.Count <= 2) return null;
+        if (IsShared(group) || lag < MinNotableLag || group.Partitions.Count <= 2) return null;
         LagRow worst = group.Partitions.MaxBy(row => row.Lag)!;
         bool hasMostOfLag = worst.Lag > lag * 0.8;
         if (!hasMostOfLag) return null;
@@ -155,12 +155,15 @@ internal static class GroupFindings
 
     private static Finding? IdleMembers(GroupDetails group)
     {
-        if (group.Partitions.Count == 0) return null;
+        if (IsShared(group) || group.Partitions.Count == 0) return null;
         string[] idle = [.. group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf)];
         if (idle.Length == 0) return null;
         return new Finding(
             Note, $"Without a partition: {Words.FirstFew(idle)}.", "Only one member reads a partition. More members need more partitions.");
     }
+
+    /// <summary>True if members share partitions. Advice about the one member that reads a partition would then be wrong.</summary>
+    private static bool IsShared(GroupDetails group) => group.Kind == GroupRoster.Share;
 
     private static string NameOf(MemberRow member) => $"{member.Client}{member.Host}";
 

@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.WebConsole;
 
 /// <param name="To">A position, as <c>chronik group reset --to</c> takes it.</param>
@@ -26,13 +28,17 @@ internal sealed record GroupAnswer(
 
     /// <summary>The age of the oldest unread record; null if unknown.</summary>
     public long? BehindSeconds { get; init; }
+
+    /// <summary>Only for a share group; null if unknown.</summary>
+    public JobCounts? Jobs { get; init; }
 }
 
 /// <summary>A group in one partition. Figures are null if unknown.</summary>
 /// <param name="Client">The client that reads the partition now.</param>
 /// <param name="BehindSeconds">The age of the oldest unread record; 0 if there is none.</param>
+/// <param name="Jobs">Only for a share group.</param>
 internal sealed record PartitionLag(
-    string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client, long? BehindSeconds);
+    string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client, long? BehindSeconds, JobCounts? Jobs);
 
 /// <param name="Reads">Its partitions in short, such as "orders 0–2, 5"; empty if it has none.</param>
 /// <param name="Lag">The lag of these partitions; null if unknown.</param>

@@ -56,6 +56,7 @@ internal static class GroupsApi
             call.OperationsOn(AclResource.Group(group.Group)))
         {
             Failures = failures.OfGroup(group.Group, drops),
+            Jobs = JobCounts.Sum(group.Partitions.Select(row => row.Jobs)),
             Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,
             BehindSeconds = page.Select(row => row.BehindSeconds).Append(verdict?.AgeMs / 1000).Max(),
         };
@@ -119,13 +120,21 @@ internal static class GroupsApi
     /// <remarks>Unlike <c>Sum</c>, + gives null if either side is null. <c>DefaultIfEmpty</c> turns no figures into one null.</remarks>
     public static long? Total(IEnumerable<long?> figures) => figures.DefaultIfEmpty().Aggregate((sum, figure) => sum + figure);
 
+    /// <summary>The id that the request names, if the caller has a permission on that group.</summary>
+    public static string RequireGroup(ApiCall call, AclOperation needed)
+    {
+        string id = call.Context.Request.Query.ContainsKey("id") ? call.QueryText("id") ?? "" : call["group"];
+        call.Require(needed, AclResource.Group(id));
+        return id;
+    }
+
     private static async Task<PartitionLag[]> WithAgesAsync(ApiCall call, string kind, IReadOnlyList<LagRow> rows)
     {
         long?[] ages = await call.Api.View.Groups.Judge.AgesAsync(rows.Select(BacklogOf));
         return
         [
             .. rows.Zip(ages, (row, age) =>
-                new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age)),
+                new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age, row.Jobs)),
         ];
 
         UnreadRange BacklogOf(LagRow row)
@@ -140,8 +149,7 @@ internal static class GroupsApi
 
     private static string IdOf(ApiCall call, AclOperation needed)
     {
-        string id = call.Context.Request.Query.ContainsKey("id") ? call.QueryText("id") ?? "" : call["group"];
-        call.Require(needed, AclResource.Group(id));
+        string id = RequireGroup(call, needed);
 
         // Without __consumer_offsets there is no group, and asking for a coordinator would create that topic.
         return call.Metadata.Topics.ContainsKey(TopicNames.ConsumerOffsets) ? id : throw Refusal.Of(id, KafkaError.GroupIdNotFound);

@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.WebConsole;
 
 /// <summary>The records of a partition that a group has not read, beginning at <paramref name="Offset"/>.</summary>
@@ -68,7 +70,8 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         (group.Topics ?? []).SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
 
     private IEnumerable<LagVerdict> VerdictsOf(GroupReport group) => PlacesOf(group)
-        .Select(one => LagRules.VerdictOf(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs));
+        .Select(one => LagRules.VerdictOf(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs))
+        .Select(verdict => verdict with { IsShared = group.Kind == GroupRoster.Share });
 
     private IEnumerable<Backlog> BacklogsOf(IEnumerable<GroupReport> groups) =>
         groups.SelectMany(PlacesOf).Select(BacklogOf).OfType<Backlog>();

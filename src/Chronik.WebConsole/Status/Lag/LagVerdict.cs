@@ -30,6 +30,9 @@ internal sealed record LagPlace(int Partition, long Offset, long Lag, long Still
 /// <param name="AgeMs">The age of the partition's oldest unread record; null if unknown.</param>
 internal sealed record LagVerdict(LagCondition Condition, string Topic, LagPlace Place, long? AgeMs)
 {
+    /// <summary>True for a share group.</summary>
+    public bool IsShared { get; init; }
+
     public bool NeedsAttention => Condition >= LagCondition.Stopped;
 
     /// <summary>One or two sentences; null if the group is fine.</summary>
@@ -49,7 +52,7 @@ internal sealed record LagVerdict(LagCondition Condition, string Topic, LagPlace
     {
         LagCondition.Stuck => "A consumer may hang, or fail at one record again and again. Read its log, and open the next record.",
         LagCondition.Stopped => "Start its consumers, or delete the group if nobody needs it.",
-        LagCondition.Behind => "Add members, up to one for each partition, or make them faster.",
+        LagCondition.Behind => AdviceIfSlow(IsShared),
         _ => null,
     };
 
@@ -58,6 +61,9 @@ internal sealed record LagVerdict(LagCondition Condition, string Topic, LagPlace
     private string Records => Words.Count(Place.Lag, "record");
 
     private string Needed => Time(Place.TimeToConsumeMs() ?? 0);
+
+    public static string AdviceIfSlow(bool isShared) =>
+        isShared ? "Add workers, or make them faster." : "Add members, up to one for each partition, or make them faster.";
 
     private static string Time(double ms) => Words.Duration(TimeSpan.FromSeconds(Math.Min(ms / 1000, int.MaxValue)));
 }
