@@ -13,6 +13,9 @@ internal sealed record TopicSummary(
     /// <summary>True if the partitions have their trouble only because they are new.</summary>
     public bool IsStarting { get; init; }
 
+    /// <summary>True if the topic has the setting schedule.target.</summary>
+    public bool IsSchedule { get; init; }
+
     /// <summary>Null if no failure is known.</summary>
     public FailureMarks? Failures { get; init; }
 

@@ -84,6 +84,7 @@ internal static class TopicsApi
             TopicNames.IsInternal(topic.Name))
         {
             IsStarting = isStarting,
+            IsSchedule = QueueSettings.ScheduleTargetOf(topic) is not null,
             Failures = failures.OfTopic(topic.Name),
             RecordsPerSecond = call.Api.View.Traffic.RecordsPerSecond(topic.Id, own),
         };

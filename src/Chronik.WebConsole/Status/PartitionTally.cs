@@ -34,7 +34,8 @@ internal sealed class PartitionTally
 
         Problems = new ProblemCounts(
             image.Topics.Count, _problems.Sum() + starting, With(PartitionProblem.Leaderless), With(PartitionProblem.UnderMinIsr),
-            With(PartitionProblem.UnderReplicated), With(PartitionProblem.Moving), starting);
+            With(PartitionProblem.UnderReplicated), With(PartitionProblem.Moving), starting,
+            image.Topics.Values.Where(topic => TopicNames.IsInternal(topic.Name)).Sum(topic => topic.Partitions.Length));
     }
 
     public ProblemCounts Problems { get; }

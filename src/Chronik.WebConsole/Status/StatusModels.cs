@@ -192,8 +192,9 @@ internal sealed record ClusterReport
 
 /// <summary>Numbers of partitions by their worst trouble.</summary>
 /// <param name="Starting">New partitions that are not ready yet. For some seconds, they count here instead of as a trouble.</param>
+/// <param name="Internal">How many of all partitions belong to the brokers' own topics.</param>
 internal sealed record ProblemCounts(
-    int Topics, int All, int Leaderless, int UnderMinIsr, int UnderReplicated, int Moving, int Starting);
+    int Topics, int All, int Leaderless, int UnderMinIsr, int UnderReplicated, int Moving, int Starting, int Internal);
 
 /// <param name="Address">Where clients reach the node.</param>
 /// <param name="Rack">The data centre and the rack.</param>

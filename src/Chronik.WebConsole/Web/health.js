@@ -43,8 +43,8 @@ function Finding({ finding: { kind, what, leaderless, more, clients, todo, comma
 function Well({ cluster: { nodes, partitions }, lacksGroups }) {
   const inSync = partitions.all - partitions.starting;
   const facts = [
-    `${plural(nodes.length, 'node')} up`, inSync > 0 && `${plural(inSync, 'partition')} in sync`,
-    partitions.starting > 0 && `${plural(partitions.starting, 'partition')} starting`,
+    `${plural(nodes.length, 'node')} up`, partitions.starting > 0 && `${plural(partitions.starting, 'partition')} starting`,
+    inSync > 0 && `all ${partitions.starting ? 'others' : 'partitions'} in sync`,
     partitions.moving > 0 && `${count(partitions.moving)} moving to other nodes`,
   ];
   const verdict = lacksGroups ? 'The nodes are well.' : 'All is well.';

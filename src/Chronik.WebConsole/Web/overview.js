@@ -45,6 +45,12 @@ function groupCount({ total, isIncomplete }) {
   return total ? `at least ${count(total)}` : html`<${Figure} />`;
 }
 
+const partitionCount = ({ all, internal = 0 }) =>
+  html`${count(all - internal)}${internal > 0 && html` <small class="soft">+ ${count(internal)} internal</small>`}`;
+
+/** Groups that only mark handled letters read nothing. Without a lag they come last, so they take no reader's place. */
+const onlyReaders = page => ({ ...page, rows: page.rows.filter(group => !group.id.startsWith('chronik.letters.')) });
+
 /** The message of an outage explains missing groups, so the table needs no warning of its own then. */
 const SlowGroups = ({ page, hasOutage }) => page.isIncomplete && hasOutage
   ? html`<${GroupTable} page=${{ ...page, isIncomplete: false }} isShort nothing="The groups are not known at the moment." />`
@@ -65,9 +71,7 @@ export function Overview({ session, cluster, groups, failures, groupFindings }) 
       <${Facts} facts=${[
         !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },
         { name: 'Groups', href: link(['groups']), value: groups.data ? groupCount(groups.data) : count(null) },
-        report && {
-          name: 'All partitions', href: link(['partitions'], { internal: true }), value: count(report.partitions.all),
-        },
+        report && { name: 'Partitions', href: link(['partitions']), value: partitionCount(report.partitions) },
         report && {
           name: 'Nodes up', href: link(['nodes']),
           value: isPresent ? `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}` : html`<${Figure} />`,
@@ -82,7 +86,9 @@ export function Overview({ session, cluster, groups, failures, groupFindings }) 
             : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
         <//>
         <${Section} title="Groups with most lag">
-          <${Loaded} of=${slowestOf(groups)}>${page => html`<${SlowGroups} page=${page} hasOutage=${report && outage(report)} />`}<//>
+          <${Loaded} of=${slowestOf(groups)}>${page => html`
+            <${SlowGroups} page=${onlyReaders(page)} hasOutage=${report && outage(report)} />`}
+          <//>
         <//>
       </div>`}
     ${report && !isFresh && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;

@@ -80,7 +80,12 @@ const traffic = topic => known(topic.recordsPerSecond) ? perSecond(topic.records
 export const recordsHint = 'The offsets from the start to the end. Compaction and transactions leave fewer records than that.';
 
 export function TopicTable({ page, order, isShort, hasSizes, nothing = 'There is no topic yet.' }) {
-  const name = topic => html`<a href=${link(['topics', topic.name])}>${topic.name}</a> ${topic.isInternal && html`<${Badge}>internal<//>`}`;
+  const name = topic => html`
+    <div class="titled">
+      <a href=${link(['topics', topic.name])}>${topic.name}</a>
+      ${topic.isInternal && html`<${Badge}>internal<//>`}
+      ${topic.isSchedule && html`<${Badge} kind="note" title="Delivers its records later to another topic">schedule<//>`}
+    </div>`;
   return html`
     <${Table} name="Topics" rows=${page.rows} keyOf=${topic => topic.name} order=${order} nothing=${nothing} columns=${[
       { title: 'Topic', kind: 'name', order: 'name', cell: name },
