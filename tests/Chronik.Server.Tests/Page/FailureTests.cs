@@ -82,11 +82,11 @@ public sealed class FailureTests(ConsoleBroker shared)
     }
 
     /// <summary>Returns the output and the notes of a command that must succeed.</summary>
-    internal static async Task<string> RunAsync(ChronikHost host, string words, string input = "")
+    internal static async Task<string> RunAsync(ChronikHost host, string words, string input = "", bool isPerson = false)
     {
         MemoryStream output = new();
         StringWriter notes = new();
-        using Terminal terminal = new(new MemoryStream(Encoding.UTF8.GetBytes(input)), output, notes);
+        using Terminal terminal = new(new MemoryStream(Encoding.UTF8.GetBytes(input)), output, notes) { IsOutputRead = isPerson };
         using CancellationTokenSource timeout = new(Eventually.Timeout);
         string[] node = words.StartsWith("cluster", StringComparison.Ordinal)
             ? ["--http", host.HttpAddress.Authority]
