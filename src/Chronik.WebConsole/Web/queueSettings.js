@@ -21,7 +21,7 @@ export function QueueSettings({ group: { id, may }, params }) {
 
   /** @type {({title: string, kind?: string, cell: (one: Setting) => unknown} | false)[]} */
   const columns = [
-    { title: 'Setting', kind: 'name explained', cell: one => html`${one.name}<small class="reason">${one.meaning}</small>` },
+    { title: 'Setting', kind: 'name long', cell: one => html`${one.name}<small class="reason">${one.meaning}</small>` },
     { title: 'Value', kind: 'plain', cell: settingValue },
     { title: 'From', cell: one => one.source === 'group' ? html`<${Badge} kind="note">this group<//>` : html`<${Soft}>${one.source}<//>` },
     may.includes('AlterConfigs') && { title: 'Action', kind: 'n plain', cell: one => html`<${EditSetting} ...${place} setting=${one} />` },

@@ -7,7 +7,7 @@ import { Badge, Pager, rowsOfPage, Table } from './parts.js';
 
 /** @type {{title: string, kind?: string, cell: (worker: Worker) => unknown}[]} */
 const workerColumns = [
-  { title: 'Worker', kind: 'name', cell: worker => worker.id },
+  { title: 'Worker', kind: 'name long', cell: worker => worker.id },
   { title: 'Host', cell: worker => worker.host },
   { title: 'Client', cell: worker => worker.client },
   { title: 'Reads', cell: worker => worker.reads || html`<${Badge}>no partition<//>` },
