@@ -85,17 +85,17 @@ public sealed class GroupLagTests(ConsoleBroker broker)
     {
         LoginHost secured = await broker.SecuredAsync();
         await secured.AddUserAsync("scraper", "second");
-        await TestCluster.CreateTopicAsync(secured.Host.Node!, "wages", partitions: 1, replicas: 1);
-        await CommitAsync(secured.Host, "payroll", "wages", 0, "admin");
+        await TestCluster.CreateTopicAsync(secured.Host.Node!, "salaries", partitions: 1, replicas: 1);
+        await CommitAsync(secured.Host, "payroll", "salaries", 0, "admin");
         using ApiClient admin = new(secured.Host, "admin:first"), scraper = new(secured.Host, "scraper:second");
-        const string Series = """chronik_group_lag_records{group="payroll",topic="wages"} 0""";
+        const string Series = """chronik_group_lag_records{group="payroll",topic="salaries"} 0""";
         await Eventually.TrueAsync(async () => (await admin.Http.GetStringAsync("/metrics")).Contains(Series));
 
         await AllowAsync(AclResourceType.Cluster, AclRule.ClusterName);
         Assert.DoesNotContain("payroll", await scraper.Http.GetStringAsync("/metrics"));
         await AllowAsync(AclResourceType.Group, "payroll");
         Assert.DoesNotContain("payroll", await scraper.Http.GetStringAsync("/metrics"));
-        await AllowAsync(AclResourceType.Topic, "wages");
+        await AllowAsync(AclResourceType.Topic, "salaries");
         await Eventually.TrueAsync(async () => (await scraper.Http.GetStringAsync("/metrics")).Contains(Series));
 
         Task AllowAsync(AclResourceType type, string name) => TestCluster.ApplyAsync(secured.Host.Node!, new CreateAcls(
