@@ -171,7 +171,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 job.HasLock = true;
                 job.IsLockMovable = session.KeepsLocks;
                 job.LockDelivery = fresh.DeliveryCount;
-                job.HasComeAgain = isKnown;
+                job.HasComeAgain = job.State == JobState.Running;
                 job.ExtendLock(holder, session.LockTime);
                 if (isKnown) continue;
                 if (session.KeepsLocks && FreePlaces <= 0)

@@ -43,6 +43,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             _silentAt = Deadline.In(_backoffEnd.Left + SilenceMax);
             bool isStopping = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
             List<DueAnswer> due = _jobs.TakeDue(this, out bool awaitsAnswers, out Task changed);
+            bool holdsLocks = awaitsAnswers || due.Count > 0;
 
             // A fetch may wait for long. Renewals and returns need their result at once.
             if (due.Exists(one => !fetcher.KeepsLocks || one.Answer.Type is JobAnswer.Renew or JobAnswer.Return))
@@ -54,7 +55,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             if (!isStopping && MayFetch(fetcher, out int waitMs) && _jobs.Room is > 0 and int room)
                 await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, BusyWaitMs) : waitMs);
             else if (due.Count > 0) await sender.SendAsync(due);
-            else if (isStopping || (Partitions.Length == 0 && !awaitsAnswers)) break;
+            else if (isStopping || (Partitions.Length == 0 && !holdsLocks)) break;
             else await changed.WaitAsync(TimeSpan.FromMilliseconds(BusyWaitMs), stop).Quietly();
         }
 

@@ -34,6 +34,7 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
         try
         {
             BatchChunk chunk = new(partition, BatchSource.Of(view, found.Next, readsCommitted), memory);
+            if (chunk.Source.Range is not null && found.RecordsWanted < maxRecords) return found; // Kept records wait for no store.
             if (chunk.Source.Range is { } range) await ReadStoreAsync(store, range, chunk, found).ConfigureAwait(false);
             else ReadLog(view, chunk, found);
             if (chunk.Batches.Count == 0) return found;

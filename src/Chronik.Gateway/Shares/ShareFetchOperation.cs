@@ -100,7 +100,8 @@ internal sealed class ShareFetchOperation(
             led.Add(partition);
             if (!dispatcher.TryAsk(partition, wait, _beganAt)) continue;
             if (await ResultOf(wait) is { } offer) await TakeAsync(dispatcher, offer).ConfigureAwait(false);
-            if (!HasRoom) break;
+            bool isLate = _served.Count > 0 && TimeLeft <= TimeSpan.Zero; // Slow reads must not use up the locks that the fetch has.
+            if (!HasRoom || isLate) break;
             wait = NewWait();
         }
 
