@@ -28,7 +28,7 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         foreach (Deletion deletion in _waiting.FindAll(deletion => Counts(deletion, plan)))
         {
             _waiting.Remove(deletion);
-            if (!TakesRecords(deletion, plan)) continue;
+            if (!TakesRecords(deletion, plan) || FollowsPause(deletion, plan, key)) continue;
             string what = deletion.To is { } to ? $"of {deletion.From} to {to}" : "of the topic";
             restore.Require(plan, deletion.Before, $"group {deletion.Group.Check.Name}: with {key}, the deletion {what} counts");
         }
@@ -57,6 +57,13 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         if (deletion.To is { } to) return copy.EverNamed.Any(range => range.Next > deletion.From && range.First < to);
         return copy.Ranges.Count > 0 && !plan.Topics.Any(topic => topic.Topic.Name == deletion.Group.Topic);
     }
+
+    /// <summary>
+    /// The rewrite after a pause in copying is the only copy of the newer records, and cannot be mixed with older objects. So a
+    /// restore takes it although it lacks the deleted records (docs/decisions/deletion-order.md).
+    /// </summary>
+    private bool FollowsPause(Deletion deletion, RestorePlan plan, string key) =>
+        restore.WasPaused(deletion.Group) && plan.TryFind(deletion.Group.Id)?.List == key;
 
     /// <param name="To">Null if the partition's topic is deleted.</param>
     /// <param name="Before">The ends of all partitions at that moment.</param>

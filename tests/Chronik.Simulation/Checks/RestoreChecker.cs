@@ -31,6 +31,8 @@ internal sealed class RestoreChecker
 
     public bool HasPoint => _store.List(RestorePoint.Prefix(StoreKeys.LatestOwner(_store, default)), default).Any();
 
+    public bool WasPaused(Group group) => _paused.Contains(group.Topic);
+
     public bool IsAlwaysCopied(Group group) =>
         group is { FirstConfig.IsRemote: true, IsDeleted: false } && !_paused.Contains(group.Topic) && !_sim.Store!.Check.Of(group).HasLost;
 
