@@ -46,7 +46,7 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
             foreach (DueAnswer one in answers) _jobs.OnLockLost(reader, one.Job);
         _jobs.OnLeaderLost(reader, answers.Key);
         consumer.FindLeaders();
-        if (answers.Any(one => !one.Job.HasLock))
+        if (!error.IsRetriable() || answers.Any(one => !one.Job.IsLockMovable))
             consumer.Warn($"{consumer.NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
     }
 
