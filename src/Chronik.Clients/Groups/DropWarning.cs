@@ -8,7 +8,7 @@ namespace Chronik.Clients;
 /// <param name="AgeSeconds">The time since the last drop.</param>
 internal sealed record DropWarning(string Group, string Topic, long Count, bool IsPartial, long AgeSeconds)
 {
-    /// <summary>Nobody can mark a dropped record as handled, so the warning must end by itself.</summary>
+    /// <summary>The warning ends after this time, because a dropped record cannot be marked as handled.</summary>
     public const int LastsHours = 24;
 
     public static readonly string Cure =

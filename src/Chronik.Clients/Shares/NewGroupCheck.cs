@@ -14,7 +14,7 @@ internal sealed class NewGroupCheck(IDialer dialer, ShareOptions options, Action
     private const string Setting = "share.auto.offset.reset";
     private const short Version = 0;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // Jobs wait meanwhile.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // The check delays the first fetch, so it must be short.
 
     private bool? _isDue; // Null while it is unknown whether the group is new.
 
@@ -50,7 +50,7 @@ internal sealed class NewGroupCheck(IDialer dialer, ShareOptions options, Action
         long skipped = all.Sum(partition => Math.Max(0, (ends.Find(partition) ?? starts[partition]) - oldest[partition]));
         if (skipped == 0) return;
 
-        // With another value, somebody has chosen the start, and other members may have done these records already.
+        // A setting other than latest is a deliberate start, and other members may have done these records already.
         string? value = await ReadSettingAsync(cluster);
         if (value is not (null or "latest")) return;
         warn($"The new group {options.Group} skips up to {Words.Count(skipped, "existing record")} of {options.Topic}, "

@@ -6,7 +6,7 @@ namespace Chronik.Gateway.Queues;
 /// <summary>A leader's first free record, or its error. Without an error, the receiver must acquire records or decline.</summary>
 internal readonly record struct ShareOffer(ShareReader Reader, KafkaError Error, KafkaOffset From);
 
-/// <summary>One wait of a fetch for an offer. Whatever ends it first wins, so an offer is never given to a fetch that has left.</summary>
+/// <summary>One wait of a fetch for an offer. The wait ends only once, so a fetch that has left gets no offer.</summary>
 internal sealed class WaitingFetch(ShareSession session)
 {
     private readonly TaskCompletionSource<ShareOffer?> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -46,7 +46,7 @@ internal sealed class GroupDelivery(string groupId, ShareState state, long ledSi
 
     public ShareCounts Count(long nowMs)
     {
-        // If no member has come to this leader, inherited locks have not ended. But nobody works on their records.
+        // Inherited locks end only after a member has come. Without one, their records stop counting as running after one lock time.
         bool isDeserted = !_isConfigured && nowMs > ledSinceMs + Locks.Terms.LockMs;
         long running = isDeserted ? 0 : Locks.Count(part => part.Holder is not null);
         long dead = Locks.Count(part => part.Death != ShareDeath.None);

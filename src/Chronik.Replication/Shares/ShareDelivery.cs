@@ -15,7 +15,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private readonly Dictionary<string, GroupDelivery> _groups = [];
     private readonly ShareProposals _proposals = new(group, machine, leadership, raft);
     private Term? _term; // Set while this replica delivers.
-    private bool _isLeaving; // True while leadership is about to pass on. The log might not get a new lock any more.
+    private bool _isLeaving; // A leader that hands over gives no new locks, because they might not reach the log.
     private bool _hasLoggedLimit;
     private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
     private long _nextDueMs = long.MaxValue;

@@ -91,7 +91,7 @@ internal sealed class ShareProposals(GroupContext group, StateMachine machine, L
         ProposeSoon();
     }
 
-    /// <summary>Forgets all changes. What was proposed may still be committed.</summary>
+    /// <summary>Fails the waiting requests, and drops the unproposed changes. Proposed entries may still be committed.</summary>
     public void Refuse(KafkaError error)
     {
         foreach ((LogIndex _, Action<KafkaError> answer) in _committing) answer(error);
