@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Clients;
 using Chronik.Server.Configuration;
 

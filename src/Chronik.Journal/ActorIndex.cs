@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 

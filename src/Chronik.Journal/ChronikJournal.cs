@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Journal;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Akka.Event;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Persistence;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Hosting;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;

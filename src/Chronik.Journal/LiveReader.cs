@@ -1,6 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;

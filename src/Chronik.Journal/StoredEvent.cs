@@ -2,7 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;

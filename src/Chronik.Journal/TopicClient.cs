@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Journal;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Journal;

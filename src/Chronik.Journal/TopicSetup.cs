@@ -1,6 +1,6 @@
 using System.Globalization;
 using Akka.Event;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;

@@ -207,7 +207,7 @@ public sealed class ChronikHost : IAsyncDisposable
     /// Serves an in-process connection with the permissions of a user of the console. Prefers a listener that all brokers have, so that the
     /// metadata names them all.
     /// </summary>
-    internal Task ServeAsync(ConnectionContext connection, Client caller)
+    internal Task ServeAsync(ConnectionContext connection, Security.Client caller)
     {
         string[] names = [.. _options.Kafka.Select(listener => listener.Info.Name)];
         string? onAllBrokers = Array.Find(names, name => _node!.Metadata.Brokers.Values.All(broker => broker.EndpointOf(name) is not null));
@@ -419,7 +419,7 @@ public sealed class ChronikHost : IAsyncDisposable
         Ended = Ended,
     });
 
-    private (Stream Requests, Stream Answers) ConnectConsole(Client caller)
+    private (Stream Requests, Stream Answers) ConnectConsole(Security.Client caller)
     {
         InProcessConnection opened =
             InProcessConnection.Open(connection => ServeAsync(connection, caller), Ended, ConsoleConnector.ClientId);

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Chronik.Cli;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 using Chronik.Server.Endpoints;
 using Chronik.Server.Hosting;

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Tests;

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
@@ -31,7 +32,7 @@ internal static class AclCheckCommand
     }
 
     /// <summary>A check with the rules and settings that a broker has shown.</summary>
-    public static AclCheck CheckOf(IEnumerable<AclRule> rules, AclSettings settings, Client client) =>
+    public static AclCheck CheckOf(IEnumerable<AclRule> rules, AclSettings settings, Security.Client client) =>
         new(AuthorizerOf(settings), rules.Distinct().Aggregate(AclTable.Empty, (table, rule) => table.Add(rule)), client);
 
     private static Authorizer AuthorizerOf(AclSettings settings) =>
@@ -49,7 +50,7 @@ internal static class AclCheckCommand
         }
 
         AclSettings settings = await AclSettings.ReadAsync(cluster);
-        Client client = new(principal, selection.Host ?? AclRule.AnyName);
+        Security.Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
         string[] topicsToCreate = DeliveryCheck.CreatedBy(needs);
         // Schedules and dead letters are delivered to other topics, so the check needs those targets too.

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
@@ -6,7 +6,7 @@ using Chronik.Security;
 namespace Chronik.Cli;
 
 /// <summary>Finds the rules that were probably meant to allow what a check has refused.</summary>
-internal sealed class AclNearMisses(IReadOnlyList<AclRule> rules, Client client)
+internal sealed class AclNearMisses(IReadOnlyList<AclRule> rules, Security.Client client)
 {
     private const int NearMissesShown = 5;
 

@@ -1,4 +1,5 @@
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Security;
 using static Chronik.Cli.CommandException;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Metadata;
 
 namespace Chronik.Cli;

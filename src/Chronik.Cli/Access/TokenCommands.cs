@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.CommandLine;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

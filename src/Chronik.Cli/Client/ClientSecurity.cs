@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Unicode;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
 

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.Cli;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Metadata;
 using Chronik.Model;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Metadata;
 
 namespace Chronik.Cli;

@@ -1,4 +1,5 @@
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

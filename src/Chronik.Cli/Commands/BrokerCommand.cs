@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Cli;

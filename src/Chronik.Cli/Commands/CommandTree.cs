@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 
 namespace Chronik.Cli;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 

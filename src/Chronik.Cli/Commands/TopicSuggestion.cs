@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Cli;

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Cli;

@@ -1,5 +1,5 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

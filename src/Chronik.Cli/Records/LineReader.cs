@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

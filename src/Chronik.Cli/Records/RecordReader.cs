@@ -1,7 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.Cli;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Schemas;
 
 namespace Chronik.Cli;

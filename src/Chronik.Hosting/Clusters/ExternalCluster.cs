@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Security;
 using Chronik.Server.Configuration;
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Server;
 using Chronik.Server.Configuration;

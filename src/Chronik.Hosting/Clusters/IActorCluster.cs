@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Akka;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

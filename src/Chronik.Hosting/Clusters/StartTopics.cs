@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Compression;
 

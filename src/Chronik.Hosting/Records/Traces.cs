@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;
@@ -28,9 +28,3 @@ public sealed class ChronikQueueOptions
         Connection.Check(bootstrapServers);
     }
 }
-
-/// <summary>
-/// A queue's handler or deserializer throws this to give up. The record goes to the group's dead-letter topic, if it has one.
-/// </summary>
-/// <param name="message">The cause, for the application's log and the dead letter.</param>
-public sealed class RejectRecordException(string message) : Exception(message);

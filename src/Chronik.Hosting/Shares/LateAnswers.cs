@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

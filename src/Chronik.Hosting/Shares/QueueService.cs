@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Chronik.Clients;
+using Chronik.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

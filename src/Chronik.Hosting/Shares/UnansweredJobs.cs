@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 
 namespace Chronik.Hosting;

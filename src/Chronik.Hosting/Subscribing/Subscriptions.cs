@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 

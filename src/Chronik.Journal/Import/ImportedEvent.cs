@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Journal;
 

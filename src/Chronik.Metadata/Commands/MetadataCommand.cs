@@ -128,24 +128,6 @@ public sealed record IncrementalAlterConfigs(IReadOnlyList<ConfigAlteration> Res
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigAlteration(ConfigResource Resource, IReadOnlyList<ConfigChange> Changes);
 
-/// <summary>The values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigOperation : byte
-{
-    Set = 0,
-
-    Delete = 1,
-
-    Append = 2,
-
-    Subtract = 3,
-}
-
-/// <param name="Operation">A value that is not in the enumeration is refused.</param>
-/// <param name="Value">The value or the list items; null only for <see cref="ConfigOperation.Delete"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigChange(string Key, ConfigOperation Operation, string? Value);
-
 /// <summary>Allocates a block of producer ids. Returns one <see cref="ProducerIdsResult"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AllocateProducerIds(int Count) : MetadataCommand;

@@ -3,22 +3,6 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>The values are Kafka's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConfigResourceKind : byte
-{
-    Topic = 2,
-
-    /// <summary>A broker by its id, or all brokers by the empty string.</summary>
-    Broker = 4,
-
-    /// <summary>A subscription to metrics of clients.</summary>
-    ClientMetrics = 16,
-
-    /// <summary>A group, which need not exist.</summary>
-    Group = 32,
-}
-
 /// <param name="Kind">Commands refuse a value that is not in the enumeration.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ConfigResource(ConfigResourceKind Kind, string Name)

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Metadata;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.WebConsole;
 

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;

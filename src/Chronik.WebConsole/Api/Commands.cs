@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.WebConsole;
 

@@ -1,5 +1,5 @@
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Security;
 
 namespace Chronik.WebConsole;
@@ -36,6 +36,6 @@ internal sealed class ConsoleApi
     public CachedValue<Dictionary<string, LogFigures?[]>> AllLogs { get; }
 
     /// <summary>A Kafka client with the permissions of a user.</summary>
-    public KafkaCluster Connect(Client caller, TimeSpan timeout, CancellationToken stop) =>
+    public KafkaCluster Connect(Security.Client caller, TimeSpan timeout, CancellationToken stop) =>
         new(new ConsoleConnector(Host, caller), timeout, stop);
 }

@@ -1,5 +1,6 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Protocol.RecordBatches;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using static Chronik.Http.HttpAudience;

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Admin;
 using static Chronik.Http.HttpAudience;
 using static Chronik.WebConsole.ApiRoute;
 using static Chronik.WebConsole.ApiV1;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;

@@ -1,4 +1,5 @@
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -1,6 +1,7 @@
+using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Broker.Partitions;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;

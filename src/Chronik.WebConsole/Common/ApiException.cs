@@ -1,5 +1,6 @@
+using Chronik.Admin;
 using Chronik.Broker.Controller;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Schemas;
 

@@ -36,7 +36,7 @@ internal sealed record ConsoleHost
     public required Func<NodeProblem?> Problem { get; init; }
 
     /// <summary>Opens a Kafka connection to this node without a socket, with the permissions of a user.</summary>
-    public required Func<Client, (Stream Requests, Stream Answers)> Connect { get; init; }
+    public required Func<Security.Client, (Stream Requests, Stream Answers)> Connect { get; init; }
 
     /// <summary>Null without chronik.registry: another registry may then own the schemas.</summary>
     public SchemaRegistrar? RegisterSchema { get; init; }

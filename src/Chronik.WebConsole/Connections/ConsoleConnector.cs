@@ -1,5 +1,5 @@
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Security;
 
@@ -9,7 +9,7 @@ namespace Chronik.WebConsole;
 /// Connects the API to the brokers as its caller. So each broker checks permissions, counts quotas and writes its audit log as it does on a
 /// Kafka port. This node is reached without a socket, other nodes through the connections between nodes.
 /// </summary>
-internal sealed class ConsoleConnector(ConsoleHost host, Client caller) : IDialer
+internal sealed class ConsoleConnector(ConsoleHost host, Security.Client caller) : IDialer
 {
     public const string ClientId = "chronik-console";
 

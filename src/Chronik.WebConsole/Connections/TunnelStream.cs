@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 /// A Kafka connection to another node, which serves it in the caller's name (<see cref="Tunnels"/>). The bytes travel in requests between
 /// nodes, so the console needs no Kafka port and no login there.
 /// </summary>
-internal sealed class TunnelStream(ChronikNode node, NodeId peer, Client caller, TimeSpan timeout) : Stream
+internal sealed class TunnelStream(ChronikNode node, NodeId peer, Security.Client caller, TimeSpan timeout) : Stream
 {
     private readonly Guid _id = Guid.NewGuid();
     private readonly MemoryStream _unsent = new();

@@ -27,7 +27,7 @@ internal sealed class Tunnels(ConsoleHost host)
     {
         // Only the first piece of a tunnel names the user.
         Tunnel? tunnel = piece is { User: { } user, Host: { } from }
-            ? Open(piece.Id, new Client(Principal.OfUser(user), from))
+            ? Open(piece.Id, new Security.Client(Principal.OfUser(user), from))
             : _openTunnels.GetValueOrDefault(piece.Id);
         if (piece.Action == TunnelAction.Close)
         {
@@ -41,7 +41,7 @@ internal sealed class Tunnels(ConsoleHost host)
         return piece.Action == TunnelAction.Read ? await tunnel.ReadAsync() : [];
     }
 
-    private Tunnel Open(Guid id, Client caller)
+    private Tunnel Open(Guid id, Security.Client caller)
     {
         Tunnel tunnel = new(host.Connect(caller));
         _openTunnels[id] = tunnel;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.WebConsole;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;

@@ -1,4 +1,5 @@
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;

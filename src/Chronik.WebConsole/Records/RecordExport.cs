@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;

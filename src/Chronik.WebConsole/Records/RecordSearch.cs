@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.WebConsole;

@@ -1,5 +1,5 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 

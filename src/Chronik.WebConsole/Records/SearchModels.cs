@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Chronik.Clients;
+using Chronik.Admin;
 
 namespace Chronik.WebConsole;
 

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Http;
 
 namespace Chronik.WebConsole;

@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Chronik.Admin;
 using Chronik.Broker;
 using Chronik.Broker.Backup;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Remote;
-using Chronik.Clients;
 using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -17,7 +17,7 @@ internal sealed class HttpCommandLog(AuditLog audit)
         int status = context.Response.StatusCode;
         bool isRefused = status is >= StatusCodes.Status400BadRequest and < StatusCodes.Status500InternalServerError;
         if (isRefused || HttpLogins.IsReadOnly(request)) return;
-        Client sender = HttpCaller.Of(context).Client with { Host = HttpLogins.HostOf(context) };
+        Security.Client sender = HttpCaller.Of(context).Client with { Host = HttpLogins.HostOf(context) };
         // A response has status 200 until a route chooses its answer.
         bool isUnanswered = status == StatusCodes.Status200OK && context.Response.ContentType is null;
         string result = isUnanswered ? "it ended without an answer" : $"status {status}";

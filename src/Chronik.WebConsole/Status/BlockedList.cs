@@ -1,5 +1,6 @@
+using Chronik.Admin;
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.WebConsole;
 

@@ -1,5 +1,5 @@
+using Chronik.Admin;
 using Chronik.Broker;
-using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Model;
 

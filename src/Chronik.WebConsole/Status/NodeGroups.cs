@@ -1,5 +1,6 @@
+using Chronik.Admin;
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;

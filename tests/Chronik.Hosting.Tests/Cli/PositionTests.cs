@@ -1,5 +1,6 @@
 using System.Globalization;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 
 namespace Chronik.Cli.Tests;
 

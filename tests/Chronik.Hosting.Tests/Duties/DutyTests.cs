@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Tls;
 using Confluent.Kafka;

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server;
 using Chronik.Server.Configuration;
 using Chronik.Testing;

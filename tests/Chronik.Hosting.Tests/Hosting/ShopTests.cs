@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Akka.Actor;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;
 using Confluent.Kafka;

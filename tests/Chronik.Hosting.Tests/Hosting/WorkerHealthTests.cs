@@ -1,5 +1,5 @@
 using Akka.Hosting;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
 using Chronik.Cli.Tests;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

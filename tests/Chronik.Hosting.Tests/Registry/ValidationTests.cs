@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Chronik.Cli;
 using Chronik.Cli.Tests;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Schemas;
 
 namespace Chronik.Registry.Tests;

@@ -1,7 +1,7 @@
 using System.Text;
+using Chronik.Admin;
 using Chronik.Cli;
 using Chronik.Cli.Tests;
-using Chronik.Clients;
 using Chronik.Testing;
 
 namespace Chronik.Schedules.Tests;

@@ -1,6 +1,7 @@
 using System.Text;
+using Chronik.Admin;
 using Chronik.Cli.Tests;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 

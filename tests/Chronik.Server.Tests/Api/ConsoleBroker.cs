@@ -1,5 +1,6 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Protocol;
 using Chronik.Protocol.Compression;
 using Chronik.Security;
@@ -22,7 +23,7 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
 
     /// <summary>A Kafka client with the permissions of a user.</summary>
     internal static KafkaCluster Connect(ChronikHost host, string user = Anonymous) =>
-        host.Console!.Api.Connect(new Client(Principal.OfUser(user), "127.0.0.1"), Eventually.Timeout, CancellationToken.None);
+        host.Console!.Api.Connect(new Security.Client(Principal.OfUser(user), "127.0.0.1"), Eventually.Timeout, CancellationToken.None);
 
     internal static NewRecord Record(
         string? key, string? value, long? timestamp = null, params (string Name, string Value)[] headers) => new(

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Http;
 using Chronik.Model;
 using Chronik.Security;
@@ -52,7 +53,7 @@ public sealed class ConsolePasswordTests(ConsoleBroker broker)
             Connection = { RemoteIpAddress = IPAddress.Parse(Far) },
             Request = { Body = body, QueryString = new QueryString(query) },
         };
-        context.Features.Set(new HttpCaller(new Client(Principal.Anonymous, Far), Access: null, ClientDenialReason: null));
+        context.Features.Set(new HttpCaller(new Security.Client(Principal.Anonymous, Far), Access: null, ClientDenialReason: null));
         using ApiCall call = new(broker.Host.Console!.Api, context) { Timeout = Eventually.Timeout };
         ApiRoute route = ApiV1.Routes.Single(one => one.Method == "POST" && one.Path == path);
         Assert.Contains(Unencrypted, (await Assert.ThrowsAsync<ApiException>(() => route.ServeAsync(call))).Message);

@@ -1,6 +1,6 @@
 using System.Text;
 using Chronik.Cli;
-using Chronik.Clients;
+using Chronik.Client;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
 namespace Chronik.Server.Tests.Api;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 using Chronik.WebConsole;
 using Confluent.Kafka;

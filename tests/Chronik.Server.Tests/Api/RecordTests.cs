@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Client;
 using Confluent.Kafka;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.WebConsole;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 

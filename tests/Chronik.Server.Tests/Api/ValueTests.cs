@@ -1,5 +1,6 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Server.Tests.Api;

@@ -1,5 +1,5 @@
 using System.Net;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Tests.Api;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

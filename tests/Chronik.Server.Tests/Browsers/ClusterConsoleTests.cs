@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;

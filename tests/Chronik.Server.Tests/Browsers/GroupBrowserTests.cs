@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Tests.Api;
 using Chronik.WebConsole;
 using Microsoft.Extensions.Time.Testing;

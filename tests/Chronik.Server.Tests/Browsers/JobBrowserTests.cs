@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Page;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -128,7 +128,7 @@ public sealed class FirstAdminTests
                 {
                     connection.RemoteEndPoint = IPEndPoint.Parse($"{from}:50000");
                     connection.LocalEndPoint = IPEndPoint.Parse("192.0.2.1:9092");
-                    return broker.Host.ServeAsync(connection, new Client(Principal.Anonymous, from));
+                    return broker.Host.ServeAsync(connection, new Security.Client(Principal.Anonymous, from));
                 },
                 broker.Host.Ended, "test");
             using ClientConnection client = new("test", "test", requests, answers, Eventually.Timeout, CancellationToken.None);

@@ -1,5 +1,6 @@
+using Chronik.Admin;
 using Chronik.Broker;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Metadata;
 using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Logins;

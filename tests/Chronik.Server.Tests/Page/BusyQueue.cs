@@ -1,5 +1,6 @@
+using Chronik.Admin;
 using Chronik.Broker.Partitions;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Model;
 using Chronik.Replication;
 using static Chronik.Server.Tests.Api.ConsoleBroker;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Server.Tests.Api;
 
 namespace Chronik.Server.Tests.Page;

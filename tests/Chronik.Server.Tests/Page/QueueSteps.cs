@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Chronik.Cli;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Api;
 

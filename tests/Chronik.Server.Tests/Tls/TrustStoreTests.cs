@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Cli;
-using Chronik.Clients;
+using Chronik.Client;
 
 namespace Chronik.Server.Tests.Tls;
 

@@ -1,4 +1,5 @@
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Security;
@@ -19,7 +20,7 @@ internal static class AccessCheckApi
         AclRule[] needed = [.. AclRequests.RulesOf(question).Where(rule => question.Role is null || AclSets.IsNeeded(rule.Operation))];
         if (needed[0].Operation == AclOperation.All) throw ApiException.BadRequest("ask for one operation, not for All");
         string user = AclSets.NameOf(needed[0].Principal);
-        Client client = new(Principal.OfUser(user), needed[0].Host);
+        Security.Client client = new(Principal.OfUser(user), needed[0].Host);
         AclCheck check = new(AccessFacts.AuthorizerOf(call), call.Metadata.Security.Acls, client);
         AclNeed[] needs = [.. needed.Select(AclNeed.Of)];
         string command = call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role));
@@ -42,7 +43,7 @@ internal static class AccessCheckApi
             verdict.IsAllowed, SummaryOf(verdict, client), [.. warnings.OfType<string>()], [.. verdict.Permissions.Select(RowOf)], command);
     }
 
-    private static string SummaryOf(AccessVerdict verdict, Client client)
+    private static string SummaryOf(AccessVerdict verdict, Security.Client client)
     {
         string user = client.Principal.Name;
         if (verdict.IsAllowed) return $"Yes, {user} may.";

@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Security;
@@ -69,7 +69,7 @@ internal sealed class AclWarnings(ApiCall call)
     private string? OfDenial(AclRule rule)
     {
         if (rule.Permission == AclPermission.Deny) return null;
-        Client client = new(Principal.Parse(rule.Principal), rule.Host);
+        Security.Client client = new(Principal.Parse(rule.Principal), rule.Host);
         AclDecision decision = new Authorizer([]).Decide(_before, client, rule.Operation, rule.ResourceType, rule.ResourceName);
         return decision is { IsAllowed: false, Rule: { } deny } ? $"Another ACL wins over this: {AclWords.Describe(deny)}." : null;
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 

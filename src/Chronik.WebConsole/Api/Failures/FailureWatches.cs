@@ -1,4 +1,4 @@
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Http;
 using Chronik.Security;
 
@@ -18,7 +18,7 @@ internal sealed class FailureWatches(ConsoleApi api)
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CachedValue<BlockedList> _blocked = new(() => BlockedList.CollectAsync(api.Node), CacheAge);
-    private readonly Dictionary<Client, Watch> _watches = [];
+    private readonly Dictionary<Security.Client, Watch> _watches = [];
 
     /// <summary>Waits up to 3 s for fresh figures, and adds the groups that drop records.</summary>
     public async Task<FailureReport> ReportAsync(HttpCaller caller)
@@ -61,7 +61,7 @@ internal sealed class FailureWatches(ConsoleApi api)
         long nowMs = Environment.TickCount64;
         lock (_watches)
         {
-            foreach ((Client client, Watch old) in _watches)
+            foreach ((Security.Client client, Watch old) in _watches)
                 if (nowMs - old.AskedAtMs > IdleMaxMs) _watches.Remove(client);
             if (!_watches.TryGetValue(caller.Client, out Watch? watch))
             {

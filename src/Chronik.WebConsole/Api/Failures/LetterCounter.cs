@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;

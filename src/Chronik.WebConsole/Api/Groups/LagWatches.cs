@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Chronik.Security;
 
 namespace Chronik.WebConsole;
@@ -19,7 +20,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(Client, string Group), Watched> _watches = [];
+    private readonly Dictionary<(Security.Client, string Group), Watched> _watches = [];
 
     private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
@@ -27,7 +28,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
     /// Adds a sample from the group's description, and starts sampling the group in the background if the watch is new. Returns the
     /// samples, the oldest first.
     /// </summary>
-    public IReadOnlyList<LagSample> Watch(Client caller, GroupDetails group)
+    public IReadOnlyList<LagSample> Watch(Security.Client caller, GroupDetails group)
     {
         lock (_lock)
         {
@@ -45,7 +46,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
         }
     }
 
-    private async Task FollowAsync(Client caller, string id, Watched watch)
+    private async Task FollowAsync(Security.Client caller, string id, Watched watch)
     {
         TimeSpan pause = MinPause;
         while (await Task.WhenAny(Task.Delay(pause), ended) != ended)

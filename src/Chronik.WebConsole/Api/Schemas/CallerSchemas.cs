@@ -1,6 +1,7 @@
 using System.Globalization;
+using Chronik.Admin;
 using Chronik.Broker.Schemas;
-using Chronik.Clients;
+using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Metadata;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Chronik.Clients;
+using Chronik.Admin;
 using Chronik.Metadata;
 using Chronik.Security;
 
@@ -155,7 +155,7 @@ public sealed class AclCommandTests(SecuredFixture broker)
     [Fact]
     public void The_rules_of_other_users_protect_a_resource_that_is_otherwise_open()
     {
-        Client client = new(Principal.OfUser("guest"), AclRule.AnyName);
+        Security.Client client = new(Principal.OfUser("guest"), AclRule.AnyName);
         AclSettings settings = new("", AllowsUnprotected: true, NamesAuthorizer: true);
         AclTarget closed = new(AclResourceType.Topic, "closed", AclPatternType.Literal);
         AclSelection producer = new(IsProducer: true, IsConsumer: false, [], [closed], Host: null);

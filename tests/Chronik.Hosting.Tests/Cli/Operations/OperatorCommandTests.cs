@@ -1,5 +1,6 @@
 using System.Text;
-using Chronik.Clients;
+using Chronik.Admin;
+using Chronik.Client;
 using Confluent.Kafka;
 
 namespace Chronik.Cli.Tests;

@@ -1,0 +1,36 @@
+using Chronik.Client;
+using Chronik.Metadata;
+
+namespace Chronik.Admin;
+
+/// <summary>A share group has recently given up records of a topic without a dead letter.</summary>
+/// <param name="Count">All drops since the group began or was reset, also the older ones.</param>
+/// <param name="IsPartial">True if there may be more.</param>
+/// <param name="AgeSeconds">The time since the last drop.</param>
+internal sealed record DropWarning(string Group, string Topic, long Count, bool IsPartial, long AgeSeconds)
+{
+    /// <summary>The warning ends after this time, because a dropped record cannot be marked as handled.</summary>
+    public const int LastsHours = 24;
+
+    public static readonly string Cure =
+        $"To keep failed records, a group needs the setting {DeadLetterConfigs.Topic}. "
+        + $"This warning ends {LastsHours} h after the last drop.";
+
+    /// <summary>Null without a recent drop.</summary>
+    public static DropWarning? Of(string group, string topic, JobCounts? jobs, DateTimeOffset now)
+    {
+        if (jobs?.LastDropMs is not { } lastMs) return null;
+        long ageSeconds = Math.Max(0, now.ToUnixTimeMilliseconds() - lastMs) / 1000; // The leader's clock may be ahead.
+        return ageSeconds < LastsHours * TimeSpan.SecondsPerHour ? new(group, topic, jobs.Dropped, jobs.IsPartial, ageSeconds) : null;
+    }
+
+    public static DropWarning[] Of(GroupDetails group, DateTimeOffset now) =>
+    [
+        .. group.Partitions.GroupBy(row => row.Topic, row => row.Jobs)
+            .Select(topic => Of(group.Group, topic.Key, JobCounts.Sum(topic), now)).OfType<DropWarning>(),
+    ];
+
+    public string InWords() =>
+        $"dropped {(IsPartial ? "at least " : "")}{Words.Count(Count, "failed record")} of {Topic}, "
+        + $"the last one {Words.Duration(TimeSpan.FromSeconds(AgeSeconds))} ago";
+}

@@ -1,0 +1,28 @@
+using Chronik.Client;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Admin;
+
+/// <summary>Deletes a group with its offsets.</summary>
+internal static class GroupDeletion
+{
+    private const short Version = 1;
+
+    /// <exception cref="ClientException">The group has members, or does not exist.</exception>
+    public static Task DeleteAsync(KafkaCluster cluster, string group)
+    {
+        bool isAsked = false;
+        return cluster.RetryAsync(group, async () =>
+        {
+            ClientConnection coordinator = await cluster.CoordinatorAsync(group);
+            bool isAgain = isAsked;
+            isAsked = true;
+            DeleteGroupsResponse answer = await coordinator.AskAsync(new DeleteGroupsRequest { GroupsNames = [group] }, Version);
+            KafkaError error = (KafkaError)answer.Results[0].ErrorCode;
+
+            // An earlier request has deleted the group, but its answer was lost.
+            return (answer, isAgain && error == KafkaError.GroupIdNotFound ? KafkaError.None : error);
+        });
+    }
+}

@@ -1,0 +1,145 @@
+using Chronik.Client;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Admin;
+
+/// <param name="Coordinator">The broker that has listed the group.</param>
+/// <param name="IsShared">True for a share group.</param>
+internal sealed record GroupEntry(string Group, string State, int Coordinator, bool IsShared);
+
+/// <summary>Lists all groups, and counts their lag with a few requests for each broker.</summary>
+internal static class GroupListing
+{
+    private const short ListVersion = 4;
+    private const short FetchVersion = 8; // The first one for several groups.
+    private const short ShareOffsetsVersion = 1; // The first one with the lag.
+    private const short OffsetsVersion = 5;
+    private const int GroupsPerRequest = 500;
+
+    /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
+    public static async Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster)
+    {
+        List<GroupEntry> groups = [];
+        foreach (int broker in await cluster.BrokerIdsAsync())
+        {
+            groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
+            {
+                ListGroupsResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(new ListGroupsRequest(), ListVersion);
+                return (
+                    answer.Groups.Select(one => new GroupEntry(one.GroupId, one.GroupState, broker, one.ProtocolType == GroupRoster.Share)),
+                    (KafkaError)answer.ErrorCode);
+            }));
+        }
+
+        return [.. groups.OrderBy(group => group.Group, StringComparer.Ordinal)];
+    }
+
+    /// <summary>The lag of each group in the topics where it has offsets. Leaves out groups whose lag is unknown.</summary>
+    public static async Task<Dictionary<string, long>> LagsAsync(KafkaCluster cluster, IEnumerable<GroupEntry> groups)
+    {
+        Dictionary<string, long> lags = [];
+        Dictionary<string, GroupProgress> progress = [];
+        foreach (IGrouping<(int Coordinator, bool IsShared), string> alike in
+            groups.GroupBy(one => (one.Coordinator, one.IsShared), one => one.Group))
+        {
+            foreach (string[] names in alike.Chunk(GroupsPerRequest))
+            {
+                if (alike.Key.IsShared) await AddShareLagsAsync(cluster, alike.Key.Coordinator, names, lags);
+                else await AddProgressAsync(cluster, alike.Key.Coordinator, names, progress);
+            }
+        }
+
+        List<MetadataResponse.MetadataResponseTopic> topics =
+            (await cluster.MetadataAsync(progress.Values.SelectMany(one => one.Topics).Distinct())).Topics;
+        Dictionary<TopicPartition, long> starts = await OffsetsAsync(cluster, topics, PartitionOffsets.Start);
+        Dictionary<TopicPartition, long> ends = await OffsetsAsync(cluster, topics, PartitionOffsets.End);
+        ILookup<string, TopicPartition> partitions = topics
+            .SelectMany(topic => topic.Partitions, (topic, one) => new TopicPartition(topic.Name!, one.PartitionIndex))
+            .ToLookup(one => one.Topic);
+        foreach ((string name, GroupProgress own) in progress)
+        {
+            IEnumerable<TopicPartition> read = own.Topics.SelectMany(topic => partitions[topic]);
+            AddSum(lags, name, [.. read.Select(one => own.LagOf(one, starts.Find(one), ends.Find(one)))]);
+        }
+
+        return lags;
+    }
+
+    private static void AddSum(Dictionary<string, long> lags, string group, List<long?> parts)
+    {
+        if (parts.Count > 0 && !parts.Contains(null)) lags[group] = parts.Sum(part => part!.Value);
+    }
+
+    private static async Task AddShareLagsAsync(KafkaCluster cluster, int coordinator, string[] groups, Dictionary<string, long> lags)
+    {
+        DescribeShareGroupOffsetsRequest request = new();
+        foreach (string group in groups) request.Groups.Add(new() { GroupId = group, Topics = null });
+        DescribeShareGroupOffsetsResponse? answer = await TryAsync(cluster, coordinator, request, ShareOffsetsVersion);
+        foreach (DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group in answer?.Groups ?? [])
+        {
+            IEnumerable<long?> parts = group.Topics.SelectMany(topic => topic.Partitions)
+                .Select(one => one is { ErrorCode: 0, Lag: >= 0 } ? one.Lag : (long?)null);
+            AddSum(lags, group.GroupId, [.. parts]);
+        }
+    }
+
+    private static async Task AddProgressAsync(
+        KafkaCluster cluster, int coordinator, string[] groups, Dictionary<string, GroupProgress> progress)
+    {
+        OffsetFetchRequest request = new();
+        foreach (string group in groups) request.Groups.Add(new() { GroupId = group, Topics = null });
+        OffsetFetchResponse? answer = await TryAsync(cluster, coordinator, request, FetchVersion);
+        foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer?.Groups ?? [])
+        {
+            GroupProgress own = new();
+            progress[group.GroupId] = own;
+            foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)
+            {
+                foreach (OffsetFetchResponse.OffsetFetchResponsePartitions one in topic.Partitions.Where(one => one.CommittedOffset >= 0))
+                    own.Committed[new TopicPartition(topic.Name, one.PartitionIndex)] = one.CommittedOffset;
+            }
+        }
+    }
+
+    private static async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
+        KafkaCluster cluster, IEnumerable<MetadataResponse.MetadataResponseTopic> topics, long timestamp)
+    {
+        Dictionary<TopicPartition, long> offsets = [];
+        foreach ((int leader, ILookup<string, int> led) in LeadersPartitions.Of(topics))
+        {
+            ListOffsetsRequest request = new() { ReplicaId = -1 };
+            foreach (IGrouping<string, int> topic in led)
+            {
+                request.Topics.Add(new() { Name = topic.Key });
+                foreach (int index in topic) request.Topics[^1].Partitions.Add(new() { PartitionIndex = index, Timestamp = timestamp });
+            }
+
+            ListOffsetsResponse? answer = await TryAsync(cluster, leader, request, OffsetsVersion);
+            foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in answer?.Topics ?? [])
+            {
+                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse one in topic.Partitions.Where(one => one.ErrorCode == 0))
+                    offsets[new TopicPartition(topic.Name, one.PartitionIndex)] = one.Offset;
+            }
+        }
+
+        return offsets;
+    }
+
+    /// <summary>Null if the broker is down, or closes the connection because it is too old. The list is useful without the lag.</summary>
+    private static async Task<TResponse?> TryAsync<TResponse>(
+        KafkaCluster cluster, int broker, IRequestMessage<TResponse> request, short version)
+        where TResponse : class, IResponseMessage
+    {
+        try
+        {
+            return await (await cluster.BrokerAsync(broker)).AskAsync(request, version);
+        }
+        catch (ConnectionLostException lost)
+        {
+            cluster.DropConnection(lost);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Client;
+
+/// <summary>The level of a cluster's formats: chronik.level, or metadata.version in Apache Kafka.</summary>
+/// <param name="Newest">The highest level that all running brokers know.</param>
+internal sealed record ClusterLevel(string Feature, int Level, int Newest)
+{
+    private const string KafkaFeature = "metadata.version";
+    private const short FeaturesVersion = 3;
+    private const short UpdateVersion = 1;
+
+    public static async Task<bool> IsChronikAsync(ClientConnection broker) =>
+        (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
+
+    /// <summary>Whether the cluster is Chronik, at this level or a later one.</summary>
+    public static async Task<bool> IsAtLeastAsync(ClientConnection broker, int level) =>
+        (await FeaturesAsync(broker)).FinalizedFeatures.Exists(one => one.Name == FeatureLevel.Name && one.MaxVersionLevel >= level);
+
+    /// <exception cref="ClientException">The cluster has no level.</exception>
+    public static async Task<ClusterLevel> ReadAsync(KafkaCluster cluster)
+    {
+        string feature = await IsChronikAsync(await cluster.AnyBrokerAsync()) ? FeatureLevel.Name : KafkaFeature;
+        List<ApiVersionsResponse> all = [];
+        foreach (int broker in await cluster.BrokerIdsAsync()) all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
+        int? level = all.SelectMany(one => one.FinalizedFeatures).Where(one => one.Name == feature).Max(one => (int?)one.MaxVersionLevel);
+        int? newest = all.SelectMany(one => one.SupportedFeatures).Where(one => one.Name == feature).Min(one => (int?)one.MaxVersion);
+        return level is null || newest is null
+            ? throw new ClientException($"the brokers name no {feature}")
+            : new ClusterLevel(feature, level.Value, newest.Value);
+    }
+
+    /// <param name="isDry">True to let the cluster only check the change.</param>
+    /// <returns>What the operator should know about the change; null for nothing.</returns>
+    /// <exception cref="ClientException">The cluster refuses.</exception>
+    public async Task<string?> RaiseAsync(KafkaCluster cluster, short level, bool isDry)
+    {
+        UpdateFeaturesResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(new UpdateFeaturesRequest
+        {
+            FeatureUpdates = [new() { Feature = Feature, MaxVersionLevel = level }],
+            TimeoutMs = cluster.TimeoutMs,
+            ValidateOnly = isDry,
+        }, UpdateVersion);
+        Refusal.ThrowIfError($"level {level}", answer.ErrorCode, answer.ErrorMessage);
+        foreach (UpdateFeaturesResponse.UpdatableFeatureResult result in answer.Results)
+            Refusal.ThrowIfError($"level {level}", result.ErrorCode, result.ErrorMessage);
+        return Feature == FeatureLevel.Name ? answer.Results.FirstOrDefault()?.ErrorMessage : null;
+    }
+
+    // Kafka refuses the request without a name and a version.
+    private static Task<ApiVersionsResponse> FeaturesAsync(ClientConnection broker) =>
+        broker.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "chronik", ClientSoftwareVersion = "1" }, FeaturesVersion);
+}

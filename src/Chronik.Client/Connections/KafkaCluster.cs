@@ -1,0 +1,220 @@
+using System.Collections.Concurrent;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Client;
+
+/// <summary>
+/// The cluster that a client works with. Connects to each broker when it is first needed. Until a broker has answered once, a failure ends
+/// the work. After that, failures are retried, also with other brokers.
+/// </summary>
+/// <param name="timeout">How long to wait for an answer, and how long to retry.</param>
+internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, CancellationToken stop) : IDisposable
+{
+    // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
+    private const short MetadataVersion = 7;
+    private const short CoordinatorVersion = 2;
+
+    public const short MetadataVersionWithIds = 10;
+
+    private readonly ConcurrentDictionary<string, ClientConnection> _connections = new();
+    private readonly ConcurrentDictionary<int, string> _addresses = new();
+    private ClientConnection? _anyBroker;
+    private bool _hasAnswered;
+    private string? _lastFailedAddress; // This address has just failed, so it is tried last.
+
+    public CancellationToken Stop => stop;
+
+    public ConnectionPool Pool => LazyInitializer.EnsureInitialized(ref field, () => new ConnectionPool(OpenAsync));
+
+    /// <summary>A shorter time to wait for an answer, which leaves time to retry when a broker is silent.</summary>
+    public TimeSpan? AnswerTimeout { get; init; }
+
+    /// <summary>Whether failures are retried before any broker has answered: an application may start before its cluster.</summary>
+    public bool RetriesFromStart { get; init; }
+
+    /// <summary>The time limit that requests name.</summary>
+    public int TimeoutMs => (int)timeout.TotalMilliseconds;
+
+    /// <summary>A time limit for retries.</summary>
+    /// <param name="since">The Stopwatch timestamp at which the time starts; null to start it with the first failure.</param>
+    public RetryTimeout NewRetryTimeout(long? since = null) => new(timeout, since);
+
+    /// <summary>
+    /// The connection for requests that any broker can answer. If there is none, tries the bootstrap addresses, then all known brokers.
+    /// </summary>
+    /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
+    public async Task<ClientConnection> AnyBrokerAsync()
+    {
+        if (_anyBroker is not null) return _anyBroker;
+        List<string> reasons = [];
+        foreach (string address in dialer.First.Concat(_addresses.Values).Distinct().OrderBy(address => address == _lastFailedAddress))
+        {
+            try
+            {
+                _anyBroker = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
+                return _anyBroker;
+            }
+            catch (ConnectionLostException e)
+            {
+                reasons.Add(e.Message);
+            }
+        }
+
+        throw new ConnectionLostException(null, $"no broker answers. {string.Join("; ", reasons)}. {dialer.AdviceForFirst}");
+    }
+
+    /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
+    public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, short version)
+        where TResponse : IResponseMessage =>
+        RetryAsync(subject: string.Empty, async () => (await (await AnyBrokerAsync()).AskAsync(request, version), KafkaError.None));
+
+    /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
+    public Task<ClientConnection> BrokerAsync(int id) => ConnectAsync(AddressOf(id));
+
+    /// <exception cref="ConnectionLostException">No metadata has named the broker.</exception>
+    public string AddressOf(int id) =>
+        _addresses.GetValueOrDefault(id) ?? throw new ConnectionLostException(null, $"broker {id} is not in the cluster at the moment");
+
+    public async Task<IReadOnlyList<int>> BrokerIdsAsync() => [.. (await MetadataAsync([])).Brokers.Select(broker => broker.NodeId)];
+
+    /// <summary>Asks any broker for metadata, and stores the brokers' addresses for <see cref="AddressOf"/>.</summary>
+    /// <param name="topics">The names of the topics; null for all.</param>
+    /// <param name="create">Whether the broker may create missing topics.</param>
+    /// <param name="withIds">Whether to ask for the topics' ids, if the broker has any.</param>
+    public async Task<MetadataResponse> MetadataAsync(IEnumerable<string>? topics, bool create = false, bool withIds = false)
+    {
+        MetadataRequest request = new()
+        {
+            Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
+            AllowAutoTopicCreation = create,
+        };
+        MetadataResponse answer = await RetryAsync(subject: string.Empty, async () =>
+        {
+            ClientConnection broker = await AnyBrokerAsync();
+            bool hasIds = withIds && await broker.ServesAsync(ApiKey.Metadata, MetadataVersionWithIds);
+            return (await broker.AskAsync(request, hasIds ? MetadataVersionWithIds : MetadataVersion), KafkaError.None);
+        });
+        foreach (MetadataResponse.MetadataResponseBroker broker in answer.Brokers)
+            _addresses[broker.NodeId] = dialer.AddressOf(broker.NodeId, broker.Host, broker.Port);
+        return answer;
+    }
+
+    /// <param name="used">Partitions that must have a leader; waits until they do.</param>
+    /// <exception cref="ClientException">The topic does not exist, or a partition still has no leader.</exception>
+    public Task<MetadataResponse.MetadataResponseTopic> TopicAsync(string name, IReadOnlyCollection<int>? used = null) =>
+        RetryAsync(name, async () =>
+        {
+            MetadataResponse.MetadataResponseTopic topic = (await MetadataAsync([name])).Topics[0];
+            if (topic.ErrorCode != 0) return (topic, (KafkaError)topic.ErrorCode);
+            Dictionary<int, MetadataResponse.MetadataResponsePartition> all = topic.Partitions.ToDictionary(one => one.PartitionIndex);
+            foreach (int number in used ?? [])
+            {
+                MetadataResponse.MetadataResponsePartition? partition = all.GetValueOrDefault(number);
+                if (partition is { LeaderId: >= 0 }) continue;
+                return (topic, partition is null or { ErrorCode: 0 } ? KafkaError.LeaderNotAvailable : (KafkaError)partition.ErrorCode);
+            }
+
+            return (topic, KafkaError.None);
+        });
+
+    /// <summary>The address of a group's coordinator.</summary>
+    public Task<string> FindCoordinatorAsync(string group) => RetryAsync(group, async () =>
+    {
+        FindCoordinatorResponse found =
+            await (await AnyBrokerAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
+        return (found.ErrorCode == 0 ? dialer.AddressOf(found.NodeId, found.Host, found.Port) : "", (KafkaError)found.ErrorCode);
+    });
+
+    /// <exception cref="ConnectionLostException">The coordinator is not reachable.</exception>
+    public async Task<ClientConnection> CoordinatorAsync(string group) => await ConnectAsync(await FindCoordinatorAsync(group));
+
+    /// <summary>Sends a request to a group's coordinator, and retries it.</summary>
+    /// <param name="errorOf">Finds the error in an answer.</param>
+    public Task<TResponse> AskCoordinatorAsync<TResponse>(
+        string group, IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
+        where TResponse : IResponseMessage => RetryAsync(group, async () =>
+        {
+            TResponse answer = await (await CoordinatorAsync(group)).AskAsync(request, version);
+            return (answer, (KafkaError)errorOf(answer));
+        });
+
+    /// <summary>Retries while the error is temporary, or the broker is not reachable.</summary>
+    /// <param name="subject">The topic, partition or group, for error messages.</param>
+    /// <param name="attempt">Returns an answer and its error.</param>
+    /// <exception cref="ClientException">The error is permanent, or lasts too long.</exception>
+    public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt, Func<T, string?>? messageOf = null)
+    {
+        RetryTimeout retries = NewRetryTimeout();
+        while (true)
+        {
+            try
+            {
+                (T answer, KafkaError error) = await attempt();
+                _hasAnswered = true;
+                if (error == KafkaError.None) return answer;
+                ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
+                if (!error.IsRetriable()) throw refusal;
+                retries.ThrowIfExpired(refusal.Message); // Throws once the time for retries is over.
+            }
+            catch (ConnectionLostException lost)
+            {
+                DropConnection(lost);
+                if (!_hasAnswered && !RetriesFromStart) throw;
+                retries.ThrowIfExpired(lost.Message);
+            }
+
+            await Task.Delay(RetryTimeout.Backoff, stop);
+        }
+    }
+
+    /// <summary>Drops a lost connection. The next request opens a new one.</summary>
+    public void DropConnection(ConnectionLostException lost)
+    {
+        if (lost.Connection is not { } connection) return;
+        _connections.TryRemove(KeyValuePair.Create(connection.Address, connection));
+        if (_anyBroker == connection) ChangeBroker();
+        else connection.Dispose();
+    }
+
+    /// <summary>
+    /// Closes the connection of <see cref="AnyBrokerAsync"/>, so that the next metadata comes from another broker. A broker that is cut off
+    /// from the others would never report a new leader.
+    /// </summary>
+    /// <param name="suspect">If given, the connection is closed only if it goes to this address.</param>
+    public void ChangeBroker(string? suspect = null)
+    {
+        _lastFailedAddress = suspect ?? _anyBroker?.Address;
+        if (_anyBroker is not { } current || current.Address != _lastFailedAddress) return;
+        _anyBroker = null;
+        current.Dispose();
+    }
+
+    public void Dispose()
+    {
+        _anyBroker?.Dispose();
+        Pool.Dispose();
+        foreach (ClientConnection connection in _connections.Values) connection.Dispose();
+    }
+
+    private async Task<ClientConnection> ConnectAsync(string address)
+    {
+        if (_connections.TryGetValue(address, out ClientConnection? existing)) return existing;
+        ClientConnection opened = await OpenAsync(address);
+        _connections[address] = opened;
+        return opened;
+    }
+
+    private async Task<ClientConnection> OpenAsync(string address)
+    {
+        try
+        {
+            return await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
+        }
+        catch (ConnectionLostException e)
+        {
+            throw new ConnectionLostException(null, $"{e.Message}. {dialer.AdviceForNamed}");
+        }
+    }
+}

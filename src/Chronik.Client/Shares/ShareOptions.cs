@@ -1,0 +1,18 @@
+namespace Chronik.Client;
+
+/// <summary>The settings of a <see cref="ShareConsumer"/>.</summary>
+/// <param name="MaxJobs">How many jobs may run at once.</param>
+/// <param name="MaxLockTime">How long the lock of a running job is renewed.</param>
+internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, TimeSpan MaxLockTime)
+{
+    public static readonly TimeSpan DefaultMaxLockTime = TimeSpan.FromMinutes(5);
+
+    /// <summary>
+    /// How many records the member acquires in all; null for no limit. A record that is acquired but not processed would use up one of its
+    /// delivery attempts.
+    /// </summary>
+    public long? MaxTotal { get; init; }
+
+    /// <summary>The beginning of the member's id; null for the machine and the process.</summary>
+    public string? WorkerName { get; init; }
+}

@@ -1,9 +1,0 @@
-using System.Runtime.CompilerServices;
-
-namespace Chronik.Clients;
-
-internal static class Waiting
-{
-    /// <summary>Waits until a task ends, also by a timeout, a cancellation or a failure.</summary>
-    public static ConfiguredTaskAwaitable Quietly(this Task task) => task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-}
