@@ -4,7 +4,6 @@ using Akka.Hosting;
 using Chronik.Client;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -145,10 +144,7 @@ public static class ChronikHostingExtensions
         options.Check(bootstrapServers);
         ShareOptions share =
             new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = options.Connection.EffectiveWorkerName };
-        QueueHealth.AddOnce(services);
-
-        // AddHostedService would drop a second queue with the same type of values.
-        return services.AddSingleton<IHostedService>(provider => new QueueService<T>(provider, bootstrapServers, share, options, handler));
+        return QueueService.Add(services, provider => HandlerQueue.Create(provider, bootstrapServers, share, options, handler));
     }
 
     /// <summary>The address of the hosted broker or the external cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>

@@ -3,6 +3,9 @@ namespace Chronik.Client;
 /// <summary>Connects a client to brokers: the commands use sockets; the console and actors use the node in their process.</summary>
 internal interface IDialer
 {
+    /// <summary>For applications, a broker that is silent for this time counts as lost.</summary>
+    static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>The addresses to ask first.</summary>
     IEnumerable<string> First { get; }
 

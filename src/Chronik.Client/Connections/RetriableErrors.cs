@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Server.Configuration;
 
 namespace Chronik.Client;
 
@@ -14,6 +15,10 @@ internal static class RetriableErrors
         or KafkaError.ShareSessionLimitReached or KafkaError.FencedStateEpoch;
 
     /// <summary>True if a retry may succeed.</summary>
-    public static bool IsRetriable(this Exception failure) =>
-        failure is ConnectionLostException || (failure is ClientException e && (e.IsTemporary || e.Error.IsRetriable()));
+    public static bool IsRetriable(this Exception failure) => failure switch
+    {
+        ClientException e => e.IsTemporary || e.Error.IsRetriable(),
+        ChronikStartException { InnerException: { } cause } => cause.IsRetriable(),
+        _ => failure is ConnectionLostException,
+    };
 }

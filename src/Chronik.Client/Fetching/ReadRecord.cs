@@ -7,6 +7,11 @@ namespace Chronik.Client;
 internal sealed record ReadRecord(
     int Partition, long Offset, byte[]? Key, byte[]? Value, KeyValuePair<string, byte[]?>[] Headers, long Timestamp)
 {
+    private static readonly long LatestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    /// <summary>Null for a timestamp that is no valid time: Kafka's clients may write any number.</summary>
+    public DateTimeOffset? Time => Timestamp >= 0 && Timestamp <= LatestMs ? DateTimeOffset.FromUnixTimeMilliseconds(Timestamp) : null;
+
     public static ReadRecord Of(int partition, in RecordView record)
     {
         KeyValuePair<string, byte[]?>[] headers = record.HeaderCount == 0 ? [] : new KeyValuePair<string, byte[]?>[record.HeaderCount];

@@ -5,6 +5,7 @@ namespace Chronik.Server.Configuration;
 /// </summary>
 public sealed class ChronikStartException : Exception
 {
+    /// <summary>Creates the exception.</summary>
     public ChronikStartException(string message, Exception? inner = null)
         : base(message, inner)
     {

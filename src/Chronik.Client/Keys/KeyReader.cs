@@ -60,6 +60,15 @@ internal sealed class KeyReader(KafkaCluster cluster, string topic)
         }
     }
 
+    /// <summary>Where a history continues after the page that this reader has just returned; null at its end.</summary>
+    public (int Partition, long Offset)? PlaceAfter(ReadOnlySpan<byte> key, KeyPage page)
+    {
+        if (page.Next is { } offset) return (page.Partition, offset);
+        int count = _metadata!.Partitions.Count;
+        int next = (page.Partition + 1) % count;
+        return _hasVersions || next == Partitioner.PartitionOf(key, count) ? null : (next, 0);
+    }
+
     /// <summary>
     /// Yields the partition of the key's hash. The caller reads a page from that partition, which sets <see cref="_hasVersions"/>. The
     /// other partitions follow only if the topic has no versions.

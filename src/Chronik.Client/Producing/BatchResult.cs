@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Client;
 
@@ -40,6 +41,9 @@ internal sealed record BatchResult(int Partition, int Count, BatchOutcome Outcom
     /// <summary>True for a refusal that one record can cause.</summary>
     public bool IsAboutRecords => Outcome == BatchOutcome.Refused && Error is KafkaError.InvalidRecord or KafkaError.MessageTooLarge
         or KafkaError.RecordListTooLarge or KafkaError.InvalidTimestamp or KafkaError.PolicyViolation or KafkaError.CorruptMessage;
+
+    /// <summary>Null unless a record was refused for its version.</summary>
+    public VersionConflict? Conflict => Error == KafkaError.PolicyViolation ? VersionConflict.FindIn(Message) : null;
 
     public bool IsConnectionLost { get; init; }
 

@@ -11,6 +11,9 @@ internal sealed record ProducerIdentity(long Id, short Epoch, long AssignedAt)
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     public bool IsExpired => Stopwatch.GetElapsedTime(AssignedAt) > Lifetime;
+
+    /// <summary>Null if the epochs are used up.</summary>
+    public ProducerIdentity? WithNextEpoch() => Epoch < short.MaxValue - 1 ? this with { Epoch = (short)(Epoch + 1) } : null;
 }
 
 /// <summary>
@@ -121,14 +124,16 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// <summary>Empties a batch that was refused for a bad record, so that the caller can add the good records again.</summary>
     /// <remarks>
     /// If the refused attempt was a retry, an earlier attempt may have been written. The next batch is then smaller, and starts at the same
-    /// sequence number, so the broker takes it only if no earlier attempt was written. Without such a doubt, or if no smaller batch is
-    /// possible, the batch is abandoned.
+    /// sequence number, so the broker takes it only if no earlier attempt was written. If no smaller batch is possible, the batch is
+    /// abandoned. Without such a doubt, the next batch starts a new epoch (KIP-360). Conflicts are frequent, and a new producer id for
+    /// each would cost a request, and make the broker forget other producers.
     /// </remarks>
     public void Withdraw()
     {
         if (RetryLimit is not null) DoubtfulCount = Count;
-        if (DoubtfulCount > 1) Clear();
-        else Abandon();
+        if (DoubtfulCount is null) SetIdentity(_identity?.WithNextEpoch());
+        else if (DoubtfulCount == 1) SetIdentity(null);
+        Clear();
     }
 
     private void Clear()

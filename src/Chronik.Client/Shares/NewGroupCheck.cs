@@ -11,7 +11,7 @@ namespace Chronik.Client;
 /// </remarks>
 internal sealed class NewGroupCheck(IDialer dialer, ShareOptions options, Action<string> warn)
 {
-    private const string Setting = "share.auto.offset.reset";
+    private const string Setting = GroupSetup.Reset;
     private const short Version = 0;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // The check delays the first fetch, so it must be short.

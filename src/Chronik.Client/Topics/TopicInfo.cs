@@ -17,6 +17,9 @@ internal sealed record TopicInfo(string Name, int PartitionCount)
     /// <summary>Whether the topic has the setting schedule.target; null if that is unknown.</summary>
     public bool? HasScheduleTarget { get; init; }
 
+    /// <summary>Whether the topic has key.index=versions; null if that is unknown.</summary>
+    public bool? HasVersions { get; init; }
+
     /// <summary>The leader of each partition, or -1. Null if the first broker forwards all requests (chronik.gateway.forward).</summary>
     public IReadOnlyDictionary<int, int>? Leaders { get; init; }
 }

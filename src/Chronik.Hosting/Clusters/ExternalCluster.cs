@@ -1,8 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Client;
-using Chronik.Model;
-using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -23,7 +21,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
 
     public bool IsStopping => false;
 
-    public TimeSpan MetadataMaxAge => TimeSpan.FromSeconds(30);
+    public TimeSpan MetadataMaxAge => TopicLookup.MaxAge;
 
     public Subscriptions Subscriptions { get; } = new();
 
@@ -44,35 +42,9 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "chronik", Producers.StopAsync);
     }
 
-    public async Task<HealthCheckResult> CheckHealthAsync(CancellationToken stop)
-    {
-        using KafkaCluster connections = new(Dialer, IActorCluster.AnswerTimeout, stop);
-        try
-        {
-            await connections.BrokerIdsAsync().ConfigureAwait(false);
-            return Health.FindProblem() ?? HealthCheckResult.Healthy();
-        }
-        catch (Exception e) when (e is ClientException or ConnectionLostException)
-        {
-            return HealthCheckResult.Unhealthy(e.Message);
-        }
-    }
+    public Task<HealthCheckResult> CheckHealthAsync(CancellationToken stop) => Health.CheckAsync(Dialer, IDialer.AnswerTimeout, stop);
 
-    public async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name)
-    {
-        try
-        {
-            MetadataResponse.MetadataResponseTopic topic = await connections.TopicAsync(name).ConfigureAwait(false);
-            return new TopicInfo(name, topic.Partitions.Count)
-            {
-                Leaders = topic.Partitions.ToDictionary(partition => partition.PartitionIndex, partition => partition.LeaderId),
-            };
-        }
-        catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition)
-        {
-            return null;
-        }
-    }
+    public Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name) => TopicLookup.FindAsync(connections, name);
 
     private sealed class Id(ExternalCluster cluster) : ExtensionIdProvider<ExternalCluster>
     {

@@ -33,7 +33,7 @@ internal sealed class HostedDialer(ChronikHost host) : IDialer
             StartTls = host.InterBrokerTls is { } tls ? tls.SecureAsync : null,
             Login = host.InterBrokerLogin,
         };
-        (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IActorCluster.AnswerTimeout, stop).ConfigureAwait(false);
+        (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IDialer.AnswerTimeout, stop).ConfigureAwait(false);
         return new ClientConnection(address, ClientId, stream, stream, timeout, stop) { Login = login };
     }
 }

@@ -5,19 +5,10 @@ using Chronik.Server.Configuration;
 namespace Chronik.Hosting;
 
 /// <summary>The cluster that the producers and subscriptions of an actor system use. Thread-safe.</summary>
-internal interface IActorCluster
+internal interface IActorCluster : IProducerCluster
 {
-    /// <summary>A broker that is silent for this time counts as lost.</summary>
-    static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
-
     /// <summary>The addresses for Kafka clients, as HOST:PORT.</summary>
     string BootstrapServers { get; }
-
-    /// <summary>How long a producer may use the result of <see cref="FindTopicAsync"/> while nothing fails.</summary>
-    TimeSpan MetadataMaxAge { get; }
-
-    /// <summary>Reaches every broker.</summary>
-    IDialer Dialer { get; }
 
     /// <summary>Tells this application's members of a group from those of other applications.</summary>
     string InstanceName { get; }
@@ -25,16 +16,11 @@ internal interface IActorCluster
     /// <inheritdoc cref="ShareOptions.WorkerName"/>
     string? WorkerName { get; }
 
-    /// <summary>True once a lost connection cannot be opened again.</summary>
-    bool IsStopping { get; }
-
     /// <summary>These stop at the beginning of the shutdown.</summary>
     Subscriptions Subscriptions { get; }
 
     /// <summary>These write their last records at the end of the shutdown.</summary>
     ShutdownList Producers { get; }
-
-    ClientHealth Health { get; }
 
     /// <exception cref="InvalidOperationException">This actor system has no cluster.</exception>
     static IActorCluster Of(ActorSystem system) => Find(system) ?? throw new InvalidOperationException(
@@ -46,10 +32,6 @@ internal interface IActorCluster
         if (Find(system) is not null)
             throw new ChronikStartException("An actor system uses one cluster: call either WithChronik or WithRemoteChronik, and once.");
     }
-
-    /// <summary>Returns null if the topic does not exist.</summary>
-    /// <param name="connections">The caller's connections. They learn the addresses of the topic's leaders.</param>
-    Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name);
 
     private static IActorCluster? Find(ActorSystem system) =>
         system.TryGetExtension(out ExternalCluster? external) ? external : HostedBroker.Find(system);

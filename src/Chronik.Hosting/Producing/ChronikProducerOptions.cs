@@ -1,14 +1,10 @@
-using System.IO.Hashing;
-using Chronik.Protocol.Compression;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 
 /// <summary>The options of a producer, a flow or a sink. Their values have librdkafka's names.</summary>
 public sealed record ChronikProducerOptions
 {
-    private const string Java = "murmur2_random";
-    private const string Librdkafka = "consistent_random";
-
     /// <summary>
     /// none, gzip, snappy, lz4 or zstd. With null, a producer for an external cluster follows the topic's compression.type.
     /// </summary>
@@ -16,9 +12,7 @@ public sealed record ChronikProducerOptions
     public string? Compression
     {
         get;
-        init => field = value is null || CodecOf(value) is not null
-            ? value
-            : throw new ArgumentException($"{nameof(Compression)} = {value}: use none, gzip, snappy, lz4 or zstd.");
+        init => field = WriteOptions.WhyNoCodec(value) is { } problem ? throw new ArgumentException(problem) : value;
     }
 
     /// <summary>
@@ -29,18 +23,6 @@ public sealed record ChronikProducerOptions
     public string Partitioner
     {
         get;
-        init => field = value is Java or Librdkafka
-            ? value
-            : throw new ArgumentException($"{nameof(Partitioner)} = {value}: use {Java} or {Librdkafka}.");
-    } = Java;
-
-    internal static CompressionType? CodecOf(string? name) =>
-        name is "none" or "gzip" or "snappy" or "lz4" or "zstd" ? Enum.Parse<CompressionType>(name, ignoreCase: true) : null;
-
-    /// <summary>Null for any partition.</summary>
-    internal int? PartitionOf(ReadOnlySpan<byte> key, int partitions)
-    {
-        if (Partitioner == Java) return Protocol.RecordBatches.Partitioner.PartitionOf(key, partitions);
-        return key.IsEmpty ? null : (int)(Crc32.HashToUInt32(key) % (uint)partitions);
-    }
+        init => field = WriteOptions.WhyNoPartitioner(value) is { } problem ? throw new ArgumentException(problem) : value;
+    } = WriteOptions.JavaPartitioner;
 }

@@ -17,8 +17,6 @@ internal interface IProduce<T>
 
     string? CancelScheduleId => null;
 
-    bool IsForSchedule => DeliverAt is not null || ScheduleId is not null || CancelScheduleId is not null;
-
     ActivityContext TraceContext { get; }
 
     ValueTask<byte[]?> SerializeAsync(RecordFormat format, RecordContext part);

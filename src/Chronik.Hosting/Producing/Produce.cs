@@ -32,7 +32,7 @@ public sealed record Produce<T>(string? Key, T? Value) : IProduce<T>
 
     /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
     [IgnoreDataMember]
-    public ActivityContext TraceContext { get; init; } = Traces.Current;
+    public ActivityContext TraceContext { get; init; } = ActorTraces.Current;
 
     /// <summary>Compares all but the trace.</summary>
     public bool Equals(Produce<T>? other) => other is not null && Partition == other.Partition
@@ -76,7 +76,7 @@ public sealed record Produce<TKey, T>(TKey? Key, T? Value) : IProduce<T>
 
     /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
     [IgnoreDataMember]
-    public ActivityContext TraceContext { get; init; } = Traces.Current;
+    public ActivityContext TraceContext { get; init; } = ActorTraces.Current;
 
     /// <summary>Compares all but the trace.</summary>
     public bool Equals(Produce<TKey, T>? other) => other is not null && Partition == other.Partition

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Chronik.Client;
 
 namespace Chronik.Hosting;
 
@@ -13,38 +13,34 @@ internal sealed class FormatSetup<T>(T value) : Setup
 }
 
 /// <summary>
-/// Converts keys and values to bytes with the application's serializer for their type. Without one: strings as UTF-8, byte[] unchanged, all
-/// other types as JSON.
+/// Converts keys and values to bytes with the application's serializer for their type. Without one, uses the
+/// <see cref="ValueFormat"/>.
 /// </summary>
 internal sealed class RecordFormat
 {
     private readonly ConcurrentDictionary<Type, object?> _serializers = new();
     private readonly ActorSystemSetup? _setup;
     private readonly IServiceProvider? _services;
-    private readonly JsonSerializerOptions? _customJson;
+    private readonly ValueFormat _values;
 
     public RecordFormat(ActorSystem system)
     {
         _setup = system.Settings.Setup;
-        _customJson = Find<JsonSerializerOptions>();
+        _values = new(Find<JsonSerializerOptions>());
     }
 
     public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
     {
         _services = services;
-        _customJson = json;
+        _values = new(json);
     }
-
-    private JsonSerializerOptions Json => _customJson ?? JsonSerializerOptions.Web;
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
     {
         if (value is null) return default;
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.SerializeAsync(value, context)!;
-        if (serializer is IRecordSerializer<T> plain) return new(plain.Serialize(value));
-        if (value is string text) return new(Encoding.UTF8.GetBytes(text));
-        return new(value as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(value, JsonTypeOf<T>(value), Json));
+        return new(_values.Write(value, serializer as IRecordSerializer<T>));
     }
 
     /// <exception cref="Exception">The bytes are not of this type, or the serializer has failed.</exception>
@@ -53,17 +49,8 @@ internal sealed class RecordFormat
         if (bytes is null) return default;
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.DeserializeAsync(bytes, context)!;
-        if (serializer is IRecordSerializer<T> plain) return new(plain.Deserialize(bytes));
-        if (typeof(T) == typeof(string)) return new((T)(object)Encoding.UTF8.GetString(bytes));
-        return new(typeof(T) == typeof(byte[]) ? (T)(object)bytes : JsonSerializer.Deserialize<T>(bytes, Json));
+        return new(_values.Read(bytes, serializer as IRecordSerializer<T>));
     }
-
-    /// <summary>
-    /// The type as which a value is serialized: normally its runtime type. If the application has set JSON options and <c>T</c> is
-    /// polymorphic, it is <c>T</c>, because only the base type writes the type discriminator that a reader needs.
-    /// </summary>
-    private Type JsonTypeOf<T>(object value) =>
-        _customJson?.GetTypeInfo(typeof(T)).PolymorphismOptions is null ? value.GetType() : typeof(T);
 
     private object? SerializerOf<T>() => _serializers.GetOrAdd(
         typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);

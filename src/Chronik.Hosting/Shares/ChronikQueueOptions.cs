@@ -22,9 +22,7 @@ public sealed class ChronikQueueOptions
     /// <exception cref="ChronikStartException">An option is not understood.</exception>
     internal void Check(string bootstrapServers)
     {
-        if (MaxConcurrency < 1) throw new ChronikStartException($"{nameof(MaxConcurrency)} = {MaxConcurrency}: use 1 or more.");
-        if (MaxLockTime < TimeSpan.FromSeconds(1) || MaxLockTime > TimeSpan.FromDays(30))
-            throw new ChronikStartException($"{nameof(MaxLockTime)} = {MaxLockTime}: use 1 second to 30 days.");
+        QueueOptions.Check(MaxConcurrency, MaxLockTime);
         Connection.Check(bootstrapServers);
     }
 }

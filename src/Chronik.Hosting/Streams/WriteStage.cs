@@ -22,7 +22,7 @@ internal sealed class WriteStage<TIn, T>(Props producer, Func<TIn, IProduce<T>> 
     protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) =>
         new Logic(this, inheritedAttributes.GetAttribute<ActorAttributes.SupervisionStrategy>()?.Decider ?? Deciders.StoppingDecider);
 
-    private sealed class Write(TIn element, IProduce<T> record, Logic logic) : PendingRecord<T>(record)
+    private sealed class Write(TIn element, IProduce<T> record, Logic logic) : ActorRecord<T>(record)
     {
         private volatile object? _answer;
 

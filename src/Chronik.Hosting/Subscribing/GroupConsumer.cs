@@ -54,7 +54,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
 
     private async Task KeepMembershipAsync(string name, CancellationToken stop)
     {
-        using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, CancellationToken.None);
+        using KafkaCluster connections = new(cluster.Dialer, IDialer.AnswerTimeout, CancellationToken.None);
         GroupMember member = new(connections, group, topic, name);
         bool isMember = false;
         while (!stop.IsCancellationRequested)
@@ -113,7 +113,7 @@ internal sealed class GroupConsumer(IActorCluster cluster, string topic, string 
     // Fetches even while no partition needs records, so that a missing, forbidden or recreated topic is noticed soon.
     private async Task FetchAsync(CancellationToken stop)
     {
-        using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, stop);
+        using KafkaCluster connections = new(cluster.Dialer, IDialer.AnswerTimeout, stop);
         Fetcher fetcher = new(connections, topic, ClientHealth.RetryGracePeriod);
         while (!stop.IsCancellationRequested)
         {

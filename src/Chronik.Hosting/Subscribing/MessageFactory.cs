@@ -14,15 +14,9 @@ internal abstract class MessageFactory
 internal readonly record struct MessageParts(
     string Topic, ReadRecord Record, List<RecordHeader> Headers, int? DeliveryCount, ActivityContext Trace)
 {
-    private static readonly long LatestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
-
     public RecordContext Key => new(Topic, IsKey: true, Headers);
 
     public RecordContext Value => new(Topic, IsKey: false, Headers);
-
-    // Kafka's clients may write any number.
-    public DateTimeOffset? Time =>
-        Record.Timestamp >= 0 && Record.Timestamp <= LatestMs ? DateTimeOffset.FromUnixTimeMilliseconds(Record.Timestamp) : null;
 }
 
 internal sealed class MessageFactory<T> : MessageFactory
@@ -36,7 +30,7 @@ internal sealed class MessageFactory<T> : MessageFactory
         return new Received<T>(parts.Topic, record.Partition, record.Offset, key, value)
         {
             Headers = parts.Headers.ToArray(),
-            Timestamp = parts.Time,
+            Timestamp = record.Time,
             DeliveryCount = parts.DeliveryCount,
             TraceContext = parts.Trace,
         };
@@ -55,7 +49,7 @@ internal sealed class MessageFactory<TKey, T> : MessageFactory
         return new Received<TKey, T>(parts.Topic, record.Partition, record.Offset, key, value)
         {
             Headers = parts.Headers.ToArray(),
-            Timestamp = parts.Time,
+            Timestamp = record.Time,
             DeliveryCount = parts.DeliveryCount,
             TraceContext = parts.Trace,
         };

@@ -13,7 +13,7 @@ internal readonly record struct ReadMessage(object Message, Activity? Span, Exce
 internal sealed class MessageReader(string topic, MessageFactory messages, RecordFormat format, Traces traces)
 {
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)
-        : this(topic, messages, new RecordFormat(system), new Traces(system.ChronikBootstrapServers(), topic, group))
+        : this(topic, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group))
     {
     }
 
@@ -22,7 +22,7 @@ internal sealed class MessageReader(string topic, MessageFactory messages, Recor
     {
         List<RecordHeader> headers = new(record.Headers.Length);
         foreach ((string name, byte[]? value) in record.Headers) headers.Add(new RecordHeader(name, value));
-        Activity? span = traces.StartProcess(record, headers, out ActivityContext trace);
+        Activity? span = traces.StartProcess(record, out ActivityContext trace);
         try
         {
             MessageParts parts = new(topic, record, headers, deliveryCount, trace);

@@ -38,7 +38,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _maxAttempts = attempts;
         IActorRef parent = Context.Parent;
         IActorRef self = Self;
-        ReadProblems problems = ReadProblems.ForActorSystem(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
+        ReadProblems problems = ActorReadProblems.Create(Context.System, _log, topic, group, failed => parent.Tell(failed, self));
         _consumer = new GroupConsumer(_cluster, topic, group, maxInFlight: 1, problems);
         _messages = new MessageReader(Context.System, topic, group, messages);
         Receive<Ack>(ack =>

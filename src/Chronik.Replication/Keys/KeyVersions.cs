@@ -173,8 +173,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     private static string? Conflict(long version, long current, bool mayRead)
     {
         if (version == VersionHeader.Missing || version == current + 1) return null;
-        string detail = mayRead ? $", which is at version {current}" : "";
-        return $"version {version} is not the next version of its key{detail}";
+        return new VersionConflict(mayRead ? current : null).Describe(version);
     }
 
     /// <summary>Marks never go back, so that a key's newest mark says all that its earlier ones did.</summary>

@@ -114,7 +114,7 @@ public sealed class QueueTests(RemoteFixture remote)
     [InlineData(10_000, "1")]
     [InlineData(10_001, "2")]
     public void DeliverAt_is_rounded_up(long ticks, string header) =>
-        Assert.Equal(header, Scheduling.HeadersOf(Tea(1) with { DeliverAt = DateTimeOffset.UnixEpoch.AddTicks(ticks) })[0].Text);
+        Assert.Equal([header], TextHeaders.ReadAll(new Scheduling(DateTimeOffset.UnixEpoch.AddTicks(ticks), null, null).ApplyTo([])).Values);
 
     [Fact]
     [Trait("Tier", "3")]

@@ -1,3 +1,5 @@
+using Chronik.Client;
+
 namespace Chronik.Hosting.Tests;
 
 [Collection(nameof(RemoteApplications))]

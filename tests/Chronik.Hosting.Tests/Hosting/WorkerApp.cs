@@ -1,3 +1,4 @@
+using Chronik.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -10,8 +11,10 @@ internal sealed class WorkerApp(IHost host, KeptLog log) : IAsyncDisposable
 {
     public KeptLog Log => log;
 
+    public IServiceProvider Services => host.Services;
+
     /// <summary>Ends with the application's only queue.</summary>
-    public Task Queue => host.Services.GetServices<IHostedService>().OfType<QueueService<string>>().Single().ExecuteTask!;
+    public Task Queue => host.Services.GetServices<IHostedService>().OfType<QueueService>().Single().ExecuteTask!;
 
     public static async Task<WorkerApp> StartAsync(Action<IServiceCollection> register)
     {

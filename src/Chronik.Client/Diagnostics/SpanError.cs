@@ -1,4 +1,4 @@
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>Why a span has failed.</summary>
 /// <param name="Type">OpenTelemetry's error.type. It has few values, so that metrics can group by it.</param>

@@ -4,19 +4,20 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
-using Chronik.Client;
 using Chronik.Security;
 using Chronik.Server.Configuration;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>Connects an application to the brokers of an external cluster. Thread-safe.</summary>
-internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptions options) : IDialer
+internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionOptions options) : IDialer
 {
     private readonly ConcurrentDictionary<int, string> _advertised = new();
-    private readonly ClientTls _tls = new(TrustedIn(options.CaPem), CertificateOf(options), nameof(options.CaPem));
+    private readonly ClientTls _tls = new(TrustedBy(options), CertificateOf(options), TrustOptionOf(options));
 
     public Action<string>? Warn { get; set; }
+
+    public TimeSpan ConnectTimeout { get; init; } = IDialer.AnswerTimeout;
 
     /// <summary>
     /// The bootstrap servers, and the brokers from earlier metadata, because all bootstrap servers may be down. Shuffled, so that a retry
@@ -42,7 +43,7 @@ internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptio
             StartTls = options.Tls ? SecureAsync : null,
             Login = options.User is null ? null : new(options.SaslMechanism, options.User, options.Password!),
         };
-        (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IActorCluster.AnswerTimeout, stop).ConfigureAwait(false);
+        (Stream stream, LoginSession? login) = await socket.OpenAsync(address, ConnectTimeout, stop).ConfigureAwait(false);
         return new ClientConnection(address, options.ClientId, stream, stream, timeout, stop)
         {
             Login = login,
@@ -51,26 +52,34 @@ internal sealed class ExternalDialer(string bootstrapServers, RemoteChronikOptio
         };
     }
 
-    private static TrustStore? TrustedIn(string? pem)
+    private static string TrustOptionOf(ChronikConnectionOptions options) => options switch
     {
-        if (pem is null) return null;
-        if (!pem.Contains("-----BEGIN ", StringComparison.Ordinal))
+        { CaFile: { } path } => $"CaFile = {path}",
+        { CaPem: not null } => "CaPem",
+        _ => "CaPem or CaFile",
+    };
+
+    private static TrustStore? TrustedBy(ChronikConnectionOptions options)
+    {
+        if (options is { CaPem: null, CaFile: null }) return null;
+        if (options.CaPem?.Contains("-----BEGIN ", StringComparison.Ordinal) == false)
             throw new ChronikStartException("CaPem has no certificate: set it to the text of a PEM file.");
         try
         {
-            return CertificateFile.ReadTrusted(Encoding.UTF8.GetBytes(pem), password: null, skipped =>
+            byte[] content = options.CaPem is { } pem ? Encoding.UTF8.GetBytes(pem) : File.ReadAllBytes(options.CaFile!);
+            return CertificateFile.ReadTrusted(content, password: null, skipped =>
             {
                 if (skipped.IsDamaged) throw new CryptographicException(skipped.Problem);
             });
         }
-        catch (CryptographicException e)
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new ChronikStartException($"CaPem cannot be used: {e.Message}", e);
+            throw new ChronikStartException($"{TrustOptionOf(options)} cannot be used: {e.Message}", e);
         }
     }
 
-    private static SslStreamCertificateContext? CertificateOf(RemoteChronikOptions options) => options.ClientCertificate is { } certificate
-        ? SslStreamCertificateContext.Create(certificate, options.ClientCertificateChain, offline: true)
+    private static SslStreamCertificateContext? CertificateOf(ChronikConnectionOptions options) => options.ClientCertificate is { } own
+        ? SslStreamCertificateContext.Create(own, options.ClientCertificateChain, offline: true)
         : null;
 
     private async Task<Stream> SecureAsync(Socket socket, string host, CancellationToken stop)

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
-/// <summary>One health check for all queues of AddChronikQueue. It sends no request. Thread-safe.</summary>
+/// <summary>One health check for all queues of a host. It sends no request. Thread-safe.</summary>
 internal sealed class QueueHealth : IHealthCheck
 {
     private const string Name = "chronik-queues";

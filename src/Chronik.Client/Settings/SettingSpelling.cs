@@ -1,7 +1,6 @@
 using System.Globalization;
-using Chronik.Client;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>One value has several spellings. For example, .NET's configuration turns JSON's true into "True".</summary>
 internal static class SettingSpelling
@@ -11,7 +10,7 @@ internal static class SettingSpelling
     {
         if (reported is null) return false;
         wanted = Amounts.ToBrokerValue(name, wanted).Trim();
-        if (name == Scheduling.TargetConfigKey) return wanted == reported; // A topic's name may look like a switch or a number.
+        if (name == TopicLookup.ScheduleTarget) return wanted == reported; // A topic's name may look like a switch or a number.
         if (bool.TryParse(wanted, out bool isOn)) return bool.TryParse(reported, out bool isReportedOn) && isOn == isReportedOn;
         return NumberOf(wanted) is { } number ? number == NumberOf(reported) : ItemsOf(wanted).SetEquals(ItemsOf(reported));
     }

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Chronik.Client;
+using Chronik.Hosting;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>A running member of a share group, for an actor or a service. Thread-safe.</summary>
 internal sealed class QueueMember
@@ -16,7 +16,7 @@ internal sealed class QueueMember
     public QueueMember(IDialer dialer, ShareOptions options, ReadProblems problems)
     {
         Problems = problems;
-        _consumer = new(dialer, IActorCluster.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure))
+        _consumer = new(dialer, IDialer.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure))
         {
             WarnsOfSkippedRecords = true,
         };

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
-using Chronik.Client;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>The recent failures of an application's writers and readers, for its health checks. Thread-safe.</summary>
 internal sealed class ClientHealth
@@ -44,6 +43,21 @@ internal sealed class ClientHealth
     {
         if (WhyWritesFail() is { } problem) return HealthCheckResult.Unhealthy($"writes fail: {problem}");
         return _readProblem is { Expiry.HasPassed: false } read ? HealthCheckResult.Degraded(read.Text) : null;
+    }
+
+    /// <summary>Also tests whether a broker accepts a new connection.</summary>
+    public async Task<HealthCheckResult> CheckAsync(IDialer dialer, TimeSpan timeout, CancellationToken stop)
+    {
+        using KafkaCluster connections = new(dialer, timeout, stop);
+        try
+        {
+            await connections.BrokerIdsAsync().ConfigureAwait(false);
+            return FindProblem() ?? HealthCheckResult.Healthy();
+        }
+        catch (Exception e) when (e is ClientException or ConnectionLostException)
+        {
+            return HealthCheckResult.Unhealthy(e.Message);
+        }
     }
 
     private sealed record Problem(string Text)

@@ -1,7 +1,6 @@
-using Chronik.Client;
 using Chronik.Server.Configuration;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>The rule for the option WorkerName.</summary>
 internal static class WorkerNames

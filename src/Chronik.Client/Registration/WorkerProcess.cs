@@ -1,9 +1,8 @@
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>
 /// The process in which a queue runs; our tests register their own. When a background service fails, .NET stops the host and exits with
@@ -15,15 +14,12 @@ internal sealed class WorkerProcess(string? program, Func<int> getExitCode, Acti
     public static WorkerProcess Of(IServiceProvider services) => services.GetService<WorkerProcess>()
         ?? new(Assembly.GetEntryAssembly()?.GetName().Name, () => Environment.ExitCode, code => Environment.ExitCode = code);
 
-    /// <summary>Sets the exit code, if the failure ends the process and the application has not set one.</summary>
+    /// <summary>Sets the exit code, unless a test runs or the application has set one.</summary>
     public void OnQueueFailed(IServiceProvider services)
     {
-        bool stopsHost = services.GetService<IOptions<HostOptions>>()?.Value.BackgroundServiceExceptionBehavior
-            is BackgroundServiceExceptionBehavior.StopHost;
-
         // A test may expect the failure. A test runner that returns a code from its Main needs no exception here.
         bool isTest = program?.StartsWith("testhost", StringComparison.Ordinal) == true
             || services.GetService<IHostLifetime>()?.GetType().Namespace is null or "Microsoft.AspNetCore.TestHost";
-        if (stopsHost && !isTest && getExitCode() == 0) setExitCode(1);
+        if (!isTest && getExitCode() == 0) setExitCode(1);
     }
 }

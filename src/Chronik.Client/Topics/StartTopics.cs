@@ -1,14 +1,14 @@
-using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>The topics that an application creates at its start.</summary>
 internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<string, Dictionary<string, string>> settings)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    /// <summary>How long failures are retried.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Completes when the topics exist. Connects only if there are any.</summary>
     /// <exception cref="ChronikStartException">A topic cannot be created.</exception>
@@ -19,31 +19,43 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
         using KafkaCluster cluster = new(dialer, Timeout, stop) { RetriesFromStart = true };
 
         // Topics with schedule.target come last (false sorts before true), because their target topic must exist first.
-        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(Scheduling.TargetConfigKey)))
+        foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(TopicLookup.ScheduleTarget)))
         {
             try
             {
                 // Looks first, because a user may be allowed to use a topic, but not to create it.
                 if (await ExistsAsync(cluster, topic)) await WarnOfOtherSettingsAsync(cluster, topic, warn);
-                else await cluster.RetryAsync(topic, () => CreateAsync(cluster, topic), messageOf: message => message);
+                else await CreateAsync(cluster, topic, topics[topic], SettingsOf(topic));
             }
             catch (ClientException e)
             {
-                throw new ChronikStartException($"The topic {topic} was not created: {e.Message}", e);
+                string cure = e.Error == KafkaError.TopicAuthorizationFailed
+                    ? $" An administrator can create the topic: {CommandFor(topic, topics[topic], SettingsOf(topic))}"
+                    : "";
+                throw new ChronikStartException($"The topic {topic} was not created: {e.Message}{cure}", e);
             }
         }
     }
 
-    private static async Task<bool> ExistsAsync(KafkaCluster cluster, string topic) =>
+    /// <summary>Completes when the topic exists, even if another client has created it.</summary>
+    public static Task CreateAsync(KafkaCluster cluster, string topic, int partitions, Dictionary<string, string> settings) =>
+        cluster.RetryAsync(topic, () => AttemptAsync(cluster, topic, partitions, settings), messageOf: message => message);
+
+    public static string CommandFor(string topic, int partitions, Dictionary<string, string> settings) => ShellCommand.LineWithName(
+        ["topic", "create"], topic,
+        ["--if-not-exists", "--partitions", $"{partitions}", .. settings.SelectMany(one => (string[])["-c", $"{one.Key}={one.Value}"])]);
+
+    public static async Task<bool> ExistsAsync(KafkaCluster cluster, string topic) =>
         (await cluster.MetadataAsync([topic])).Topics[0].ErrorCode == 0;
 
     private Dictionary<string, string> SettingsOf(string topic) =>
         settings.TryGetValue(topic, out Dictionary<string, string>? own) ? own : [];
 
-    private async Task<(string?, KafkaError)> CreateAsync(KafkaCluster cluster, string topic)
+    private static async Task<(string?, KafkaError)> AttemptAsync(
+        KafkaCluster cluster, string topic, int partitions, Dictionary<string, string> settings)
     {
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
-            cluster, [topic], topics[topic], TopicChanges.Default, SettingsOf(topic).Select(setting => (setting.Key, setting.Value))))[0];
+            cluster, [topic], partitions, TopicChanges.Default, settings.Select(setting => (setting.Key, setting.Value))))[0];
         KafkaError error = (KafkaError)result.ErrorCode;
         if (error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) return (result.ErrorMessage, error);
 

@@ -1,21 +1,19 @@
 using System.Diagnostics;
-using Chronik.Client;
-using Chronik.Model;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>
 /// A producer's records for one partition, in order. A broker refuses a whole batch for one bad record. The others are then sent again,
 /// in smaller batches until the bad one is found.
 /// </summary>
 /// <remarks>From oldest to newest, the records are in the batch in flight, requeued after a refusal, or waiting.</remarks>
-internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealth health)
+internal sealed class PartitionQueue(string topic, int partition, ClientHealth health)
 {
     private const int RecordsMax = 1 << 20;
 
-    private readonly List<PendingRecord<T>> _batch = [];
-    private readonly Stack<PendingRecord<T>> _requeued = new(); // These come before the waiting ones.
-    private readonly Queue<PendingRecord<T>> _waiting = new();
+    private readonly List<PendingRecord> _batch = [];
+    private readonly Stack<PendingRecord> _requeued = new(); // These come before the waiting ones.
+    private readonly Queue<PendingRecord> _waiting = new();
     private int _batchRecordsMax = RecordsMax;
     private bool _requeuedMayBeWritten; // True if an attempt before the refusal may have written the requeued records.
     private long? _failingSince;
@@ -25,17 +23,18 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
     /// <summary>True if retries have lasted for longer than an election.</summary>
     public bool IsStuck => _failingSince is { } since && Stopwatch.GetElapsedTime(since) > ClientHealth.RetryGracePeriod;
 
-    public IEnumerable<PendingRecord<T>> All => _batch.Concat(_requeued).Concat(_waiting);
+    public IEnumerable<PendingRecord> All => _batch.Concat(_requeued).Concat(_waiting);
 
-    public void Add(PendingRecord<T> record) => _waiting.Enqueue(record);
+    public void Add(PendingRecord record) => _waiting.Enqueue(record);
 
     /// <summary>Moves records into the producer's batch.</summary>
     public void FillBatch(IdempotentProducer producer)
     {
-        while (_batch.Count < _batchRecordsMax && (_requeued.TryPeek(out PendingRecord<T>? next) || _waiting.TryPeek(out next)))
+        while (_batch.Count < _batchRecordsMax && (_requeued.TryPeek(out PendingRecord? next) || _waiting.TryPeek(out next)))
         {
-            if (!producer.TryAdd(partition, next.Record, next.ArrivedAt)) return;
-            _batch.Add(_requeued.Count > 0 ? _requeued.Pop() : _waiting.Dequeue());
+            if (next.IsCancelled) TakeNext().Fail(new(WriteFailureKind.Refused, $"{topic}: the sender has cancelled the record"));
+            else if (producer.TryAdd(partition, next.Record, next.ArrivedAt)) _batch.Add(TakeNext());
+            else return;
         }
     }
 
@@ -56,12 +55,22 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
         _batch.Clear();
     }
 
+    /// <summary>Fails all records. The queue must not be used again.</summary>
+    public void FailAll(WriteFailure failure)
+    {
+        WriteFailure inDoubt = failure with { MayBeWritten = true };
+        foreach (PendingRecord record in _batch.Concat(_requeued)) record.Fail(inDoubt);
+        foreach (PendingRecord record in _waiting) record.Fail(failure);
+    }
+
+    private PendingRecord TakeNext() => _requeued.Count > 0 ? _requeued.Pop() : _waiting.Dequeue();
+
     /// <summary>Confirms the batch's records, and lets batches grow again. A negative offset means that the offset is unknown.</summary>
     private void Confirm(long offset)
     {
         _requeuedMayBeWritten = false;
         health.OnWritten(topic, partition);
-        for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(new Produced(partition, offset < 0 ? -1 : offset + i));
+        for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(partition, offset < 0 ? -1 : offset + i);
         _batchRecordsMax = Math.Min(RecordsMax, 2 * _batchRecordsMax);
     }
 
@@ -75,30 +84,38 @@ internal sealed class PartitionQueue<T>(string topic, int partition, ClientHealt
         _batchRecordsMax = _batch.Count / 2;
         for (int i = _batch.Count - 1; i >= 0; i--)
         {
-            if (i == result.BadRecord) Fail([_batch[i]], result);
+            if (i == result.BadRecord && !ConflictsWithinBatch(i, result)) Fail([_batch[i]], result);
             else _requeued.Push(_batch[i]);
         }
     }
 
+    /// <summary>The version that has caused such a conflict is not written yet, and may never be. So the record is sent again.</summary>
+    private bool ConflictsWithinBatch(int index, BatchResult result) =>
+        result.Conflict is not null && _batch.Take(index).Any(_batch[index].HasSameKey);
+
     private void FailBatch(BatchResult result)
     {
-        // Requeued records that may be in the log already fail, too, if sending them again could duplicate them.
-        if (_requeuedMayBeWritten && !result.MayResend)
-        {
-            while (_requeued.TryPop(out PendingRecord<T>? record)) _batch.Add(record);
-        }
-
         Fail(_batch, result);
+
+        // Requeued records that may be in the log already fail, too, if sending them again could duplicate them.
+        if (!_requeuedMayBeWritten || result.MayResend) return;
+        WriteFailure inDoubt = FailureOf(result) with { MayBeWritten = true };
+        while (_requeued.TryPop(out PendingRecord? record)) record.Fail(inDoubt);
     }
 
-    private void Fail(List<PendingRecord<T>> records, BatchResult result)
+    private void Fail(List<PendingRecord> records, BatchResult result)
     {
-        string problem = ProblemOf(result);
-        if (!result.IsAboutRecords) health.OnWriteFailed(topic, partition, problem);
-        if (result.MayBeWritten || result.WasSentBefore) problem += "; the record may be written or not";
-        Exception reason = result.Outcome == BatchOutcome.Refused ? new InvalidOperationException(problem) : new TimeoutException(problem);
-        foreach (PendingRecord<T> record in records) record.Fail(reason, result.Error == KafkaError.None ? null : $"{result.Error}");
+        WriteFailure failure = FailureOf(result) with { Conflict = records.Count == 1 ? result.Conflict : null };
+        if (!result.IsAboutRecords) health.OnWriteFailed(topic, partition, failure.Problem);
+        foreach (PendingRecord record in records) record.Fail(failure);
     }
+
+    private WriteFailure FailureOf(BatchResult result) =>
+        new(result.Outcome == BatchOutcome.Refused ? WriteFailureKind.Refused : WriteFailureKind.TimedOut, ProblemOf(result))
+        {
+            Error = result.Error,
+            MayBeWritten = result.MayBeWritten || result.WasSentBefore,
+        };
 
     private string ProblemOf(BatchResult result)
     {

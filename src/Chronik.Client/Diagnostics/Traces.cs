@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Client;
 
-namespace Chronik.Hosting;
+namespace Chronik.Client;
 
 /// <summary>
 /// The spans of records, with OpenTelemetry's names for messaging. A span outlives the message that starts it, so it never stays in
@@ -10,39 +9,35 @@ namespace Chronik.Hosting;
 /// </summary>
 /// <param name="servers">The bootstrap servers. Spans name the first.</param>
 /// <param name="group">Null for a producer.</param>
-internal sealed class Traces(string servers, string topic, string? group = null)
+internal sealed class Traces(ActivitySource source, string servers, string topic, string? group = null)
 {
     private const string ParentHeader = "traceparent";
     private const string StateHeader = "tracestate";
     private const string PartitionTag = "messaging.destination.partition.id";
 
-    private static readonly ActivitySource Source = new("Chronik.Hosting");
-
     private readonly (string Host, int Port) _server = BrokerSocket.Parse(BrokerSocket.Split(servers)[0]);
-
-    public static ActivityContext Current => Source.HasListeners() ? Activity.Current?.Context ?? default : default;
 
     /// <summary>Starts a producer's span, and replaces the trace in the headers with it.</summary>
     /// <param name="parent">The sender's span; default to continue the trace in the headers, if they have one.</param>
-    public Activity? StartSend(ActivityContext parent, int? partition, List<RecordHeader> headers)
+    public Activity? StartSend(ActivityContext parent, int? partition, ref KeyValuePair<string, byte[]?>[] headers)
     {
-        if (!Source.HasListeners()) return null;
+        if (!source.HasListeners()) return null;
         Activity? span = Start("send", ActivityKind.Producer, partition, parent == default ? ContextOf(headers) : parent);
         ActivityContext context = span?.Context ?? parent; // Consumers must also learn that a trace is not sampled.
         if (context.TraceId == default) return span;
-        headers.RemoveAll(header => header.Name is ParentHeader or StateHeader);
-        headers.Add(RecordHeader.Of(ParentHeader, $"00-{context.TraceId}-{context.SpanId}-{(int)context.TraceFlags:x2}"));
-        if (context.TraceState is { Length: > 0 } state) headers.Add(RecordHeader.Of(StateHeader, state));
+        string id = $"00-{context.TraceId}-{context.SpanId}-{(int)context.TraceFlags:x2}";
+        headers = [.. headers.Where(header => header.Key is not (ParentHeader or StateHeader)), TextHeaders.Of(ParentHeader, id)];
+        if (context.TraceState is { Length: > 0 } state) headers = [.. headers, TextHeaders.Of(StateHeader, state)];
         return span;
     }
 
     /// <summary>Starts a consumer's span.</summary>
     /// <param name="context">The parent for the application's spans.</param>
-    public Activity? StartProcess(ReadRecord record, List<RecordHeader> headers, out ActivityContext context)
+    public Activity? StartProcess(ReadRecord record, out ActivityContext context)
     {
         context = default;
-        if (!Source.HasListeners()) return null;
-        ActivityContext parent = ContextOf(headers);
+        if (!source.HasListeners()) return null;
+        ActivityContext parent = ContextOf(record.Headers);
         Activity? span = Start("process", ActivityKind.Consumer, record.Partition, parent);
         SetPosition(span, record.Partition, record.Offset);
         if (record.Value is null) SetTombstone(span);
@@ -79,18 +74,18 @@ internal sealed class Traces(string servers, string topic, string? group = null)
             ["server.port"] = _server.Port,
         };
         Activity? current = Activity.Current;
-        Activity.Current = null; // A span left on the actor's thread is not the record's parent.
-        Activity? span = Source.StartActivity($"{operation} {topic}", kind, parent, tags);
+        Activity.Current = null; // A span left on the caller's thread is not the record's parent.
+        Activity? span = source.StartActivity($"{operation} {topic}", kind, parent, tags);
         Restore(current);
         return span;
     }
 
     private static void Restore(Activity? current) => Activity.Current = current is { IsStopped: false } ? current : null;
 
-    private static ActivityContext ContextOf(IReadOnlyList<RecordHeader> headers)
+    private static ActivityContext ContextOf(KeyValuePair<string, byte[]?>[] headers)
     {
-        string? parent = headers.LastOrDefault(header => header.Name == ParentHeader)?.Text;
-        string? state = headers.LastOrDefault(header => header.Name == StateHeader)?.Text;
+        string? parent = TextHeaders.Find(headers, ParentHeader);
+        string? state = TextHeaders.Find(headers, StateHeader);
         return ActivityContext.TryParse(parent, state, isRemote: true, out ActivityContext context) ? context : default;
     }
 }

@@ -1,0 +1,49 @@
+using Chronik.Server.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Client;
+
+/// <summary>The cluster of a <see cref="ChronikClient"/>, for its writers, key readers and queues. Thread-safe.</summary>
+/// <param name="stop">Cancelled when the client is disposed.</param>
+internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, CancellationToken stop) : IProducerCluster
+{
+    private readonly Lock _lock = new();
+    private Task? _topicsCreated;
+
+    public ChronikClientOptions Options => options;
+
+    public CancellationToken Stop => stop;
+
+    public IDialer Dialer { get; } =
+        new ExternalDialer(options.BootstrapServers, options) { Warn = log.Warn, ConnectTimeout = options.AnswerTimeout };
+
+    public TimeSpan MetadataMaxAge => TopicLookup.MaxAge;
+
+    public bool IsStopping => false;
+
+    public ClientHealth Health { get; } = new();
+
+    public Traces TracesOf(string topic, string? group = null) => new(ClientTelemetry.Source, options.BootstrapServers, topic, group);
+
+    /// <summary>Creates the topics of the options, unless an earlier call has succeeded.</summary>
+    /// <exception cref="ChronikStartException">A topic cannot be created.</exception>
+    public Task CreateTopicsAsync()
+    {
+        lock (_lock)
+        {
+            if (_topicsCreated is { IsFaulted: false }) return _topicsCreated;
+            StartTopics topics = new(options.Topics, options.TopicSettings) { Timeout = options.Timeout };
+            return _topicsCreated = Task.Run(() => topics.CreateAsync(Dialer, log.Warn, stop));
+        }
+    }
+
+    public async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name)
+    {
+        await CreateTopicsAsync().WaitAsync(connections.Stop);
+        if (await TopicLookup.FindAsync(connections, name) is { } topic) return topic;
+
+        // Another broker may have created the topic just now.
+        await Task.Delay(2 * RetryTimeout.Backoff, connections.Stop);
+        return await TopicLookup.FindAsync(connections, name);
+    }
+}

@@ -1,0 +1,45 @@
+using System.Collections.ObjectModel;
+
+namespace Chronik.Client;
+
+/// <summary>A record of a queue, as its handler gets it.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+public sealed class Job<T>
+{
+    /// <summary>Creates a job for the test of a handler.</summary>
+    public Job(T? value)
+        : this(value, hasValue: value is not null)
+    {
+    }
+
+    internal Job(T? value, bool hasValue)
+    {
+        Value = value!;
+        HasValue = hasValue;
+    }
+
+    /// <summary>False if the sender's value was null, as in a record that deletes its key.</summary>
+    public bool HasValue { get; }
+
+    /// <summary>The value.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="HasValue"/> is false.</exception>
+    public T Value => HasValue ? field : throw new InvalidOperationException($"The record has no value. Check {nameof(HasValue)} first.");
+
+    /// <summary>The key, read as UTF-8; null if the record has none.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The headers, read as UTF-8. If the record repeats a name, this has its last value.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The record's time; null if it has no valid one.</summary>
+    public DateTimeOffset? Timestamp { get; init; }
+
+    /// <summary>The number of this attempt, from 1 on.</summary>
+    public int DeliveryCount { get; init; } = 1;
+
+    /// <summary>The topic.</summary>
+    public string Topic { get; init; } = "";
+
+    /// <summary>The same in each attempt, so a handler can recognise a job that it has done.</summary>
+    public RecordPosition Position { get; init; }
+}

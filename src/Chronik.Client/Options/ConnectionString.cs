@@ -1,0 +1,47 @@
+using System.Data.Common;
+using Chronik.Server.Configuration;
+
+namespace Chronik.Client;
+
+/// <summary>Reads <c>HOST:PORT,HOST:PORT;User=shop;Tls=true</c>. Values are quoted as in ADO.NET.</summary>
+internal static class ConnectionString
+{
+    // The message quotes nothing, because the faulty part may belong to the password.
+    private const string Malformed =
+        "The connection string is not understood: write HOST:PORT;Key=Value;Key=Value, and put a value with a semicolon in quotes.";
+
+    /// <exception cref="ChronikStartException">The text is not understood.</exception>
+    public static ChronikClientOptions Read(string text, ChronikClientOptions options)
+    {
+        string first = text.Split(';')[0];
+        if (!first.Contains('=', StringComparison.Ordinal)) text = $"{nameof(options.BootstrapServers)}={text}";
+        DbConnectionStringBuilder pairs = Parse(text);
+
+        // The parser drops a key without a value. An unset variable in "Tls=$TLS" must not turn TLS off.
+        if (!pairs.ContainsKey(nameof(options.Tls)) && text.Split(';').Any(IsEmptyTls)) pairs[nameof(options.Tls)] = "";
+        OptionTable table = OptionTable.Of(options);
+        foreach (string key in pairs.Keys)
+        {
+            if (!key.All(one => char.IsAsciiLetter(one) || one is '.' or ' ')) throw new ChronikStartException(Malformed);
+            table.Set(key, (string)pairs[key], $"The connection string's {key}");
+        }
+
+        // A URL with a login, or a missing semicolon.
+        return options.BootstrapServers.AsSpan().ContainsAny('@', '=') ? throw new ChronikStartException(Malformed) : options;
+    }
+
+    private static bool IsEmptyTls(string pair) =>
+        pair.Split('=', StringSplitOptions.TrimEntries) is [var key, ""] && key.Equals("Tls", StringComparison.OrdinalIgnoreCase);
+
+    private static DbConnectionStringBuilder Parse(string text)
+    {
+        try
+        {
+            return new() { ConnectionString = text };
+        }
+        catch (ArgumentException)
+        {
+            throw new ChronikStartException(Malformed);
+        }
+    }
+}

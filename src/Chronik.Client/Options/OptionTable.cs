@@ -1,0 +1,112 @@
+using System.Globalization;
+using Chronik.Model;
+using Chronik.Server.Configuration;
+using Microsoft.Extensions.Configuration;
+
+namespace Chronik.Client;
+
+/// <summary>
+/// The options that a configuration section or a connection string can set. .NET's binder does not fit: it reads a time of "30" as 30 days,
+/// and skips a value that stands in the place of a section.
+/// </summary>
+internal sealed class OptionTable
+{
+    private readonly Dictionary<string, Action<Text>> _values = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, Action<IConfigurationSection>> _sections = new(StringComparer.OrdinalIgnoreCase);
+
+    public static OptionTable Of(ChronikClientOptions options) => new()
+    {
+        _values =
+        {
+            [nameof(options.BootstrapServers)] = text => options.BootstrapServers = text.Value,
+            [nameof(options.User)] = text => options.User = text.OrNull,
+            [nameof(options.Password)] = text => options.Password = text.OrNull,
+            [nameof(options.SaslMechanism)] = text => options.SaslMechanism = text.Value,
+            [nameof(options.Tls)] = text => options.Tls = text.Switch,
+            [nameof(options.CaPem)] = text => options.CaPem = text.OrNull,
+            [nameof(options.CaFile)] = text => options.CaFile = text.OrNull,
+            [nameof(options.ClientId)] = text => options.ClientId = text.Value,
+            [nameof(options.WorkerName)] = text => options.WorkerName = text.OrNull,
+            [nameof(options.Timeout)] = text => options.Timeout = text.Time,
+            [nameof(options.Compression)] = text => options.Compression = text.OrNull,
+            [nameof(options.Partitioner)] = text => options.Partitioner = text.Value,
+        },
+        _sections =
+        {
+            [nameof(options.Topics)] = section => Fill(options.Topics, section, topic => TextOf(topic).Number),
+            [nameof(options.TopicSettings)] = section => Fill(options.TopicSettings, section, SettingsIn),
+        },
+    };
+
+    public static OptionTable Of(QueueOptions options) => new()
+    {
+        _values =
+        {
+            [nameof(options.MaxConcurrency)] = text => options.MaxConcurrency = text.Number,
+            [nameof(options.MaxLockTime)] = text => options.MaxLockTime = text.Time,
+            [nameof(options.ConfigureGroup)] = text => options.ConfigureGroup = text.Switch,
+        },
+        _sections = { [nameof(options.GroupSettings)] = section => Fill(options.GroupSettings, section, one => TextOf(one).Value) },
+    };
+
+    public OptionTable WithSection(string key, Action<IConfigurationSection> read)
+    {
+        _sections[key] = read;
+        return this;
+    }
+
+    /// <exception cref="ChronikStartException">A key or a value is not understood.</exception>
+    public void Read(IConfigurationSection section)
+    {
+        foreach (IConfigurationSection child in RequireSection(section).GetChildren())
+        {
+            if (_sections.TryGetValue(child.Key, out Action<IConfigurationSection>? read)) read(RequireSection(child));
+            else SetterOf(child.Key, child.Path, _values.Keys.Concat(_sections.Keys))(TextOf(child));
+        }
+    }
+
+    /// <param name="place">Names the key in an error.</param>
+    /// <exception cref="ChronikStartException">The key or the value is not understood.</exception>
+    public void Set(string key, string value, string place) => SetterOf(key, place, _values.Keys)(new Text(place, value));
+
+    private static void Fill<T>(IDictionary<string, T> target, IConfigurationSection section, Func<IConfigurationSection, T> read)
+    {
+        foreach (IConfigurationSection child in section.GetChildren()) target[child.Key] = read(child);
+    }
+
+    private static Dictionary<string, string> SettingsIn(IConfigurationSection topic) =>
+        RequireSection(topic).GetChildren().ToDictionary(setting => setting.Key, setting => TextOf(setting).Value);
+
+    private static IConfigurationSection RequireSection(IConfigurationSection section) => string.IsNullOrEmpty(section.Value)
+        ? section
+        : throw new ChronikStartException($"{section.Path} must be a section with keys, not a value.");
+
+    private static Text TextOf(IConfigurationSection option) => option.GetChildren().Any()
+        ? throw new ChronikStartException($"{option.Path} must be one value, not a section or a list.")
+        : new Text(option.Path, option.Value ?? "");
+
+    private Action<Text> SetterOf(string key, string place, IEnumerable<string> known)
+    {
+        if (_values.TryGetValue(key, out Action<Text>? set)) return set;
+        Dictionary<string, string> spellings = known.ToDictionary(name => name.ToLowerInvariant());
+        throw new ChronikStartException(Nearest.To(key.ToLowerInvariant(), spellings.Keys) is { } nearest
+            ? $"{place} is not an option; did you mean {spellings[nearest]}?"
+            : $"{place} is not an option. These are: {string.Join(", ", spellings.Values)}.");
+    }
+
+    private readonly record struct Text(string Place, string Value)
+    {
+        public string? OrNull => Value.Length == 0 ? null : Value;
+
+        public bool Switch => bool.TryParse(Value, out bool isOn) ? isOn : throw Wrong("true or false");
+
+        public int Number => int.TryParse(Value, CultureInfo.InvariantCulture, out int number) ? number : throw Wrong("a whole number");
+
+        public TimeSpan Time => TimeSpan.TryParseExact(
+            Value, [@"h\:mm\:ss", @"h\:mm\:ss\.FFFFFFF", @"d\.hh\:mm\:ss"], CultureInfo.InvariantCulture, out TimeSpan time)
+            ? time
+            : throw Wrong("a time such as 00:00:30, or 1.00:00:00 for a day");
+
+        private ChronikStartException Wrong(string wanted) => new($"{Place} = \"{Value}\": write {wanted}.");
+    }
+}

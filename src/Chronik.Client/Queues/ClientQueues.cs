@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Text;
+using Chronik.Server.Configuration;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Client;
+
+/// <summary>Makes the workers of a <see cref="ChronikClient"/>, whose handlers get a <see cref="Job{T}"/>.</summary>
+internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, ClientTelemetry telemetry, ILogger log)
+{
+    /// <exception cref="ChronikStartException">An option is not understood, or the type cannot be read.</exception>
+    public QueueWorker CreateWorker<T>(string topic, string group, QueueOptions options, Func<Job<T>, CancellationToken, Task> handler)
+    {
+        options.Check();
+        values.Validate<T>();
+        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = cluster.Options.WorkerName };
+        Traces traces = cluster.TracesOf(topic, group);
+        return new QueueWorker(cluster.Dialer, share, job => new(Read(topic, job, traces, handler)), log)
+        {
+            Prepare = stop => PrepareAsync(share, options, stop),
+            Telemetry = telemetry,
+        };
+    }
+
+    /// <summary>Runs a worker without a host. The client's timeout takes the place of the host's time to stop.</summary>
+    public async Task RunAsync(QueueWorker worker, CancellationToken cancel)
+    {
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, cluster.Stop);
+        using CancellationTokenSource abort = CancellationTokenSource.CreateLinkedTokenSource(cluster.Stop);
+        using CancellationTokenRegistration stopping = cancel.Register(() => abort.CancelAfter(cluster.Options.Timeout));
+        try
+        {
+            await Task.Run(() => worker.RunAsync(stop.Token, abort.Token), CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            throw ChronikException.Of(e);
+        }
+    }
+
+    private async Task PrepareAsync(ShareOptions share, QueueOptions options, CancellationToken stop)
+    {
+        await cluster.CreateTopicsAsync().WaitAsync(stop);
+        using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
+        await TopicLookup.AutoCreateAsync(connections, share.Topic);
+        if (!options.ConfigureGroup) return;
+        await new GroupSetup(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn).ApplyAsync(connections);
+    }
+
+    private JobCall Read<T>(string topic, Job acquired, Traces traces, Func<Job<T>, CancellationToken, Task> handler)
+    {
+        ReadRecord record = acquired.Record;
+        Activity? span = traces.StartProcess(record, out _);
+        try
+        {
+            bool hasValue = values.TryRead(record.Value, out T? value);
+            Job<T> job = new(value, hasValue)
+            {
+                Topic = topic,
+                Position = new(record.Partition, record.Offset),
+                Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
+                Headers = TextHeaders.ReadAll(record.Headers),
+                Timestamp = record.Time,
+                DeliveryCount = acquired.DeliveryCount,
+            };
+            return new JobCall(span, Failure: null, stop => handler(job, stop));
+        }
+        catch (Exception e)
+        {
+            Traces.EndSpan(span, SpanError.Of(e));
+            return new JobCall(span, e, Handle: null);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using Chronik.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Client;
+
+/// <summary>A job whose record was deserialized.</summary>
+/// <param name="Failure">Why the record is unreadable; null if it is not.</param>
+/// <param name="Handle">Calls the application's handler. Not used for an unreadable record.</param>
+internal readonly record struct JobCall(Activity? Span, Exception? Failure, Func<CancellationToken, Task>? Handle);
+
+/// <summary>Runs a handler for each job of a share group. A job is one acquired record.</summary>
+internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, ValueTask<JobCall>> read, ILogger log)
+{
+    public const string LogCategory = "Chronik.Queue";
+
+    private static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PreparePause = TimeSpan.FromSeconds(1);
+
+    private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile QueueMember? _member;
+    private volatile string? _whyUnprepared;
+
+    /// <summary>Must succeed before the worker joins its group. Temporary failures are retried.</summary>
+    public Func<CancellationToken, Task> Prepare { get; init; } = _ => Task.CompletedTask;
+
+    public ClientTelemetry? Telemetry { get; init; }
+
+    /// <summary>Null while the queue is read.</summary>
+    public string? FindProblem()
+    {
+        string? cause = _failed.Task.Exception?.InnerException?.Message
+            ?? (_member is { } member ? member.Problem : _whyUnprepared ?? "the worker is not running");
+        return cause is null ? null : $"{share.Topic} cannot be read in the group {share.Group}: {cause}";
+    }
+
+    /// <summary>Ends when it is stopped, or throws an error that no retry cures. Either way, waits for the running jobs.</summary>
+    /// <param name="stop">Lets no more jobs begin.</param>
+    /// <param name="abort">Cancels the running jobs. Their answers are still sent.</param>
+    public async Task RunAsync(CancellationToken stop, CancellationToken abort)
+    {
+        ReadProblems problems = new(share.Topic, share.Group, log.Warn, cause => _failed.TrySetException(cause));
+        if (await PrepareAsync(problems, stop)) await RunJobsAsync(new QueueMember(dialer, share, problems), stop, abort);
+        if (_failed.Task.IsCompleted) await _failed.Task; // Throws the failure.
+    }
+
+    private async Task<bool> PrepareAsync(ReadProblems problems, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
+        {
+            try
+            {
+                await Prepare(stop);
+                _whyUnprepared = null;
+                return true;
+            }
+            catch (Exception e)
+            {
+                _whyUnprepared = e.Message;
+                if (!stop.IsCancellationRequested) problems.Report(e);
+                await _failed.Task.WaitAsync(PreparePause, stop).Quietly();
+            }
+        }
+
+        return false;
+    }
+
+    private async Task RunJobsAsync(QueueMember member, CancellationToken stop, CancellationToken abort)
+    {
+        _member = member;
+        List<Task> running = [];
+        while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
+        {
+            if (member.Jobs.TryTake(out Task changed) is { } job) running.Add(Task.Run(() => RunJobAsync(member, job, abort), abort));
+            else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop).Quietly();
+
+            // Removing the finished tasks after each job would take quadratic time. So they are removed only when the list is over twice as
+            // long as the number of jobs that may run, or when its oldest task has finished.
+            bool isSweepDue = running.Count / 2 > share.MaxJobs || running is [{ IsCompleted: true }, ..];
+            if (isSweepDue) running.RemoveAll(task => task.IsCompleted);
+        }
+
+        member.Jobs.Close();
+
+        // Waits until the jobs end or are aborted. Aborted jobs then get a short time to react.
+        await Task.WhenAll(running).WaitAsync(abort).Quietly();
+        await Task.WhenAll(running).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
+        await member.StopAsync();
+        _member = null;
+    }
+
+    private async Task RunJobAsync(QueueMember member, Job job, CancellationToken abort)
+    {
+        long began = Stopwatch.GetTimestamp();
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(abort, job.LockLost);
+        limit.CancelAfter(share.MaxLockTime);
+        JobCall call = await read(job);
+        Exception? failure = call.Failure ?? await HandleAsync(job, call, limit.Token, abort);
+        if (failure is null) member.Jobs.FinishJob(job, JobAnswer.Accept);
+        else if (failure == call.Failure) member.RetryUnreadable(job, failure);
+        else member.Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
+        Telemetry?.OnJobEnded(share, began, failure);
+    }
+
+    /// <summary>Returns why the job has failed; null if it is done.</summary>
+    private async ValueTask<Exception?> HandleAsync(Job job, JobCall call, CancellationToken limit, CancellationToken abort)
+    {
+        Activity.Current = call.Span;
+        try
+        {
+            await call.Handle!(limit);
+            job.LockLost.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
+            Traces.EndSpan(call.Span);
+            return null;
+        }
+        catch (Exception e)
+        {
+            Traces.EndSpan(call.Span, SpanError.Of(e));
+            string when = limit.IsCancellationRequested ? WhenCancelled(job, abort) : "";
+            log.LogWarning(
+                e, "{Topic}-{Partition}: delivery {Delivery} of the record at offset {Offset} has failed{When}",
+                share.Topic, job.Record.Partition, job.DeliveryCount, job.Record.Offset, when);
+
+            // "A task was canceled" would tell the reader of a dead letter nothing.
+            return e is OperationCanceledException && when != "" ? new OperationCanceledException($"The job was cancelled{when}.", e) : e;
+        }
+    }
+
+    private string WhenCancelled(Job job, CancellationToken abort)
+    {
+        if (abort.IsCancellationRequested) return " after the host's time to stop was over";
+        return job.LockLost.IsCancellationRequested ? " after its lock was lost" : $" after MaxLockTime = {share.MaxLockTime}";
+    }
+}

@@ -1,0 +1,65 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Chronik.Client;
+
+/// <summary>Adds queues to a registered client.</summary>
+public sealed class ChronikClientBuilder
+{
+    private readonly ClientRegistration _registration;
+
+    internal ChronikClientBuilder(IServiceCollection services, ClientRegistration registration)
+    {
+        Services = services;
+        _registration = registration;
+    }
+
+    /// <summary>The application's services.</summary>
+    public IServiceCollection Services { get; }
+
+    /// <summary>
+    /// Adds a background service that handles a topic's records as jobs. A new group starts at the oldest record, pauses between attempts,
+    /// and keeps failed jobs in the topic dlq.TOPIC. An error that no retry cures stops the host, with exit code 1.
+    /// </summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <typeparam name="THandler">Each job gets this service from a new scope. It is scoped, unless you register it yourself.</typeparam>
+    /// <param name="topic">The topic.</param>
+    /// <param name="group">The share group. Its workers share the jobs; another group gets all of them, too.</param>
+    /// <param name="configure">Changes the options, after those in the client's section under Queues:GROUP.</param>
+    public ChronikClientBuilder AddQueue<T, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        string topic, string group, Action<QueueOptions>? configure = null)
+        where THandler : class, IJobHandler<T>
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        _registration.Groups.Add(group);
+        Services.TryAddScoped<THandler>();
+        QueueService.Add(Services, services =>
+        {
+            QueueOptions options = _registration.ReadQueueOptions(services, group);
+            configure?.Invoke(options);
+            QueueWorker worker = _registration.ClientOf(services).Queues.CreateWorker<T>(
+                topic, group, options, (job, stop) => UseAsync<THandler>(services, handler => handler.HandleAsync(job, stop)));
+
+            // A handler that lacks a dependency must fail the start. Otherwise every job would become a dead letter.
+            return new QueueService(services, worker) { BeforeStart = _ => UseAsync<THandler>(services, _ => Task.CompletedTask) };
+        });
+        return this;
+    }
+
+    /// <summary>Fails the host's start if a type cannot be serialized. AddQueue does this for its own type.</summary>
+    /// <typeparam name="T">A type that the application sends, or reads by key.</typeparam>
+    public ChronikClientBuilder ValidateType<T>()
+    {
+        _registration.TypeChecks.Add(values => values.Validate<T>());
+        return this;
+    }
+
+    private static async Task UseAsync<THandler>(IServiceProvider services, Func<THandler, Task> use)
+        where THandler : class
+    {
+        await using AsyncServiceScope scope = services.CreateAsyncScope();
+        await use(scope.ServiceProvider.GetRequiredService<THandler>());
+    }
+}

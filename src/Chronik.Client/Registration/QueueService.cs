@@ -1,0 +1,58 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Chronik.Client;
+
+/// <summary>Runs a queue's worker while the host runs. An error that no retry cures fails the service, and so the host.</summary>
+internal sealed class QueueService(IServiceProvider services, QueueWorker worker) : BackgroundService
+{
+    private readonly CancellationTokenSource _abort = new();
+
+    /// <summary>Work that the host's start waits for.</summary>
+    public Func<CancellationToken, Task> BeforeStart { get; init; } = _ => Task.CompletedTask;
+
+    public bool SetsExitCode { get; init; } = true;
+
+    public static IServiceCollection Add(IServiceCollection services, Func<IServiceProvider, QueueService> create)
+    {
+        QueueHealth.AddOnce(services);
+        return services.AddSingleton<IHostedService>(create); // AddHostedService would drop a second queue.
+    }
+
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        services.GetRequiredService<QueueHealth>().Watch(worker.FindProblem);
+        await BeforeStart(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    /// <summary>Waits for the running jobs. Cancels them when the host's time is over, but still sends the answers.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await using CancellationTokenRegistration abortOnTimeout = cancellationToken.Register(_abort.Cancel);
+        await base.StopAsync(CancellationToken.None);
+    }
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        if (!_abort.IsCancellationRequested) _abort.Cancel();
+        _abort.Dispose();
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // A host stops its services one after the other. No queue should begin jobs while it waits for its turn.
+        CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, stopping);
+        try
+        {
+            await worker.RunAsync(stop.Token, _abort.Token);
+        }
+        catch when (SetsExitCode)
+        {
+            WorkerProcess.Of(services).OnQueueFailed(services);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using System.Globalization;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Client;
+
+/// <summary>Asks a cluster what a producer needs to know about a topic.</summary>
+internal static class TopicLookup
+{
+    public const string ScheduleTarget = "schedule.target";
+
+    /// <summary>How long an answer may be used while nothing fails.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns null if the topic does not exist.</summary>
+    public static async Task<TopicInfo?> FindAsync(KafkaCluster connections, string name)
+    {
+        try
+        {
+            MetadataResponse.MetadataResponseTopic topic = await connections.TopicAsync(name);
+            return await WithSettingsAsync(connections, new TopicInfo(name, topic.Partitions.Count)
+            {
+                Leaders = topic.Partitions.ToDictionary(partition => partition.PartitionIndex, partition => partition.LeaderId),
+            });
+        }
+        catch (ClientException e) when (e.Error == KafkaError.UnknownTopicOrPartition)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Creates a missing topic, if auto.create.topics.enable and the user's permissions allow it.</summary>
+    public static Task AutoCreateAsync(KafkaCluster connections, string name) => connections.MetadataAsync([name], create: true);
+
+    /// <summary>Returns the topic unchanged if the broker refuses: a user who may write need not be allowed to read settings.</summary>
+    private static async Task<TopicInfo> WithSettingsAsync(KafkaCluster connections, TopicInfo topic)
+    {
+        try
+        {
+            IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(connections, topic.Name);
+            return topic with
+            {
+                MaxMessageBytes = int.TryParse(ValueOf("max.message.bytes"), CultureInfo.InvariantCulture, out int bytes) ? bytes : null,
+                Compression = ValueOf("compression.type"),
+                HasScheduleTarget = ValueOf(ScheduleTarget) is { Length: > 0 },
+                HasVersions = ValueOf("key.index") == "versions",
+            };
+
+            string? ValueOf(string name) => settings.FirstOrDefault(row => row.Name == name)?.Value;
+        }
+        catch (ClientException e) when (e.Error != KafkaError.None)
+        {
+            return topic;
+        }
+    }
+}

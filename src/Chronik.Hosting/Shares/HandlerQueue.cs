@@ -1,0 +1,41 @@
+using Chronik.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Chronik.Hosting;
+
+/// <summary>The queue of AddChronikQueue. Its handler gets <see cref="Received{T}"/>, and it never changes its group's settings.</summary>
+internal static class HandlerQueue
+{
+    public static QueueService Create<T>(
+        IServiceProvider services, string servers, ShareOptions share, ChronikQueueOptions options,
+        Func<Received<T>, IServiceProvider, CancellationToken, Task> handler)
+        where T : class
+    {
+        ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(QueueWorker.LogCategory);
+        ExternalDialer dialer = new(servers, options.Connection) { Warn = log.Warn };
+        MessageReader messages =
+            new(share.Topic, new MessageFactory<T>(), new(services, options.Json), ActorTraces.Of(servers, share.Topic, share.Group));
+        StartTopics topics = new(options.Connection.Topics, options.Connection.TopicSettings);
+        return new QueueService(services, new QueueWorker(dialer, share, ReadAsync, log))
+        {
+            BeforeStart = stop => topics.CreateAsync(dialer, log.Warn, stop),
+            SetsExitCode = services.GetService<IOptions<HostOptions>>()?.Value.BackgroundServiceExceptionBehavior
+                is BackgroundServiceExceptionBehavior.StopHost,
+        };
+
+        async ValueTask<JobCall> ReadAsync(Job job)
+        {
+            ReadMessage read = await messages.ReadAsync(job.Record, job.DeliveryCount);
+            return new JobCall(read.Span, read.Failure, stop => HandleAsync((Received<T>)read.Message, stop));
+        }
+
+        async Task HandleAsync(Received<T> record, CancellationToken stop)
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            await handler(record, scope.ServiceProvider, stop);
+        }
+    }
+}
