@@ -13,4 +13,7 @@ public sealed class ChronikJournalException : Exception
 
     /// <summary>True if only temporary problems have used up the timeout.</summary>
     internal bool IsTimeout { get; init; }
+
+    /// <summary>If a read has failed because an operator has deleted its records: the offset at which the topic now starts.</summary>
+    internal long? TopicStart { get; init; }
 }

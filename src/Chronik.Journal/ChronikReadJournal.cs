@@ -82,10 +82,10 @@ public sealed class ChronikReadJournal :
         RecordSelector<FoundEvent> select = tag is null ? _store.Reader.Find : WithTag(tag);
         Interest? interest = tag is null ? null : new(Encoding.UTF8.GetBytes(tag), IsTag: true);
         if (offset is FromEnd last) return SourceOf(() => ScanLastAsync(last.Count, isLive, select, interest));
-        long from = offset switch
+        long? from = offset switch
         {
-            null or NoOffset => 0,
-            Sequence { Value: >= 0 } sequence => sequence.Value,
+            null or NoOffset or Sequence { Value: 0 } => null, // No event has the offset 0, so the caller has read none yet.
+            Sequence { Value: > 0 } sequence => sequence.Value,
             _ => throw new ArgumentException("A query starts at NoOffset, at FromEnd, or at a Sequence from 0 on.", nameof(offset)),
         };
         return SourceOf(() => _store.Events.ScanAsync(from, isLive, select, interest));
@@ -95,21 +95,21 @@ public sealed class ChronikReadJournal :
         int count, bool isLive, RecordSelector<FoundEvent> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        long from = await StartOfLastAsync(count, select, interest, cancel);
+        long? from = await StartOfLastAsync(count, select, interest, cancel);
         await foreach (FoundEvent found in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return found;
     }
 
     /// <summary>
-    /// The offset at which the last <c>count</c> matching events begin; 0 if there are fewer. Reads backwards from the topic's end, in
+    /// The offset at which the last <c>count</c> matching events begin; null if there are fewer. Reads backwards from the topic's end, in
     /// windows that double in width.
     /// </summary>
-    private async Task<long> StartOfLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
+    private async Task<long?> StartOfLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
     {
         long end = await _store.Events.ReadEndOffsetAsync();
         long width = count;
         while (end > 0)
         {
-            List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, select, interest, cancel)
+            List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, mayStartLater: true, select, interest, cancel)
                 .Where(found => found.Event is not { Payload: null }) // A record without a payload only uses up a sequence number.
                 .Select(found => found.Offset)
                 .TakeLast(count)
@@ -120,7 +120,7 @@ public sealed class ChronikReadJournal :
             width *= 2;
         }
 
-        return 0;
+        return null;
     }
 
     private Source<EventEnvelope, NotUsed> SourceOf(Func<IAsyncEnumerable<FoundEvent>> read) =>
@@ -142,10 +142,14 @@ public sealed class ChronikReadJournal :
         (long highest, long erasedTo) = await _store.Reader.StateAsync(persistenceId);
         // A deletion beyond the last event means that events were lost. Ignore the deletion, which the actor's next recovery repairs.
         if (deletedTo > highest) deletedTo = 0;
+        bool isFromStart = from <= 1;
+        // The caller may have read events that are gone. The actor would reuse their numbers, and this query would miss the new events.
+        if (!isFromStart && from - 1 > highest && await _store.Events.IsTruncatedAsync())
+            throw _store.Reader.MissingError(persistenceId, from - 1);
         if (!isLive) to = Math.Min(to, highest);
         from = Math.Max(from, Math.Max(deletedTo, erasedTo) + 1);
-        await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, skipsErased: true, cancel))
-            yield return found;
+        ReadPurpose purpose = isFromStart ? ReadPurpose.QueryFromStart : ReadPurpose.ContinuedQuery;
+        await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, purpose, cancel)) yield return found;
     }
 }
 

@@ -13,6 +13,19 @@ internal sealed record FoundEvent(long Offset, long SequenceNr, StoredEvent? Eve
     public StoredEvent EventOrThrow() => Event ?? throw Failure!;
 }
 
+/// <summary>Decides which absent events a read of one actor may skip.</summary>
+internal enum ReadPurpose
+{
+    /// <summary>A recovery fails at an event that is erased, or whose record an operator has deleted.</summary>
+    Recovery,
+
+    /// <summary>A query from a sequence number skips only the events that the actor has deleted itself.</summary>
+    ContinuedQuery,
+
+    /// <summary>A query from the start returns the events that remain.</summary>
+    QueryFromStart,
+}
+
 /// <summary>Reads the events of one actor by their key. Includes the records of rejected events, and deleted ones until erasure.</summary>
 /// <remarks>
 /// The key is the persistence id, and the key's version is the sequence number. A foreign tombstone is a record without a value that
@@ -75,32 +88,34 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     /// <exception cref="ChronikJournalException">The topic has lost its first records.</exception>
     public async Task RequireUntruncatedAsync(string persistenceId)
     {
-        try
-        {
-            // The scan throws if offset 0 is gone. The selector accepts any record, so the scan ends at the first one.
-            await topic.ScanAsync(from: 0, isLive: false, (in _) => persistenceId).AnyAsync();
-        }
-        catch (ChronikJournalException e)
-        {
-            throw new ChronikJournalException($"The last events of {persistenceId} are missing, and may have been deleted: {e.Message}", e);
-        }
+        if (!await topic.IsTruncatedAsync()) return;
+        throw new ChronikJournalException(
+            $"The last events of {persistenceId} are missing, and may have been deleted: {topic.Name} has lost its first records. "
+            + "To give up the state of all actors, stop the application, and delete both topics of the journal.");
     }
+
+    public ChronikJournalException MissingError(string persistenceId, long number) => new(
+        $"Event {number} of {persistenceId} is missing: records of {topic.Name} were deleted. A query from 0 gets the remaining events.");
 
     /// <summary>Fails at an event that is missing, erased or unreadable.</summary>
     public IAsyncEnumerable<StoredEvent> ReadAsync(string persistenceId, long from, long to, CancellationToken cancel = default) =>
-        FindAsync(persistenceId, from, to, isLive: false, skipsErased: false, cancel).Select(found => found.EventOrThrow());
+        FindAsync(persistenceId, from, to, isLive: false, ReadPurpose.Recovery, cancel).Select(found => found.EventOrThrow());
 
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>
     public async IAsyncEnumerable<FoundEvent> FindAsync(
-        string persistenceId, long from, long to, bool isLive, bool skipsErased, [EnumeratorCancellation] CancellationToken cancel)
+        string persistenceId, long from, long to, bool isLive, ReadPurpose purpose, [EnumeratorCancellation] CancellationToken cancel)
     {
+        bool mayStartLater = purpose == ReadPurpose.QueryFromStart;
         while (from <= to)
         {
             long expected = from;
-            await foreach (FoundEvent found in RecordsAsync(StoredEvent.KeyOf(persistenceId), from, isLive, cancel))
+            await foreach (FoundEvent found in RecordsAsync(persistenceId, from, isLive, cancel))
             {
                 if (found.SequenceNr < from) continue;
+                if (mayStartLater) expected = found.SequenceNr;
+                mayStartLater = false;
+                if (expected > to) yield break;
                 if (found.SequenceNr != expected) break;
                 yield return found;
                 if (expected == to) yield break;
@@ -109,9 +124,13 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
 
             // The expected event was not found: it is either erased or lost.
             long erasedTo = (await StateAsync(persistenceId)).ErasedTo;
-            string subject = $"Event {expected} of {persistenceId}";
-            if (erasedTo < expected) throw new ChronikJournalException($"{subject} is missing: records of {topic.Name} were deleted.");
-            if (!skipsErased) throw new ChronikJournalException($"{subject} is erased. A recovery needs a snapshot from {erasedTo} on.");
+            if (erasedTo < expected) throw MissingError(persistenceId, expected);
+            if (purpose == ReadPurpose.Recovery)
+            {
+                throw new ChronikJournalException(
+                    $"Event {expected} of {persistenceId} is erased. A recovery needs a snapshot from {erasedTo} on.");
+            }
+
             from = erasedTo + 1;
         }
     }
@@ -137,8 +156,9 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     }
 
     private async IAsyncEnumerable<FoundEvent> RecordsAsync(
-        byte[] key, long from, bool isLive, [EnumeratorCancellation] CancellationToken cancel)
+        string persistenceId, long from, bool isLive, [EnumeratorCancellation] CancellationToken cancel)
     {
+        byte[] key = StoredEvent.KeyOf(persistenceId);
         long version = from == 1 ? 0 : from; // Version 0 also finds the records before a foreign tombstone.
         KeyPage? page = null;
         do
@@ -149,7 +169,14 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
         while (page.Next is not null);
 
         if (!isLive) yield break;
-        await foreach (FoundEvent found in topic.ScanAsync(page.End, isLive, FindOwn, new(key, IsTag: false), cancel)) yield return found;
+        long highest = page.Version;
+        await foreach (FoundEvent found in topic.ScanAsync(page.End, isLive, FindOwn, new(key, IsTag: false), cancel))
+        {
+            // The actor reuses the numbers of deleted records. The caller would skip its new events as already read.
+            if (found.SequenceNr <= highest) throw MissingError(persistenceId, highest);
+            highest = found.SequenceNr;
+            yield return found;
+        }
 
         FoundEvent? FindOwn(in RecordView record) => record.Key.SequenceEqual(key) ? Find(record) : null;
     }

@@ -89,7 +89,14 @@ internal sealed class TopicClient : IDisposable
     {
         // The timeout begins with the first failure, because a quota may delay an answer for longer.
         FetchedPartition answer = await RetryAsync(() => _fetcher.FetchAsync(Partition, offset), new RetryTimeout(_timeout));
-        return answer.RestartAt is null ? answer : throw OutOfRange(_topic, offset);
+        if (answer.RestartAt is not { } start) return answer;
+        if (start <= offset) throw OutOfRange(_topic, offset);
+        throw new ChronikJournalException(
+            $"{_topic}: the offset {offset} cannot be read: the records before {start} were deleted. "
+            + "To query the remaining events, start at Offset.NoOffset().")
+        {
+            TopicStart = start,
+        };
     }
 
     public static ChronikJournalException OutOfRange(string topic, long offset) =>

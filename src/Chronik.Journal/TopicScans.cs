@@ -14,27 +14,29 @@ internal static class TopicScans
     /// Reads from an offset. A live scan catches up alone, and then gets new records from the topic's shared LiveReader. That reader drops
     /// a scan that is too slow, which then catches up alone again.
     /// </summary>
+    /// <param name="from">Null for the topic's first remaining record. A scan from an offset fails if that offset was deleted.</param>
     /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
     /// <param name="interest">Null if <paramref name="select"/> may want any record.</param>
     public static async IAsyncEnumerable<T> ScanAsync<T>(
-        this JournalTopic topic, long from, bool isLive, RecordSelector<T> select, Interest? interest = null,
+        this JournalTopic topic, long? from, bool isLive, RecordSelector<T> select, Interest? interest = null,
         [EnumeratorCancellation] CancellationToken cancel = default)
         where T : class
     {
-        while (true)
+        long next = from ?? 0;
+        for (bool mayStartLater = from is null; ; mayStartLater = false)
         {
             long end = await topic.ReadEndOffsetAsync();
-            if (isLive && from > end) throw TopicClient.OutOfRange(topic.Name, from);
+            if (isLive && next > end) throw TopicClient.OutOfRange(topic.Name, next);
             using LiveReader.Listener? live = isLive ? topic.Live.Join(interest?.Bytes, end) : null;
-            await foreach (T item in topic.RangeAsync(from, live?.From ?? end, select, interest, cancel)) yield return item;
+            await foreach (T item in topic.RangeAsync(next, live?.From ?? end, mayStartLater, select, interest, cancel)) yield return item;
             if (live is null) yield break;
             while (await live.NextAsync(cancel) is { } fetched)
             {
-                (List<T> items, from) = TopicClient.Select(fetched with { From = Math.Max(from, fetched.From) }, long.MaxValue, select);
+                (List<T> items, next) = TopicClient.Select(fetched with { From = Math.Max(next, fetched.From) }, long.MaxValue, select);
                 foreach (T item in items) yield return item;
             }
 
-            from = Math.Max(from, live.DroppedAt!.Value);
+            next = Math.Max(next, live.DroppedAt!.Value);
         }
     }
 
@@ -54,12 +56,13 @@ internal static class TopicScans
         }
 
         if (topic.HasReadKeys && !isLive) yield break;
-        await foreach (string key in topic.ScanAsync(topic.HasReadKeys ? end : 0, isLive, select, cancel: cancel)) yield return key;
+        await foreach (string key in topic.ScanAsync(topic.HasReadKeys ? end : null, isLive, select, cancel: cancel)) yield return key;
     }
 
     /// <summary>Reads up to, but without, <paramref name="end"/>. Opens a connection of its own only if it must fetch.</summary>
+    /// <param name="mayStartLater">True to skip records that were deleted before the first read. A later gap always fails.</param>
     public static async IAsyncEnumerable<T> RangeAsync<T>(
-        this JournalTopic topic, long from, long end, RecordSelector<T> select, Interest? interest,
+        this JournalTopic topic, long from, long end, bool mayStartLater, RecordSelector<T> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel)
     {
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(topic.StopToken, cancel);
@@ -79,10 +82,34 @@ internal static class TopicScans
             }
             else
             {
-                (items, from) = TopicClient.Select(await client.FetchAsync(from), end, select);
+                try
+                {
+                    (items, from) = TopicClient.Select(await client.FetchAsync(from), end, select);
+                }
+                catch (ChronikJournalException e) when (mayStartLater && e.TopicStart is { } start)
+                {
+                    from = start;
+                    continue;
+                }
             }
 
+            mayStartLater = false;
             foreach (T item in items) yield return item;
+        }
+    }
+
+    /// <summary>True if an operator has deleted the topic's first records, or all of them.</summary>
+    public static async Task<bool> IsTruncatedAsync(this JournalTopic topic)
+    {
+        try
+        {
+            // The selector accepts any record, so the scan ends at the first one.
+            await topic.ScanAsync(from: 0, isLive: false, (in _) => topic).AnyAsync();
+            return false;
+        }
+        catch (ChronikJournalException e) when (e.TopicStart is not null)
+        {
+            return true;
         }
     }
 

@@ -55,6 +55,18 @@ public sealed class JournalFixture : IAsyncLifetime
         await admin.IncrementalAlterConfigsAsync(new() { [new() { Type = ResourceType.Topic, Name = topic }] = [change] });
     }
 
+    internal async Task DeleteRecordsAsync(string topic, long before)
+    {
+        using IAdminClient admin = new AdminClientBuilder([new("bootstrap.servers", Broker.BootstrapServers)]).Build();
+        await admin.DeleteRecordsAsync([new TopicPartitionOffset(topic, 0, before)]);
+    }
+
+    internal async Task DeleteTopicsAsync(params string[] topics)
+    {
+        using IAdminClient admin = new AdminClientBuilder([new("bootstrap.servers", Broker.BootstrapServers)]).Build();
+        await admin.DeleteTopicsAsync(topics);
+    }
+
     private sealed class Tagger : IWriteEventAdapter
     {
         public string Manifest(object evt) => "";

@@ -27,6 +27,7 @@ public abstract class OwnJournal(JournalFixture shop) : IClassFixture<JournalFix
     public async Task DisposeAsync()
     {
         if (_app is not null) await _app.DisposeAsync();
+        _app = null;
     }
 
     private protected async Task StartAsync(Action<ChronikJournalOptions>? configure = null, ChronikBroker? broker = null)
@@ -42,4 +43,7 @@ public abstract class OwnJournal(JournalFixture shop) : IClassFixture<JournalFix
 
     private protected async Task<string> WordsAsync(Source<EventEnvelope, NotUsed>? query = null) =>
         string.Join(' ', (await AllAsync(query ?? Queries.CurrentAllEvents(Offset.NoOffset()))).Select(one => one.Event));
+
+    private protected async Task<string> FailureOfAsync(Source<EventEnvelope, NotUsed> query) =>
+        (await Assert.ThrowsAnyAsync<Exception>(() => AllAsync(query))).Message;
 }
