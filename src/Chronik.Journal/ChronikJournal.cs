@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Chronik.Client;
+using Chronik.Model;
 
 namespace Chronik.Journal;
 
@@ -20,6 +21,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
     private readonly JournalStore _store = JournalStore.Of(Context.System, JournalSettings.Read(section));
     private readonly ActorQueues _queues = new();
+    private readonly SnapshotGaps _gaps = new(Context.System.Log);
 
     // An incarnation writes nothing after a failure: if its event 5 has lost a conflict, its event 6 would follow the winner's 5. The key
     // is the WriterGuid. All events of an incarnation share that string object, so the weak entry lives as long as it is needed.
@@ -34,7 +36,9 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
             Task<long> highest = _store.Reader.ReadHighestNumberAsync(persistenceId);
             Task<ActorIndex> index = _store.Indexes.RepairAsync(persistenceId);
             await Task.WhenAll(highest, index);
-            return Math.Max(await highest, (await index).LastEvent); // A repair may have written fillers meanwhile.
+            long repaired = Math.Max(await highest, (await index).LastEvent); // A repair may have written fillers meanwhile.
+            _gaps.OnRecovery(persistenceId, repaired, snapshot: fromSequenceNr);
+            return repaired;
         });
 
     public override async Task ReplayMessagesAsync(
@@ -86,10 +90,11 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
             await _store.Events.OpenAsync();
             List<NewRecord[]> groups = [];
             ImmutableArray<Exception?> rejections = [.. writes.Select(write => Serialize(write, groups))];
-            foreach (NewRecord[] records in Join(groups))
+            IEnumerable<NewRecord> fillers = _gaps.TakeFillers(persistenceId, writer, writes[0].LowestSequenceNr);
+            foreach (NewRecord[] records in Join(fillers.Chunk(1).Concat(groups)))
             {
                 cancel.ThrowIfCancellationRequested();
-                await _store.Events.WriteAsync(persistenceId, records);
+                await WriteBatchAsync(persistenceId, records);
             }
 
             return rejections;
@@ -98,6 +103,25 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         {
             _failedWriters.AddOrUpdate(writer, e);
             throw;
+        }
+    }
+
+    private async Task WriteBatchAsync(string persistenceId, NewRecord[] records)
+    {
+        try
+        {
+            await _store.Events.WriteAsync(persistenceId, records);
+        }
+        catch (ChronikJournalException e) when (e.IsConflict)
+        {
+            // The broker has one error for a number that is taken and for one that is too high. If this read fails, the conflict stands.
+            Task<KeyPage> state = _store.Events.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(persistenceId));
+            await state.Quietly();
+            long previous = JournalHeaders.VersionOf(records[0]) - 1;
+            if (!state.IsCompletedSuccessfully || (await state).Version >= previous) throw;
+            throw new ChronikJournalException(
+                $"{persistenceId} is ahead of the journal: {_store.Events.Name} lacks its event {previous}. "
+                + "The topic may have been emptied or restored. Restart the actor, so that it recovers again.");
         }
     }
 
@@ -124,7 +148,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     }
 
     /// <summary>Joins small groups up to the size of a batch.</summary>
-    private IEnumerable<NewRecord[]> Join(List<NewRecord[]> groups)
+    private IEnumerable<NewRecord[]> Join(IEnumerable<NewRecord[]> groups)
     {
         List<NewRecord> joined = [];
         long bytes = 0;

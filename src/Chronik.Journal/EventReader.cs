@@ -117,6 +117,12 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
                 mayStartLater = false;
                 if (expected > to) yield break;
                 if (found.SequenceNr != expected) break;
+                if (purpose == ReadPurpose.ContinuedQuery && found.Event?.LostTo is { } lostTo)
+                {
+                    throw new ChronikJournalException(
+                        $"Events {expected} to {lostTo} of {persistenceId} are lost. To continue without them, query from {lostTo + 1}.");
+                }
+
                 yield return found;
                 if (expected == to) yield break;
                 expected++;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
@@ -14,12 +15,16 @@ internal static class JournalHeaders
     public const string Writer = "akka.writer";
     public const string Tag = "akka.tag";
     public const string Rejected = "akka.rejected";
+    public const string LostTo = "akka.lost-to";
     public const string Ticks = "akka.ticks"; // Every imported event has it, and no other.
     public const string SourceOffset = "akka.source-offset";
 
     public static KeyValuePair<string, byte[]?> Of(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
 
     public static KeyValuePair<string, byte[]?> Of(string name, long number) => Of(name, number.ToString(CultureInfo.InvariantCulture));
+
+    public static long VersionOf(NewRecord record) =>
+        long.Parse(record.Headers.First(header => header.Key == Version).Value, CultureInfo.InvariantCulture);
 
     public static string? FindText(in RecordView record, string name)
     {

@@ -13,6 +13,9 @@ internal sealed record StoredEvent(
     RecordPlace Place, string PersistenceId, long SequenceNr, long Ticks, StoredPayload? Payload, string AdapterManifest, string Writer,
     string[] Tags)
 {
+    /// <summary>If the record fills the number of an event that only a snapshot includes: the number of that snapshot.</summary>
+    public long? LostTo { get; private init; }
+
     public static byte[] KeyOf(string persistenceId) => Encoding.UTF8.GetBytes(persistenceId);
 
     public static NewRecord RecordOf(ExtendedActorSystem system, IPersistentRepresentation persistent, long timestamp)
@@ -36,6 +39,12 @@ internal sealed record StoredEvent(
         [JournalHeaders.Of(JournalHeaders.Version, sequenceNr), JournalHeaders.Of(JournalHeaders.Rejected, "true")],
         Timestamp: null);
 
+    public static NewRecord FillerOfLost(string persistenceId, long sequenceNr, long lostTo)
+    {
+        NewRecord filler = FillerOf(persistenceId, sequenceNr);
+        return filler with { Headers = [.. filler.Headers, JournalHeaders.Of(JournalHeaders.LostTo, lostTo)] };
+    }
+
     public static NewRecord DeletionMarkOf(string persistenceId, long deletedTo) =>
         new(KeyOf(persistenceId), Value: null, [JournalHeaders.Of(DeletionMark.Name, deletedTo)], Timestamp: null);
 
@@ -43,15 +52,19 @@ internal sealed record StoredEvent(
     public static StoredEvent Read(string topic, in RecordView record)
     {
         RecordPlace place = new(topic, record.Offset.Value);
+        bool isFiller = JournalHeaders.FindText(record, JournalHeaders.Rejected) is not null;
         return new StoredEvent(
             place,
             Encoding.UTF8.GetString(record.Key),
             JournalHeaders.ReadNumber(record, JournalHeaders.Version, place),
             JournalHeaders.NumberOrNull(record, JournalHeaders.Ticks)
                 ?? DateTime.UnixEpoch.Ticks + record.Timestamp * TimeSpan.TicksPerMillisecond,
-            JournalHeaders.FindText(record, JournalHeaders.Rejected) is null ? StoredPayload.Read(record, place) : null,
+            isFiller ? null : StoredPayload.Read(record, place),
             JournalHeaders.FindText(record, JournalHeaders.AdapterManifest) ?? "",
             JournalHeaders.FindText(record, JournalHeaders.Writer) ?? "",
-            JournalHeaders.Tags(record));
+            JournalHeaders.Tags(record))
+        {
+            LostTo = isFiller ? JournalHeaders.NumberOrNull(record, JournalHeaders.LostTo) : null,
+        };
     }
 }

@@ -11,8 +11,8 @@ internal sealed class Notebook
 
     private readonly Channel<object> _answers = Channel.CreateUnbounded<object>();
 
-    private Notebook(ActorSystem system, string id, string plugin) =>
-        Ref = system.ActorOf(Props.Create<Writer>(id, plugin, _answers.Writer));
+    private Notebook(ActorSystem system, string id, string plugin, string? snapshots) =>
+        Ref = system.ActorOf(Props.Create<Writer>(id, plugin, snapshots ?? plugin, _answers.Writer));
 
     public IActorRef Ref { get; }
 
@@ -20,9 +20,10 @@ internal sealed class Notebook
     public object? Recovered { get; private set; }
 
     /// <param name="plugin">The identifier of a journal; empty for the default.</param>
-    public static async Task<Notebook> OpenAsync(ActorSystem system, string id, string plugin = "")
+    /// <param name="snapshots">The identifier of a snapshot store; null for that of the journal.</param>
+    public static async Task<Notebook> OpenAsync(ActorSystem system, string id, string plugin = "", string? snapshots = null)
     {
-        Notebook notebook = new(system, id, plugin);
+        Notebook notebook = new(system, id, plugin, snapshots);
         notebook.Recovered = await notebook.NextAsync();
         return notebook;
     }
@@ -46,10 +47,10 @@ internal sealed class Notebook
     {
         private readonly ChannelWriter<object> _answers;
 
-        public Writer(string id, string plugin, ChannelWriter<object> answers)
+        public Writer(string id, string plugin, string snapshots, ChannelWriter<object> answers)
         {
-            if (plugin.Length > 0)
-                (JournalPluginId, SnapshotPluginId) = ($"akka.persistence.journal.{plugin}", $"akka.persistence.snapshot-store.{plugin}");
+            if (plugin.Length > 0) JournalPluginId = $"akka.persistence.journal.{plugin}";
+            if (snapshots.Length > 0) SnapshotPluginId = $"akka.persistence.snapshot-store.{snapshots}";
             PersistenceId = id;
             _answers = answers;
             List<string> recovered = [];

@@ -18,6 +18,8 @@ public abstract class OwnJournal(JournalFixture shop) : IClassFixture<JournalFix
 
     private protected string Events => $"{Name}-events";
 
+    private protected ActorSystem Actors => _app!.System;
+
     private protected IScheduler Scheduler => _app!.System.Scheduler;
 
     private protected ChronikReadJournal Queries => _app!.System.ReadJournalFor<ChronikReadJournal>(ChronikReadJournal.Identifier);

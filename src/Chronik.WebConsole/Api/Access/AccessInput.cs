@@ -19,7 +19,7 @@ internal static class AccessInput
 
     public static string AclHost(string text)
     {
-        if (HostAddress.Parse(text) is { } address) return Client.HostOf(address);
+        if (HostAddress.Parse(text) is { } address) return Security.Client.HostOf(address);
         if (HostAddress.IsNetwork(text)) return text;
         throw ApiException.BadRequest($"{text} is no IP address or network. Name one such as 10.0.0.7 or 10.0.0.0/8, not a host name.");
     }
@@ -27,7 +27,7 @@ internal static class AccessInput
     /// <summary>An IP address as brokers write it. They compare texts, so any other form would never match.</summary>
     public static string Address(string text)
     {
-        if (HostAddress.Parse(text) is { } address) return Client.HostOf(address);
+        if (HostAddress.Parse(text) is { } address) return Security.Client.HostOf(address);
         throw ApiException.BadRequest($"{text} is no IP address. Name one such as 10.0.0.7; host names and ranges do not work.");
     }
 }
