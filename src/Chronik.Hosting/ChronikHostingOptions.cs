@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Client;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Hosting;

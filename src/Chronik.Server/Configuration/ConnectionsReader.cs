@@ -40,7 +40,7 @@ internal sealed class ConnectionsReader(ConfigurationLayers layers)
                 throw layers.InvalidValue(OverridesKey, "must be a list of addresses with numbers, such as 10.0.0.1:100,10.0.0.2:200");
             }
 
-            overrides[Client.HostOf(address.GetAddressBytes())] = most;
+            overrides[Security.Client.HostOf(address.GetAddressBytes())] = most;
         }
 
         return overrides;

@@ -10,7 +10,7 @@ public sealed class SettingSpellingTests(RemoteFixture remote)
     {
         const string Key = "errors.deadletterqueue.group.enable";
         ExternalDialer dialer =
-            new(remote.Broker.BootstrapServers, new() { User = "shop", Password = "secret", Tls = true, CaPem = remote.Broker.CaPem });
+            new(remote.Broker.BootstrapServers, new RemoteChronikOptions { User = "shop", Password = "secret", Tls = true, CaPem = remote.Broker.CaPem });
         List<string> warnings = [];
         foreach (string value in (string[])["True", "True", "False"])
         {
