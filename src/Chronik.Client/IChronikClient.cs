@@ -25,7 +25,7 @@ public interface IChronikClient
     /// <exception cref="ChronikException">The topic cannot be read, or the value is not a <typeparamref name="T"/>.</exception>
     Task<Versioned<T>?> GetAsync<T>(string topic, string key, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a key's values from a topic with key.index, oldest first.</summary>
+    /// <summary>Reads a key's values from a topic with key.index: oldest first, one partition after the other.</summary>
     /// <param name="fromVersion">The first version to read. 0 also reads the values from before a deletion.</param>
     /// <exception cref="ChronikException">The topic cannot be read, or a value is not a <typeparamref name="T"/>.</exception>
     IAsyncEnumerable<Versioned<T>> GetHistoryAsync<T>(

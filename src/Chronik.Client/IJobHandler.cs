@@ -5,8 +5,8 @@ namespace Chronik.Client;
 public interface IJobHandler<T>
 {
     /// <summary>
-    /// The job is done when this returns. After an exception it is tried again, but a <see cref="Hosting.RejectRecordException"/> makes it
-    /// a dead letter at once.
+    /// The job is done when this returns, unless its token was cancelled. After an exception it is tried again, but a
+    /// <see cref="Hosting.RejectRecordException"/> makes it a dead letter at once.
     /// </summary>
     /// <param name="job">The job.</param>
     /// <param name="cancellationToken">Cancelled after MaxLockTime, if the job's lock is lost, and when the host must stop.</param>

@@ -20,15 +20,22 @@ internal static class ConnectionString
         // The parser drops a key without a value. An unset variable in "Tls=$TLS" must not turn TLS off.
         if (!pairs.ContainsKey(nameof(options.Tls)) && text.Split(';').Any(IsEmptyTls)) pairs[nameof(options.Tls)] = "";
         OptionTable table = OptionTable.Of(options);
+        bool followsPassword = false;
         foreach (string key in pairs.Keys)
         {
-            if (!key.All(one => char.IsAsciiLetter(one) || one is '.' or ' ')) throw new ChronikStartException(Malformed);
-            table.Set(key, (string)pairs[key], $"The connection string's {key}");
+            string value = (string)pairs[key];
+            bool isPassword = key.Equals(nameof(options.Password), StringComparison.OrdinalIgnoreCase);
+            bool lacksSemicolon = !isPassword && table.Keys.Any(other => value.Contains($"{other}=", StringComparison.OrdinalIgnoreCase));
+            bool mayBeSecret = !key.All(IsInKeys) || (followsPassword && table.KeyLike(key) is null);
+            if (lacksSemicolon || mayBeSecret) throw new ChronikStartException(Malformed);
+            table.Set(key, value, $"The connection string's {key}");
+            followsPassword = isPassword;
         }
 
-        // A URL with a login, or a missing semicolon.
-        return options.BootstrapServers.AsSpan().ContainsAny('@', '=') ? throw new ChronikStartException(Malformed) : options;
+        return options;
     }
+
+    private static bool IsInKeys(char character) => char.IsAsciiLetter(character) || character is '.' or ' ';
 
     private static bool IsEmptyTls(string pair) =>
         pair.Split('=', StringSplitOptions.TrimEntries) is [var key, ""] && key.Equals("Tls", StringComparison.OrdinalIgnoreCase);

@@ -14,6 +14,8 @@ internal sealed class OptionTable
     private readonly Dictionary<string, Action<Text>> _values = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, Action<IConfigurationSection>> _sections = new(StringComparer.OrdinalIgnoreCase);
 
+    public IEnumerable<string> Keys => _values.Keys.Concat(_sections.Keys);
+
     public static OptionTable Of(ChronikClientOptions options) => new()
     {
         _values =
@@ -61,13 +63,20 @@ internal sealed class OptionTable
         foreach (IConfigurationSection child in RequireSection(section).GetChildren())
         {
             if (_sections.TryGetValue(child.Key, out Action<IConfigurationSection>? read)) read(RequireSection(child));
-            else SetterOf(child.Key, child.Path, _values.Keys.Concat(_sections.Keys))(TextOf(child));
+            else SetterOf(child.Key, child.Path)(TextOf(child));
         }
     }
 
     /// <param name="place">Names the key in an error.</param>
     /// <exception cref="ChronikStartException">The key or the value is not understood.</exception>
-    public void Set(string key, string value, string place) => SetterOf(key, place, _values.Keys)(new Text(place, value));
+    public void Set(string key, string value, string place) => SetterOf(key, place)(new Text(place, value));
+
+    /// <summary>The key that a misspelt one probably means; null if none is similar.</summary>
+    public string? KeyLike(string key)
+    {
+        Dictionary<string, string> spellings = Keys.ToDictionary(name => name.ToLowerInvariant());
+        return Nearest.To(key.ToLowerInvariant(), spellings.Keys) is { } nearest ? spellings[nearest] : null;
+    }
 
     private static void Fill<T>(IDictionary<string, T> target, IConfigurationSection section, Func<IConfigurationSection, T> read)
     {
@@ -85,13 +94,13 @@ internal sealed class OptionTable
         ? throw new ChronikStartException($"{option.Path} must be one value, not a section or a list.")
         : new Text(option.Path, option.Value ?? "");
 
-    private Action<Text> SetterOf(string key, string place, IEnumerable<string> known)
+    private Action<Text> SetterOf(string key, string place)
     {
         if (_values.TryGetValue(key, out Action<Text>? set)) return set;
-        Dictionary<string, string> spellings = known.ToDictionary(name => name.ToLowerInvariant());
-        throw new ChronikStartException(Nearest.To(key.ToLowerInvariant(), spellings.Keys) is { } nearest
-            ? $"{place} is not an option; did you mean {spellings[nearest]}?"
-            : $"{place} is not an option. These are: {string.Join(", ", spellings.Values)}.");
+        if (_sections.ContainsKey(key)) throw new ChronikStartException($"{place} can be set only in a section, or in code.");
+        throw new ChronikStartException(KeyLike(key) is { } meant
+            ? $"{place} is not an option; did you mean {meant}?"
+            : $"{place} is not an option. These are: {string.Join(", ", Keys)}.");
     }
 
     private readonly record struct Text(string Place, string Value)

@@ -34,7 +34,6 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
 
     protected override Exception ExceptionOf(WriteFailure failure)
     {
-        // The broker looks for a repeated batch before it compares versions. So a conflict proves that no earlier attempt was written.
         if (failure.Conflict is { } conflict && ExpectedVersion is { } expected)
             return new VersionConflictException(topic, Encoding.UTF8.GetString(Record.Key!.Value.Span), expected, conflict.Actual);
         string outcome = failure.MayBeWritten ? "The record may be written or not." : "The record is not written.";

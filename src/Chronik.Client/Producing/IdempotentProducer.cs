@@ -229,6 +229,13 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             WasSentBefore = batch.RetryLimit is not null || batch.DoubtfulCount is not null,
         };
 
+        // The broker looks for a repeated batch before it compares versions. So a conflict proves that no earlier attempt was written.
+        if (options.ResendsGoodRecords && result.Conflict is not null)
+        {
+            batch.Discard();
+            return result with { WasSentBefore = false, MayResend = true };
+        }
+
         // Both calls empty the batch. If an earlier attempt may have written several records, Withdraw keeps the sequence number and sets
         // DoubtfulCount. The broker then takes the resent records only if that attempt was not written, so resending is safe.
         if (options.ResendsGoodRecords && result.IsAboutRecords) batch.Withdraw();

@@ -121,19 +121,28 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         Clear();
     }
 
+    /// <summary>
+    /// No attempt has written the batch. The next one starts a new epoch (KIP-360). Conflicts are frequent, and a new producer id for each
+    /// would cost a request, and make the broker forget other producers.
+    /// </summary>
+    public void Discard()
+    {
+        SetIdentity(_identity?.WithNextEpoch());
+        Clear();
+    }
+
     /// <summary>Empties a batch that was refused for a bad record, so that the caller can add the good records again.</summary>
     /// <remarks>
     /// If the refused attempt was a retry, an earlier attempt may have been written. The next batch is then smaller, and starts at the same
     /// sequence number, so the broker takes it only if no earlier attempt was written. If no smaller batch is possible, the batch is
-    /// abandoned. Without such a doubt, the next batch starts a new epoch (KIP-360). Conflicts are frequent, and a new producer id for
-    /// each would cost a request, and make the broker forget other producers.
+    /// abandoned.
     /// </remarks>
     public void Withdraw()
     {
         if (RetryLimit is not null) DoubtfulCount = Count;
-        if (DoubtfulCount is null) SetIdentity(_identity?.WithNextEpoch());
-        else if (DoubtfulCount == 1) SetIdentity(null);
-        Clear();
+        if (DoubtfulCount is null) Discard();
+        else if (DoubtfulCount > 1) Clear();
+        else Abandon();
     }
 
     private void Clear()

@@ -63,7 +63,11 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
                 Timestamp = record.Time,
                 DeliveryCount = acquired.DeliveryCount,
             };
-            return new JobCall(span, Failure: null, stop => handler(job, stop));
+            return new JobCall(span, Failure: null, async stop =>
+            {
+                await handler(job, stop);
+                stop.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
+            });
         }
         catch (Exception e)
         {

@@ -12,8 +12,8 @@ namespace Chronik.Client;
 internal sealed class GroupSetup(string topic, string group, IDictionary<string, string> own, string? user, Action<string> warn)
 {
     public const string Reset = "share.auto.offset.reset";
+    public const string LetterTopic = "errors.deadletterqueue.topic.name";
     private const string Backoff = "share.retry.backoff.ms";
-    private const string LetterTopic = "errors.deadletterqueue.topic.name";
     private const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
     private const string TakesLetters = "errors.deadletterqueue.group.enable";
     private const int LetterPartitions = 1;
@@ -25,8 +25,21 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
     /// <exception cref="ClientException">The broker refuses. Without a permission, the message has the commands to run.</exception>
     public async Task ApplyAsync(KafkaCluster cluster)
     {
+        await AddMissingAsync(cluster);
+
+        // The coordinator chooses the group's start when the first worker joins, so it must know the setting by then.
+        RetryTimeout retries = cluster.NewRetryTimeout();
+        while (!OwnIn(await _group.ReadAtCoordinatorAsync(cluster)).ContainsKey(Reset))
+        {
+            retries.ThrowIfExpired($"the group's coordinator does not know its {Reset} yet");
+            await Task.Delay(RetryTimeout.Backoff, cluster.Stop);
+        }
+    }
+
+    private async Task AddMissingAsync(KafkaCluster cluster)
+    {
         IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
-        Dictionary<string, string?> present = known.Where(row => row.Source == _group.OwnSource).ToDictionary(row => row.Name, row => row.Value);
+        Dictionary<string, string?> present = OwnIn(known);
         WarnOfOtherValues(present);
         Dictionary<string, string> missing = MissingBeside(present);
         if (missing.Count == 0) return;
@@ -45,7 +58,8 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         }
     }
 
-    private static bool IsDenied(ClientException e) => e.Error is KafkaError.GroupAuthorizationFailed or KafkaError.TopicAuthorizationFailed;
+    private static bool IsDenied(ClientException e) =>
+        e.Error is KafkaError.GroupAuthorizationFailed or KafkaError.TopicAuthorizationFailed;
 
     private static string? LetterTopicIn(Dictionary<string, string> settings) =>
         settings.GetValueOrDefault(LetterTopic) is { Length: > 0 } name ? name : null;
@@ -54,11 +68,15 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
 
     private static async Task PrepareLetterTopicAsync(KafkaCluster cluster, string name)
     {
-        if (!await StartTopics.ExistsAsync(cluster, name)) await StartTopics.CreateAsync(cluster, name, LetterPartitions, LetterTopicSettings);
+        if (!await StartTopics.ExistsAsync(cluster, name))
+        {
+            await StartTopics.CreateAsync(cluster, name, LetterPartitions, LetterTopicSettings);
+        }
         else if (await RefusesLettersAsync(cluster, name))
         {
             string command = ShellCommand.LineWithName(["topic", "config"], name, $"{TakesLetters}=true");
-            throw new ClientException($"The topic {name} takes no dead letters. Name another one in GroupSettings, or run:{OnNewLine(command)}");
+            throw new ClientException(
+                $"{name} takes no dead letters. Name another topic in GroupSettings, or run:{OnNewLine(command)}");
         }
     }
 
@@ -89,6 +107,9 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
                 + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]))}");
         }
     }
+
+    private Dictionary<string, string?> OwnIn(IReadOnlyList<SettingRow> rows) =>
+        rows.Where(row => row.Source == _group.OwnSource).ToDictionary(row => row.Name, row => row.Value);
 
     private Dictionary<string, string> MissingBeside(Dictionary<string, string?> present)
     {

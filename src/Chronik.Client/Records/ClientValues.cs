@@ -8,7 +8,7 @@ namespace Chronik.Client;
 /// <summary>Converts the values of a <see cref="ChronikClient"/>, with the serializers among the application's services.</summary>
 internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider? services)
 {
-    private readonly ValueFormat _format = new(json);
+    private readonly ValueFormat _format = new(json) { FindsBaseClass = true };
 
     public byte[]? Write<T>(T? value) => value is null ? null : _format.Write(value, SerializerOf<T>());
 

@@ -16,6 +16,9 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
 
     private readonly JsonSerializerOptions _json = customJson is null ? Web : Freeze(customJson);
 
+    /// <summary>Whether a value gets its type discriminator even if the caller has not named its base class.</summary>
+    public bool FindsBaseClass { get; init; }
+
     public byte[] Write<T>([DisallowNull] T value, IRecordSerializer<T>? serializer)
     {
         if (serializer is not null) return serializer.Serialize(value);
@@ -54,7 +57,19 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
     private JsonTypeInfo JsonTypeOf<T>(object value)
     {
         if (customJson is not null && Find(typeof(T)) is { PolymorphismOptions: not null } polymorphic) return polymorphic;
-        return Find(value.GetType()) ?? JsonTypes.Get(_json, typeof(T));
+        return PolymorphicBaseOf(value.GetType()) ?? Find(value.GetType()) ?? JsonTypes.Get(_json, typeof(T));
+    }
+
+    private JsonTypeInfo? PolymorphicBaseOf(Type type)
+    {
+        if (!FindsBaseClass) return null;
+        for (Type? parent = type.BaseType; parent?.BaseType is not null; parent = parent.BaseType) // Ends before System.Object.
+        {
+            JsonTypeInfo? info = Find(parent);
+            if (info?.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType).Contains(type) == true) return info;
+        }
+
+        return null;
     }
 
     private JsonTypeInfo? Find(Type type) => _json.TryGetTypeInfo(type, out JsonTypeInfo? info) ? info : null;

@@ -33,12 +33,11 @@ public sealed class ChronikClientBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentException.ThrowIfNullOrEmpty(group);
-        _registration.Groups.Add(group);
+        _registration.Queues.Add((topic, group));
         Services.TryAddScoped<THandler>();
         QueueService.Add(Services, services =>
         {
-            QueueOptions options = _registration.ReadQueueOptions(services, group);
-            configure?.Invoke(options);
+            QueueOptions options = _registration.ReadQueueOptions(services, group, configure);
             QueueWorker worker = _registration.ClientOf(services).Queues.CreateWorker<T>(
                 topic, group, options, (job, stop) => UseAsync<THandler>(services, handler => handler.HandleAsync(job, stop)));
 
@@ -48,7 +47,7 @@ public sealed class ChronikClientBuilder
         return this;
     }
 
-    /// <summary>Fails the host's start if a type cannot be serialized. AddQueue does this for its own type.</summary>
+    /// <summary>Fails the host's start unless a type can be both written and read. AddQueue does this for its own type.</summary>
     /// <typeparam name="T">A type that the application sends, or reads by key.</typeparam>
     public ChronikClientBuilder ValidateType<T>()
     {

@@ -21,21 +21,31 @@ internal sealed class ClientRegistration(string name)
 
     public List<Action<ClientValues>> TypeChecks { get; } = [];
 
-    public List<string> Groups { get; } = [];
+    public HashSet<(string Topic, string Group)> Queues { get; } = [];
+
+    private IEnumerable<string> Groups => Queues.Select(queue => queue.Group);
 
     public static ClientRegistration GetOrAdd(IServiceCollection services, string name)
     {
-        ServiceDescriptor? known = services.FirstOrDefault(one => one.ServiceType == typeof(ClientRegistration) && name.Equals(one.ServiceKey));
+        ServiceDescriptor? known =
+            services.FirstOrDefault(one => one.ServiceType == typeof(ClientRegistration) && name.Equals(one.ServiceKey));
         return known?.KeyedImplementationInstance as ClientRegistration ?? new ClientRegistration(name).AddTo(services);
     }
 
     public ChronikClient ClientOf(IServiceProvider services) => services.GetRequiredKeyedService<ChronikClient>(name);
 
-    public QueueOptions ReadQueueOptions(IServiceProvider services, string group)
+    public QueueOptions ReadQueueOptions(IServiceProvider services, string group, Action<QueueOptions>? configure)
     {
         QueueOptions options = new();
         if (SectionOf(services) is { } section) OptionTable.Of(options).Read(section.GetSection(QueuesKey).GetSection(group));
-        return options;
+        configure?.Invoke(options);
+
+        // The default would copy one topic's records to the readers of the other topic's letters.
+        bool usesDefault = options.ConfigureGroup && !options.GroupSettings.ContainsKey(GroupSetup.LetterTopic);
+        if (!usesDefault || Groups.Count(other => other == group) == 1) return options;
+        throw new ChronikStartException(
+            $"The group {group} reads several topics, but can have only one topic for dead letters. "
+            + $"Give each queue its own group, or set {GroupSetup.LetterTopic} in their GroupSettings.");
     }
 
     private IConfigurationSection? SectionOf(IServiceProvider services) => services.GetService<IConfiguration>()?.GetSection(name);

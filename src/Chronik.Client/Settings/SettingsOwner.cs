@@ -50,14 +50,25 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     /// <exception cref="ClientException">The broker refuses.</exception>
     public async Task<IReadOnlyList<SettingRow>> ReadAsync(KafkaCluster cluster, bool explains = false)
     {
-        DescribeConfigsRequest request = new()
-        {
-            Resources = [new() { ResourceType = (sbyte)Kind, ResourceName = Name, ConfigurationKeys = null }],
-            IncludeDocumentation = explains,
-        };
-        DescribeConfigsResponse answer = Broker is null
+        DescribeConfigsRequest request = DescribeRequest(explains);
+        return RowsOf(explains, Broker is null
             ? await cluster.AskAnyAsync(request, DescribeVersion)
-            : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersion);
+            : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersion));
+    }
+
+    /// <summary>A group's settings as its coordinator knows them. It may learn of a change later than other brokers.</summary>
+    /// <exception cref="ClientException">The broker refuses.</exception>
+    public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>
+        RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersion, _ => 0));
+
+    private DescribeConfigsRequest DescribeRequest(bool explains) => new()
+    {
+        Resources = [new() { ResourceType = (sbyte)Kind, ResourceName = Name, ConfigurationKeys = null }],
+        IncludeDocumentation = explains,
+    };
+
+    private IReadOnlyList<SettingRow> RowsOf(bool explains, DescribeConfigsResponse answer)
+    {
         Refusal.ThrowIfError(Subject, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
         return
         [
