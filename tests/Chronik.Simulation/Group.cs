@@ -41,6 +41,9 @@ internal sealed class Group(int index, PartitionId id, string topic, RaftGroupCh
     /// <summary>An operator has asked to delete the records before this offset.</summary>
     public long GivenUpTo { get; set; }
 
+    /// <summary>True once a replica has let tombstones expire beyond the end of the copy in the object store.</summary>
+    public bool HasDroppedUncopiedTombstones { get; set; }
+
     /// <summary>A leader has proposed to delete the records before this offset, for any reason.</summary>
     public long ProposedStart { get; set; }
 }

@@ -39,6 +39,8 @@ internal static class LogMaintenance
         if (host.HasEnded || host.Replica.FindCleaningTerms() is not { } terms) return;
         if (host.Sim.Trace.IsOn) host.Line($"compacts; {host.Log.Cleaning}, tombstones may go to {terms.TombstonesTo}");
         if (!host.View.Config.IsCopied) host.Sim.Store?.Check.Of(host.Group).History.CompactedWithoutCopy(terms.Limit.Value);
+        host.Group.HasDroppedUncopiedTombstones |=
+            !terms.FollowsMarks && host.Log.Cleaning.RemovableTombstonesTo(terms) > host.View.Remote.End;
         using CleaningPass pass = host.Log.Clean(terms with { MemoryBytes = host.Sim.Random.Between(100, 10_000) });
         try
         {

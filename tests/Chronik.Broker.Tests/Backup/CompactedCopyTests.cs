@@ -119,6 +119,29 @@ public sealed class CompactedCopyTests
         Assert.Equal(["deleted", "kept", "other"], LiveKeys(await ServedAsync(fresh)));
     }
 
+    [Fact]
+    public async Task A_rewrite_after_a_pause_does_not_make_a_deletion_count_early()
+    {
+        await using (NodeFixture old = await StartWithAsync(Quick(_store)))
+        {
+            Partition partition = await CreateAsync(old);
+            await ConfigureAsync(old, ("delete.retention.ms", "86400000"));
+            await PutAsync(old, partition, "other", new string('x', 100_000)); // Once this value is replaced, the copy is too large.
+            await UploadedAsync(partition);
+            await ConfigureAsync(old, ("remote.log.copy.disable", "true"));
+            await Eventually.TrueAsync(() => partition.View.Config.IsCopyDisabled);
+            await AppendInTransactionAsync(old, await old.CreateAsync("output", 1, Copied), producer: 1, sequence: 0); // It is not copied.
+            await partition.DeleteRecordsAsync(new KafkaOffset(2));
+            await ChurnAsync(old, partition, () => partition.View.Log.Cleaning.CleanedTo.Value > 10);
+            await ConfigureAsync(old, ("remote.log.copy.disable", "false"));
+            await Eventually.TrueAsync(() => _store.Objects.Keys.Any(RangeList.IsKey));
+            await PlannedAsync(_store, partition, plan => plan.End == partition.View.HighWatermark);
+        }
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal(["deleted", "kept", "other"], LiveKeys(await ServedAsync(fresh)));
+    }
+
     private static async Task<Partition> CreateAsync(NodeFixture node)
     {
         Partition partition = await node.CreateAsync(

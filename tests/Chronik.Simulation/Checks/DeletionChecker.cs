@@ -28,7 +28,7 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
         foreach (Deletion deletion in _waiting.FindAll(deletion => Counts(deletion, plan)))
         {
             _waiting.Remove(deletion);
-            if (!TakesRecords(deletion, plan) || FollowsPause(deletion, plan, key)) continue;
+            if (!TakesRecords(deletion, plan) || ReplacesLostTombstones(deletion, plan, key)) continue;
             string what = deletion.To is { } to ? $"of {deletion.From} to {to}" : "of the topic";
             restore.Require(plan, deletion.Before, $"group {deletion.Group.Check.Name}: with {key}, the deletion {what} counts");
         }
@@ -59,11 +59,11 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
     }
 
     /// <summary>
-    /// The rewrite after a pause in copying is the only copy of the newer records, and cannot be mixed with older objects. So a
-    /// restore takes it although it lacks the deleted records (docs/decisions/deletion-order.md).
+    /// If tombstones expire during a pause in copying, only a rewrite can copy the newer records, and it cannot be mixed with older
+    /// objects. So a restore takes it although it lacks the deleted records (docs/decisions/deletion-order.md).
     /// </summary>
-    private bool FollowsPause(Deletion deletion, RestorePlan plan, string key) =>
-        restore.WasPaused(deletion.Group) && plan.TryFind(deletion.Group.Id)?.List == key;
+    private bool ReplacesLostTombstones(Deletion deletion, RestorePlan plan, string key) =>
+        restore.WasPaused(deletion.Group) && deletion.Group.HasDroppedUncopiedTombstones && plan.TryFind(deletion.Group.Id)?.List == key;
 
     /// <param name="To">Null if the partition's topic is deleted.</param>
     /// <param name="Before">The ends of all partitions at that moment.</param>

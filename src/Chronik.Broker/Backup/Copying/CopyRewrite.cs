@@ -26,6 +26,17 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         return copiedTo < view.Log.Cleaning.TombstonesTo && copiedTo < view.LastStableOffset;
     }
 
+    /// <summary>
+    /// True if compaction has passed the copy's end, and ordinary uploads can still catch up. They go first, because a rewrite would be
+    /// the only copy of the newer records. A restore would have to take it, even if it lacks records whose deletion does not count yet.
+    /// </summary>
+    public bool AwaitsUpload(PartitionView view)
+    {
+        if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
+        KafkaOffset copiedTo = PartitionBackup.CopyEndOf(view);
+        return copiedTo < view.Log.Cleaning.ChangedTo && copiedTo < view.LastStableOffset && !LacksTombstones(context.Node, view);
+    }
+
     public bool IsDue(PartitionBackup backup, PartitionView view)
     {
         if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
@@ -35,7 +46,13 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     /// <summary>Begins a rewrite, or does its next step. False if it has to wait.</summary>
     public bool TryRunNextStep(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
-        if (backup.Rewrite is null) backup.BeginRewrite(Begin(backup, view));
+        if (backup.Rewrite is null)
+        {
+            RunningRewrite planned = Begin(backup, view);
+            if (AwaitsUpload(view)) return false; // A compaction has advanced since this step was chosen.
+            backup.BeginRewrite(planned);
+        }
+
         RunningRewrite rewrite = backup.Rewrite!;
         KafkaOffset from = rewrite.Next > view.LogStartOffset ? rewrite.Next : view.LogStartOffset;
         bool hasSameCopyEnd = view.Remote.End == rewrite.ExpectedEnd;
