@@ -30,9 +30,12 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     /// True if compaction has passed the copy's end, and ordinary uploads can still catch up. They go first, because a rewrite would be
     /// the only copy of the newer records. A restore would have to take it, even if it lacks records whose deletion does not count yet.
     /// </summary>
-    public bool AwaitsUpload(PartitionView view)
+    public bool AwaitsUpload(PartitionBackup backup, PartitionView view)
     {
         if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
+
+        // Only a rewrite stores the holes of erased records together with their marks. So it waits only if a deletion needs that.
+        if (HasErased(backup, view) && !backup.HasPendingDeletion(view)) return false;
         KafkaOffset copiedTo = PartitionBackup.CopyEndOf(view);
         return copiedTo < view.Log.Cleaning.ChangedTo && copiedTo < view.LastStableOffset && !LacksTombstones(context.Node, view);
     }
@@ -49,7 +52,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         if (backup.Rewrite is null)
         {
             RunningRewrite planned = Begin(backup, view);
-            if (AwaitsUpload(view)) return false; // A compaction has advanced since this step was chosen.
+            if (AwaitsUpload(backup, view)) return false; // A compaction has advanced since this step was chosen.
             backup.BeginRewrite(planned);
         }
 

@@ -106,7 +106,7 @@ internal sealed class PartitionSteps
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
         bool cleansFirst = view.Config.EraseMs is not null && backup.IsWhole && backup.LastStep != BackupStep.Clean;
         if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;
-        if (_rewrite.AwaitsUpload(view)) return BackupStep.Upload;
+        if (_rewrite.AwaitsUpload(backup, view)) return BackupStep.Upload;
         if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
         if (_upload.IsDue(backup, view)) return BackupStep.Upload;
         if (!backup.MissingRanges.IsEmpty) return BackupStep.Repair;
