@@ -13,20 +13,20 @@ public sealed class ClientKeyTests(BrokerFixture broker)
     [Fact]
     public async Task A_key_is_written_read_and_deleted_with_its_version()
     {
-        await using ChronikClient client = ClientApp.Connect($"{Servers};Partitioner=consistent_random", "stock", 5, Versions);
-        Assert.Null(await client.GetAsync<int>("stock", "tea"));
-        Assert.Equal(1, await client.PutAsync("stock", "tea", 7, expectedVersion: 0));
-        await client.SendAsync("stock", 0, new() { Key = "tea", ExpectedVersion = 1, Headers = { ["why"] = "sold out" } });
-        Versioned<int> last = (await client.GetAsync<int>("stock", "tea"))!;
+        await using ChronikClient client = ClientApp.Connect($"{Servers};Partitioner=consistent_random", "shelf", 5, Versions);
+        Assert.Null(await client.GetAsync<int>("shelf", "tea"));
+        Assert.Equal(1, await client.PutAsync("shelf", "tea", 7, expectedVersion: 0));
+        await client.SendAsync("shelf", 0, new() { Key = "tea", ExpectedVersion = 1, Headers = { ["why"] = "sold out" } });
+        Versioned<int> last = (await client.GetAsync<int>("shelf", "tea"))!;
         Assert.Equal((0, 2, "sold out"), (last.Value, last.Version, last.Headers["why"]));
-        Assert.Equal([2], await client.GetHistoryAsync<int>("stock", "tea", fromVersion: 2).Select(one => one.Version).ToListAsync());
-        Assert.Contains("Mail", (await Assert.ThrowsAsync<ChronikException>(() => client.GetAsync<Mail>("stock", "tea"))).Message);
+        Assert.Equal([2], await client.GetHistoryAsync<int>("shelf", "tea", fromVersion: 2).Select(one => one.Version).ToListAsync());
+        Assert.Contains("Mail", (await Assert.ThrowsAsync<ChronikException>(() => client.GetAsync<Mail>("shelf", "tea"))).Message);
 
-        await Assert.ThrowsAsync<VersionConflictException>(() => client.DeleteAsync("stock", "tea", expectedVersion: 1));
-        await client.DeleteAsync("stock", "tea", expectedVersion: 2);
-        Assert.Null(await client.GetAsync<int>("stock", "tea"));
-        Assert.Equal([true, true, false], await client.GetHistoryAsync<int>("stock", "tea", 0).Select(one => one.HasValue).ToListAsync());
-        Assert.Equal(1, await client.PutAsync("stock", "tea", 3, expectedVersion: 0));
+        await Assert.ThrowsAsync<VersionConflictException>(() => client.DeleteAsync("shelf", "tea", expectedVersion: 1));
+        await client.DeleteAsync("shelf", "tea", expectedVersion: 2);
+        Assert.Null(await client.GetAsync<int>("shelf", "tea"));
+        Assert.Equal([true, true, false], await client.GetHistoryAsync<int>("shelf", "tea", 0).Select(one => one.HasValue).ToListAsync());
+        Assert.Equal(1, await client.PutAsync("shelf", "tea", 3, expectedVersion: 0));
     }
 
     [Theory]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Chronik.Cli.Tests;
+using Chronik.Hosting.Tests;
 
 namespace Chronik.Client.Tests;
 
@@ -8,6 +9,17 @@ namespace Chronik.Client.Tests;
 public sealed class ClientSendTests(BrokerFixture broker)
 {
     private string Servers => broker.Broker.BootstrapServers;
+
+    [Theory]
+    [InlineData("Send", "On disk at offset 0")]
+    [InlineData("Schedules and keys", "1: 10")]
+    public async Task The_programs_of_the_readme_run(string heading, string output)
+    {
+        string code = Assert.Single(DocumentCode.Blocks(DocumentCode.Section("src/Chronik.Client/README.md", heading), "csharp"));
+        List<string> lines = [];
+        await DocumentCode.RunProgramAsync(code.Replace("localhost:9092", Servers), [], lines.Add, () => "");
+        Assert.Equal([output], lines);
+    }
 
     [Fact]
     public async Task Records_keep_their_order_and_are_written_once_although_an_answer_is_lost()

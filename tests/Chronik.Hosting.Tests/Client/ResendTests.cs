@@ -13,7 +13,8 @@ public sealed class ResendTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     {
         string topic = $"first-{firstPolicy}";
         await broker.Broker.CreateTopicAsync(topic, 1, ("cleanup.policy", firstPolicy));
-        using KafkaCluster cluster = new(new ExternalDialer(broker.Broker.BootstrapServers, new ChronikClientOptions()), Eventually.Timeout, default);
+        using KafkaCluster cluster =
+            new(new ExternalDialer(broker.Broker.BootstrapServers, new ChronikClientOptions()), Eventually.Timeout, default);
         IdempotentProducer producer = new(cluster, new(topic, 1), new() { RequestTimeoutMs = 60_000, ResendsGoodRecords = true });
         await cluster.RetryAsync(topic, async () => (true, await producer.InitAsync()));
         NewRecord good = new("k"u8.ToArray(), "good"u8.ToArray(), [], null);

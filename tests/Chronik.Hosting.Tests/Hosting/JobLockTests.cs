@@ -109,7 +109,8 @@ public sealed class JobLockTests
         private Member(string servers)
         {
             ShareOptions options = new(Jobs, Jobs, MaxJobs: 1, ShareOptions.DefaultMaxLockTime);
-            _consumer = new(new ExternalDialer(servers, new ChronikClientOptions()), Eventually.Timeout, options, _ => { }, _ => MayReconnect.Wait());
+            ExternalDialer dialer = new(servers, new ChronikClientOptions());
+            _consumer = new(dialer, Eventually.Timeout, options, _ => { }, _ => MayReconnect.Wait());
             _running = Task.Run(() => _consumer.RunAsync(_stop.Token));
         }
 

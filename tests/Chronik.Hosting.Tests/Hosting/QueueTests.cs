@@ -113,8 +113,8 @@ public sealed class QueueTests(RemoteFixture remote)
     [Theory]
     [InlineData(10_000, "1")]
     [InlineData(10_001, "2")]
-    public void DeliverAt_is_rounded_up(long ticks, string header) =>
-        Assert.Equal([header], TextHeaders.ReadAll(new Scheduling(DateTimeOffset.UnixEpoch.AddTicks(ticks), null, null).ApplyTo([])).Values);
+    public void DeliverAt_is_rounded_up(long ticks, string header) => Assert.Equal(
+        [header], TextHeaders.ReadAll(new Scheduling(DateTimeOffset.UnixEpoch.AddTicks(ticks), null, null).ApplyTo([])).Values);
 
     [Fact]
     [Trait("Tier", "3")]

@@ -9,8 +9,8 @@ public sealed class SettingSpellingTests(RemoteFixture remote)
     public async Task A_later_start_warns_only_of_a_switch_that_differs()
     {
         const string Key = "errors.deadletterqueue.group.enable";
-        ExternalDialer dialer =
-            new(remote.Broker.BootstrapServers, new RemoteChronikOptions { User = "shop", Password = "secret", Tls = true, CaPem = remote.Broker.CaPem });
+        RemoteChronikOptions login = new() { User = "shop", Password = "secret", Tls = true, CaPem = remote.Broker.CaPem };
+        ExternalDialer dialer = new(remote.Broker.BootstrapServers, login);
         List<string> warnings = [];
         foreach (string value in (string[])["True", "True", "False"])
         {
