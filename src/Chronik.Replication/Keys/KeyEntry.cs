@@ -22,7 +22,10 @@ internal readonly record struct IndexedRecord(long Bits)
 }
 
 /// <summary>The records of one key, oldest first. A key with one record, which is the usual kind, needs no array.</summary>
-/// <remarks>A key's versions are consecutive numbers, so only the last one is stored. The others are found by counting backwards.</remarks>
+/// <remarks>
+/// A key's versions are consecutive numbers, so only the last one is stored. The others are found by counting backwards.
+/// <see cref="VersionJumps"/> has the exceptions.
+/// </remarks>
 internal struct KeyEntry(IndexedRecord first, long version)
 {
     private const int ArrayOverhead = 24;
@@ -88,11 +91,12 @@ internal struct KeyEntry(IndexedRecord first, long version)
     }
 
     /// <summary>The entry without the records that a deletion mark erases; null if none is left.</summary>
-    public readonly KeyEntry? After(long version, long markOffset)
+    /// <param name="firstKept">The index of the first version that is not erased.</param>
+    public readonly KeyEntry? After(int firstKept, long markOffset)
     {
         KeyEntry? kept = null;
         // Begin at the first version that is not erased, or at the mark if that comes earlier.
-        for (int index = Math.Clamp(IndexOf(version + 1), 0, CountBefore(markOffset)); index < Count; index++)
+        for (int index = Math.Clamp(firstKept, 0, CountBefore(markOffset)); index < Count; index++)
         {
             if (!this[index].HasVersion && this[index].Offset < markOffset) continue;
             KeyEntry entry = kept ?? new KeyEntry(this[index], Version);
@@ -118,11 +122,13 @@ internal struct KeyEntry(IndexedRecord first, long version)
         return low;
     }
 
-    /// <summary>The index of the record with a version: -1 if that was deleted, and <see cref="Count"/> if it is yet to come.</summary>
-    public readonly int IndexOf(long version)
+    /// <summary>The index of the record with a version: -1 if that was deleted, and <c>end</c> if it is yet to come.</summary>
+    /// <param name="end">Only the records before this index count.</param>
+    /// <param name="last">The last version among these records.</param>
+    public readonly int IndexOf(long version, int end, long last)
     {
-        int index = Count;
-        long next = Version;
+        int index = end;
+        long next = last;
         while (next >= version)
         {
             index--;
@@ -137,7 +143,7 @@ internal struct KeyEntry(IndexedRecord first, long version)
     public readonly long VersionFrom(long logStart)
     {
         if (Version == 0) return 0;
-        int index = IndexOf(Version);
+        int index = IndexOf(Version, Count, Version);
         return index >= 0 && this[index].Offset >= logStart ? Version : 0;
     }
 

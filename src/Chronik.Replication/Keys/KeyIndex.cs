@@ -52,6 +52,8 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     /// <summary>Why the index does not follow its log at the moment; null if it does.</summary>
     public string? Problem { get; set; }
 
+    private VersionJumps Jumps => field ??= new(AccountBytes);
+
     public KeyId IdOf(ReadOnlySpan<byte> key)
     {
         (ulong low, ulong high) = hash.Compute(key);
@@ -87,7 +89,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
                 return query.IsForLast && MarkOf(key, logStart) is { } mark ? found with { Records = [mark.Record] } : found;
             int first = entry.CountBefore(Math.Max(logStart.Value, query.FromOffset));
             if (query.IsForLast) first = Math.Max(first, entry.Count - 1);
-            else if (query.FromVersion > 0) first = Math.Max(first, entry.IndexOf(query.FromVersion));
+            else if (query.FromVersion > 0) first = Math.Max(first, Jumps.IndexOf(key, entry, query.FromVersion));
             IndexedRecord[] records = new IndexedRecord[Math.Min(query.MaxRecords, entry.Count - first)];
             for (int i = 0; i < records.Length; i++) records[i] = entry[first + i];
             return found with { Records = records, HasMore = first + records.Length < entry.Count };
@@ -143,10 +145,12 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
                 if (gone == entry.Count || (entry[^1].IsTombstone && entry[^1].Offset < tombstonesTo.Value))
                 {
                     table.Remove(key);
+                    Jumps.Trim(key, kept: null);
                     continue;
                 }
 
                 entry.Skip(gone);
+                if (gone > 0) Jumps.Trim(key, entry);
                 bytes += entry.ArrayBytes;
             }
 
@@ -171,6 +175,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         {
             Array.Clear(_tables);
             Array.Clear(_marks);
+            Jumps.Clear();
             Positions?.Clear();
             _generation++;
             _addedTo = KafkaOffset.Zero;
@@ -258,11 +263,12 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private long Erase(KeyId key)
     {
         if (EntryOf(key) is not { } entry || MarkOf(key, KafkaOffset.Zero) is not { } mark) return 0;
+        KeyEntry? kept = entry.After(Jumps.IndexOf(key, entry, mark.To + 1), mark.Record.Offset);
         Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
-        KeyEntry? kept = entry.After(mark.To, mark.Record.Offset);
         int capacity = table.Capacity;
         if (kept is null) table.Remove(key);
         else table[key] = kept.Value;
+        Jumps.Trim(key, kept);
 
         // Deletion marks are accepted even when memory is short. To make up for them, the table shrinks once a quarter of it is unused.
         if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
@@ -293,13 +299,18 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
 
     private void Add(KeyId key, in RecordView record, long version)
     {
-        // A tombstone removes the key's deletion mark, so a mark of the same batch must be applied first.
-        if (record.IsValueNull && _keysToErase?.Remove(key) == true) Erase(key);
-        if (record.IsValueNull) _marks[key.High % Tables]?.Remove(key); // After a tombstone, the versions begin again.
+        // A mark ends when the versions begin again. A restored log may show that only by a version that the mark has already passed.
+        if (record.IsValueNull || (version > 0 && version <= MarkOf(key, KafkaOffset.Zero)?.To))
+        {
+            if (_keysToErase?.Remove(key) == true) Erase(key); // A mark of the same batch must be applied first.
+            _marks[key.High % Tables]?.Remove(key);
+        }
+
         Dictionary<KeyId, KeyEntry> table = TableFor(key, _tables);
         ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);
         IndexedRecord indexed = IndexedRecord.Of(record, hasVersion: version > 0);
         long bytes = entry.ArrayBytes;
+        if (isKnown && version > 0) Jumps.Observe(key, indexed, entry.Version, version);
         if (isKnown) entry.Add(indexed, version);
         else entry = new KeyEntry(indexed, version);
         if (entry.ArrayBytes != bytes) AccountBytes(entry.ArrayBytes - bytes);

@@ -139,6 +139,7 @@ public sealed class CleaningPass : IDisposable
     /// </summary>
     private void Survey(Segment[] segments, MarkedKeys marks)
     {
+        marks.BeginSurvey();
         foreach (Segment segment in Enumerable.Reverse(segments).Where(segment => segment.BaseOffset < _mappedTo.Value))
         {
             // Each round of erasure closes the active segment early. The resulting small segments are rewritten to merge them.
@@ -146,9 +147,10 @@ public sealed class CleaningPass : IDisposable
             TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
             {
                 if (batch.IsControl || batch.RecordCount == 0) return true;
-                foreach (RecordView record in batch.BoundedRecords()) needsRewrite |= marks.TryTrackTombstone(record);
+                foreach (RecordView record in batch.BoundedRecords()) needsRewrite |= marks.Survey(record);
                 return true;
             });
+            needsRewrite |= marks.EndSegment();
             if (!needsRewrite) _unchangedSegments.Add(segment);
         }
     }

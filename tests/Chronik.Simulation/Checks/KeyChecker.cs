@@ -59,6 +59,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
                 history.BeginsWithExpiredTombstone |= isExpired && history.Offsets.Count == 0;
                 history.Offsets.Add(record.Offset.Value);
                 if (host.Group.Topic != Topics.Events || VersionHeader.Read(record) is not (> 0 and long version)) continue;
+                if (version <= history.Version) history.Versions.Clear();
                 history.Version = record.IsValueNull ? 0 : version;
                 if (record.IsValueNull) history.Versions.Clear();
                 else history.Versions[record.Offset.Value] = version;
@@ -110,7 +111,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 
         public long Version { get; set; }
 
-        /// <summary>By offset, since the last tombstone.</summary>
+        /// <summary>By offset, since the key last began again.</summary>
         public Dictionary<long, long> Versions { get; } = [];
 
         /// <summary>The index may forget such a tombstone before compaction reaches its segment.</summary>

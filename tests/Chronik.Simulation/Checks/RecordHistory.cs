@@ -45,6 +45,7 @@ internal sealed class RecordHistory(bool mayBeCompacted)
     {
         HashSet<long> erased = [];
         Dictionary<ulong, long> erasedTo = [];
+        Dictionary<ulong, long> nextVersions = []; // Only of records before a mark.
         foreach ((long offset, ulong key, bool isTombstone, long version, long? mark) in Enumerable.Reverse(_records))
         {
             if (offset >= end) continue;
@@ -52,6 +53,9 @@ internal sealed class RecordHistory(bool mayBeCompacted)
             if ((mayBeCompacted || mark is not null) && counts?.Invoke(offset) != false)
                 erasedTo[key] = Math.Max(to, mark ?? long.MaxValue);
             if (to < 0) continue;
+            bool beginsAgainLater = nextVersions.TryGetValue(key, out long next) && next <= version;
+            if (beginsAgainLater) erasedTo[key] = to = long.MaxValue;
+            if (version > 0) nextVersions[key] = version;
             if (isTombstone && version > 0 && !mayBeCompacted) erasedTo[key] = long.MaxValue;
             else if (version <= to) erased.Add(offset);
         }

@@ -1,6 +1,7 @@
 using System.Text;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
 
 namespace Chronik.Replication.Tests;
 
@@ -86,6 +87,84 @@ public sealed class DeletionMarkTests : RecordRig
         Assert.InRange(used - Node.KeyMemory.Used, 600, 1_500);
     }
 
+    [Theory]
+    [InlineData("m6 v7 v8 v4 v5", 4, "3 4", 5)]
+    [InlineData("m6 v7 v8 v4 v5", 1, "3 4", 5)]
+    [InlineData("m2 v3 v1", 1, "2", 1)]
+    [InlineData("v1 v2 v7 v8", 5, "2 3", 8)]
+    [InlineData("v1 v2 v5 - v8", 2, "1 2 3 4", 8)]
+    [InlineData("v1 t2 v4", 2, "2", 4)]
+    [InlineData("v1 v5 t6 v1 v2", 2, "4", 2)]
+    public void A_restored_key_continues_from_its_last_surviving_version(string records, long fromVersion, string offsets, long version)
+    {
+        Restore(records, closesSegments: false);
+        Assert.Equal((offsets, version), History(fromVersion));
+        Assert.Equal(KafkaError.None, Write($"v{version + 1}").Error);
+        Assert.Equal(KafkaError.None, Write($"m{version}").Error);
+    }
+
+    public static IEnumerable<object[]> RestoredMarks =>
+        from row in ((string Records, string Offsets, long Version)[])
+        [
+            ("v7 v8 v4 v5 m5", "", 5),
+            ("v7 v8 v4 v5 m3", "2 3", 5),
+            ("v1 v2 v3 v1 m1", "", 1),
+            ("v2 v3 - v3 m2", "3", 3),
+            ("v1 v2 v7 v8 m1", "1 2 3", 8),
+            ("v1 v2 v7 v8 m3", "2 3", 8),
+            ("v5 v6 v7 m6 m2", "2", 7),
+            ("v1 v2 m1 v1", "1 3", 1),
+        ]
+        from closesSegments in (bool[])[false, true]
+        select new object[] { row.Records, row.Offsets, row.Version, closesSegments };
+
+    [Theory]
+    [MemberData(nameof(RestoredMarks))]
+    public void A_mark_erases_the_same_restored_records_in_index_and_log(string records, string offsets, long version, bool closesSegments)
+    {
+        Restore(records, closesSegments);
+        Assert.Equal((offsets, version), History());
+        Assert.Equal(offsets, EraseAndListValues());
+        Restart();
+        Settle();
+        Assert.Equal((offsets, version), History());
+    }
+
+    /// <summary>Fills the log without a check of the versions, as a restore does.</summary>
+    private void Restore(string records, bool closesSegments)
+    {
+        Config = Config with { KeyIndex = KeyIndexMode.On, SegmentBytes = 2_000 }; // A pass rewrites all segments far below this size.
+        LeadAlone();
+        foreach (string record in records.Split(' '))
+        {
+            Assert.Equal(KafkaError.None, Write(record).Error);
+            if (closesSegments) _replica.CloseSegment();
+            CompleteCheckpoints();
+        }
+
+        Config = Config with { KeyIndex = KeyIndexMode.Versions };
+        Restart();
+        Settle();
+    }
+
+    private string EraseAndListValues()
+    {
+        _replica.CloseSegment();
+        CompleteCheckpoints();
+        PartitionLog log = _replica.View.Log;
+        using CleaningPass pass = log.Clean(_replica.FindCleaningTerms()!);
+        foreach (RewrittenSegments rewritten in pass.Run()) _replica.ReplaceSegments(rewritten);
+        _replica.CompactionEnded(pass.Result!);
+        CompleteCheckpoints();
+        List<long> offsets = [];
+        log.Walk(log.LogStartOffset, log.NextOffset, 64 << 10, (in batch) =>
+        {
+            foreach (RecordView record in batch.Records())
+                if (!record.IsValueNull) offsets.Add(record.Offset.Value);
+        });
+        return string.Join(' ', offsets);
+    }
+
     private Answer Write(string records)
     {
         RecordBatchBuilder batch = new();
@@ -99,9 +178,9 @@ public sealed class DeletionMarkTests : RecordRig
         return Send(batch.Build());
     }
 
-    private (string Offsets, long Version) History()
+    private (string Offsets, long Version) History(long fromVersion = 0)
     {
-        KeyLookup found = _replica.View.Keys!.Find(new KeyQuery("key"u8.ToArray(), 0, 0, MaxRecords: 100), KafkaOffset.Zero);
+        KeyLookup found = _replica.View.Keys!.Find(new KeyQuery("key"u8.ToArray(), 0, fromVersion, MaxRecords: 100), KafkaOffset.Zero);
         return (string.Join(' ', found.Records.Select(one => one.Offset)), found.Version);
     }
 }
