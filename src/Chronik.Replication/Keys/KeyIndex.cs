@@ -247,6 +247,9 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
 
     private void AddMark(KeyId key, in RecordView record, long to)
     {
+        // A mark can only be lower than the last one if the key has begun again between them.
+        if (MarkOf(key, KafkaOffset.Zero) is { } last && to < last.To && EntryOf(key) is { } entry)
+            Replace(key, entry, entry.After(entry.Count, last.Record.Offset));
         TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(record, hasVersion: false), to);
         _keysToErase ??= [];
         _keysToErase.Add(key);
@@ -263,7 +266,12 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private long Erase(KeyId key)
     {
         if (EntryOf(key) is not { } entry || MarkOf(key, KafkaOffset.Zero) is not { } mark) return 0;
-        KeyEntry? kept = entry.After(Jumps.IndexOf(key, entry, mark.To + 1), mark.Record.Offset);
+        Replace(key, entry, entry.After(Jumps.IndexOf(key, entry, mark.To + 1), mark.Record.Offset));
+        return entry.ArrayBytes;
+    }
+
+    private void Replace(KeyId key, KeyEntry entry, KeyEntry? kept)
+    {
         Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
         int capacity = table.Capacity;
         if (kept is null) table.Remove(key);
@@ -273,7 +281,6 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         // Deletion marks are accepted even when memory is short. To make up for them, the table shrinks once a quarter of it is unused.
         if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
         AccountBytes((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)TableEntryBytes * (table.Capacity - capacity)));
-        return entry.ArrayBytes;
     }
 
     private void AddHeaders(in RecordView record)

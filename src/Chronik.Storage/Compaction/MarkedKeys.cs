@@ -8,7 +8,7 @@ namespace Chronik.Storage;
 /// A key's versions begin at 1 again after a tombstone. A mark erases the versions up to its number, and all records of the key before the
 /// last tombstone that precedes the mark. Tombstones with a version stay, because a replica that was away needs them to see where the
 /// versions began again. In a restored log they may also begin again without a tombstone: it may be in a gap, or the key's earlier records
-/// were deleted and have come back. A version that does not rise shows such a restart.
+/// were deleted and have come back. A version that does not rise shows such a restart, and so does a mark that is lower than the last.
 /// </remarks>
 internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, StorageFault fault)
 {
@@ -52,6 +52,7 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
         if (MarkAfter(record) is not { } mark) return false;
         ref KeySurvey survey = ref _surveys[mark.Survey];
         if (IsTombstone(record)) return TryRestartAt(ref survey, record.Offset);
+        if (DeletionMark.Read(record) > mark.Version) TryRestartAt(ref survey, record.Offset);
         long version = VersionHeader.Read(record);
         if (version <= 0 || record.Offset < survey.RestartAt) return true;
         if (survey.LastInSegment == 0)

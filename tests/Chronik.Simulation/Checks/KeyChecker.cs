@@ -51,7 +51,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
                 if (record.Offset < host.View.LogStartOffset || host.Check.Records.IsAborted(record.Offset.Value)) continue;
                 if (host.Group.Topic == Topics.Events && DeletionMark.Read(record) is { } mark)
                 {
-                    history.DeleteTo(mark);
+                    history.DeleteTo(mark, record.Offset.Value);
                     continue;
                 }
 
@@ -107,6 +107,8 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 
     private sealed class KeyHistory
     {
+        private (long To, long Offset) _lastMark;
+
         public List<long> Offsets { get; } = [];
 
         public long Version { get; set; }
@@ -117,8 +119,10 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
         /// <summary>The index may forget such a tombstone before compaction reaches its segment.</summary>
         public bool BeginsWithExpiredTombstone { get; set; }
 
-        public void DeleteTo(long mark)
+        public void DeleteTo(long mark, long markOffset)
         {
+            if (mark < _lastMark.To) Offsets.RemoveAll(offset => offset < _lastMark.Offset);
+            _lastMark = (mark, markOffset);
             Offsets.RemoveAll(offset => Versions.GetValueOrDefault(offset) <= mark);
             if (Offsets.Count == 0) Version = mark;
         }

@@ -53,7 +53,7 @@ internal sealed class RecordHistory(bool mayBeCompacted)
             if ((mayBeCompacted || mark is not null) && counts?.Invoke(offset) != false)
                 erasedTo[key] = Math.Max(to, mark ?? long.MaxValue);
             if (to < 0) continue;
-            bool beginsAgainLater = nextVersions.TryGetValue(key, out long next) && next <= version;
+            bool beginsAgainLater = mark > to || (nextVersions.TryGetValue(key, out long next) && next <= version);
             if (beginsAgainLater) erasedTo[key] = to = long.MaxValue;
             if (version > 0) nextVersions[key] = version;
             if (isTombstone && version > 0 && !mayBeCompacted) erasedTo[key] = long.MaxValue;

@@ -112,7 +112,7 @@ public sealed class DeletionMarkTests : RecordRig
             ("v2 v3 - v3 m2", "3", 3),
             ("v1 v2 v7 v8 m1", "1 2 3", 8),
             ("v1 v2 v7 v8 m3", "2 3", 8),
-            ("v5 v6 v7 m6 m2", "2", 7),
+            ("v5 v6 v7 m6 m2", "", 2),
             ("v1 v2 m1 v1", "1 3", 1),
         ]
         from closesSegments in (bool[])[false, true]
