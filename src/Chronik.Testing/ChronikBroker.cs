@@ -88,6 +88,16 @@ public sealed class ChronikBroker : IAsyncDisposable
         return _node.CreateTopicAsync(name, partitions, settings, OperationTimeout);
     }
 
+    /// <summary>Changes settings of a group, which need not exist yet. Its other settings stay.</summary>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="settings">The settings, such as ("share.auto.offset.reset", "earliest").</param>
+    /// <exception cref="InvalidOperationException">A key or a value is wrong. The message says why.</exception>
+    public Task ConfigureGroupAsync(string group, params IReadOnlyCollection<(string Key, string Value)> settings)
+    {
+        if (_isDisposed) throw DisposedError();
+        return GroupSettings.ChangeAsync([_node], group, settings, OperationTimeout);
+    }
+
     /// <summary>Writes a record with acks=all, and waits for the answer.</summary>
     /// <param name="topic">An existing topic.</param>
     /// <param name="key">The record's key; null for none.</param>
@@ -104,6 +114,25 @@ public sealed class ChronikBroker : IAsyncDisposable
             return await Sender.SendAsync(_node, topic, partition, key, value).ConfigureAwait(false);
         }
         catch (Exception e) when (_isDisposed && e is IOException or InvalidOperationException)
+        {
+            throw DisposedError(e);
+        }
+    }
+
+    /// <summary>Reads a topic from its start, as a consumer with read_committed does. Changes no group's offsets.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="atLeast">If above 0, the call waits until the topic exists and has this many records.</param>
+    /// <param name="timeout">How long the call may take; null for 30 seconds.</param>
+    /// <returns>All records, even if there are more than <paramref name="atLeast"/>, ordered by partition and then by offset.</returns>
+    /// <exception cref="TimeoutException">The records have not come in time. The message says how many have.</exception>
+    /// <exception cref="InvalidOperationException">The topic does not exist, or cannot be read. The message says why.</exception>
+    public async Task<IReadOnlyList<BrokerRecord>> ReadAsync(string topic, int atLeast = 0, TimeSpan? timeout = null)
+    {
+        try
+        {
+            return await new TopicReader([_node], topic, atLeast).ReadAsync(timeout).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException e) when (_isDisposed)
         {
             throw DisposedError(e);
         }

@@ -76,6 +76,15 @@ public sealed class ChronikCluster : IAsyncDisposable
     public Task CreateTopicAsync(string name, int partitions = 1, params IReadOnlyCollection<(string Key, string Value)> settings) =>
         Running.First().CreateTopicAsync(name, partitions, settings, OperationTimeout);
 
+    /// <inheritdoc cref="ChronikBroker.ConfigureGroupAsync"/>
+    public async Task ConfigureGroupAsync(string group, params IReadOnlyCollection<(string Key, string Value)> settings)
+    {
+        await GroupSettings.ChangeAsync(_nodes, group, settings, OperationTimeout).ConfigureAwait(false);
+
+        // A member that starts next may ask any node.
+        await UntilAsync(() => GroupSettings.AreSameOn(_nodes, group), $"not all nodes got the settings of {group}").ConfigureAwait(false);
+    }
+
     /// <summary>Writes a record with acks=all, and waits for the answer.</summary>
     /// <param name="topic">An existing topic.</param>
     /// <param name="key">The record's key; null for none.</param>
@@ -88,6 +97,10 @@ public sealed class ChronikCluster : IAsyncDisposable
         TestNode leader = Find(await LeaderOfAsync(topic, partition).ConfigureAwait(false));
         return await Sender.SendAsync(leader, topic, partition, key, value).ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="ChronikBroker.ReadAsync"/>
+    public Task<IReadOnlyList<BrokerRecord>> ReadAsync(string topic, int atLeast = 0, TimeSpan? timeout = null) =>
+        new TopicReader(_nodes, topic, atLeast).ReadAsync(timeout);
 
     /// <summary>Returns the node that leads a partition. Waits if there is an election.</summary>
     /// <param name="topic">An existing topic.</param>

@@ -12,7 +12,6 @@ namespace Chronik.Testing;
 /// <summary>Writes a single record, over a new connection within the process, which needs no login.</summary>
 internal static class Sender
 {
-    private const string ClientId = "test";
     private const short Version = 9;
     private const int TimeoutMs = 30_000;
 
@@ -42,7 +41,7 @@ internal static class Sender
     private static async Task<ProduceResponse> AskAsync(TestNode broker, ProduceRequest request)
     {
         ChronikHost host = broker.Host;
-        InProcessConnection connection = InProcessConnection.Open(host.ServeAsync, host.Ended, ClientId);
+        InProcessConnection connection = InProcessConnection.Open(host.ServeAsync, host.Ended, TestDialer.ClientId);
         await using Stream requests = connection.Requests;
         await using Stream answers = connection.Answers;
         await requests.WriteAsync(Frame(request)).ConfigureAwait(false);
@@ -56,7 +55,7 @@ internal static class Sender
     private static byte[] Frame(ProduceRequest request)
     {
         using KafkaWriter writer = new();
-        RequestFrame.Write(writer, request, Version, 0, ClientId);
+        RequestFrame.Write(writer, request, Version, 0, TestDialer.ClientId);
         return writer.ToArray();
     }
 }

@@ -24,6 +24,8 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
 
     public bool IsRunning => _host is not null;
 
+    public ChronikHost? RunningHost => _host;
+
     public ChronikHost Host => _host ?? throw new InvalidOperationException($"Node {id} does not run.");
 
     /// <summary>The address for clients. Known after the first start.</summary>
