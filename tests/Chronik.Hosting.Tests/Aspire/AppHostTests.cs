@@ -24,6 +24,7 @@ public sealed class AppHostTests
         builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeStart"] = $"{FreePort.End}";
         IResourceBuilder<ChronikResource> kafka = builder.AddChronik("events").WithCommand(PathOf("chronik")).WithSchemaRegistry();
         builder.AddChronik("others").WithCommand("no-chronik");
+        IResource service = builder.AddExecutable("service", "never-started", ".").WithReference(kafka).WithExplicitStart().Resource;
         builder.Services.AddLogging(logging => logging.AddProvider(log));
         await using DistributedApplication app = builder.Build();
         AppSteps steps = new(app, kafka.Resource, log);
@@ -37,6 +38,8 @@ public sealed class AppHostTests
                 .SetLogHandler((_, line) => log.Log(LogLevel.Warning, default, line.Message, null, (text, _) => text)).Build();
             Assert.Equal(0, (await producer.ProduceAsync("orders", new() { Value = "tea" }, stop)).Offset.Value);
         });
+        await steps.RunAsync("handle a job with Chronik.Client", async stop =>
+            Assert.Equal("tea", await ReferringService.SendAndHandleAsync(service, builder.ExecutionContext, "tea", stop)));
         await steps.RunAsync("ask the registry", async stop =>
         {
             using HttpClient http = new();
