@@ -53,12 +53,16 @@ def connected(cluster: Cluster) -> Iterator[Application]:
             process.kill()
 
 
+def require_program(row: str) -> None:
+    if not os.path.isfile(PROGRAM):
+        sys.exit(f"{row}: the client is missing; run `dotnet build -c Release {PROJECT}`")
+
+
 def measure(options: Namespace, rows: list[str], home: str | None, work: str, table: Table) -> None:
     for row, size, prefix in zip(ROWS, (1, NODES), ("", f"{NODES} nodes: "), strict=True):
         if row not in rows:
             continue
-        if not os.path.isfile(PROGRAM):
-            sys.exit(f"{row}: the client is missing; run `dotnet build -c Release {PROJECT}`")
+        require_program(row)
         progress(f"{row}: starting")
         with contextlib.ExitStack() as stack:
             applications = []
@@ -66,7 +70,7 @@ def measure(options: Namespace, rows: list[str], home: str | None, work: str, ta
                 cluster = stack.enter_context(new_cluster(options, home, work, name, size, place))
                 cluster.start()
                 applications.append(stack.enter_context(connected(cluster)))
-                warm_up(options, applications[-1])
+                warm_up(options, applications[-1], LOADS)
             for turn in range(options.rounds):
                 progress(f"{row} ({turn + 1} of {options.rounds})")
                 for load in LOADS:
@@ -74,15 +78,15 @@ def measure(options: Namespace, rows: list[str], home: str | None, work: str, ta
                         add(table, prefix, load, application.name, application.run(load, options.seconds))
 
 
-def warm_up(options: Namespace, application: Application) -> None:
+def warm_up(options: Namespace, application: Application, loads: list[str]) -> None:
     """Uses the measured loads, because the load generator would leave codecs, commits and transactions cold."""
     progress(f"{application.name}: warming up")
-    for load in LOADS:
+    for load in loads:
         application.run(load, 0)  # Creates the topic, and connects.
     began = time.monotonic()
     rates: list[float] = []
     while (seconds := time.monotonic() - began) < options.warm or (seconds < options.warm_max and not is_flat(rates)):
-        rates.append(statistics.geometric_mean(application.run(load, WARM_TURN_SECONDS)["mb_s"] for load in LOADS))
+        rates.append(statistics.geometric_mean(application.run(load, WARM_TURN_SECONDS)["mb_s"] for load in loads))
     result = "flat" if is_flat(rates) else "NOT flat"
     line = f"{application.name}: {result} after {seconds:.0f} s; mean MB/s of the loads: {' '.join(f'{rate:.1f}' for rate in rates)}"
     progress(line)

@@ -3,9 +3,9 @@ using Confluent.Kafka;
 namespace Chronik.Applications;
 
 /// <summary>Tasks that share a producer, and wait for each record, as the handlers of a web service do.</summary>
-internal sealed class AwaitedWrites(Topic topic, int tasks) : ILoad
+internal sealed class AwaitedWrites(Topic topic, int tasks, ProducerConfig config) : ILoad
 {
-    private readonly IProducer<Null, byte[]> _producer = topic.Producer(new() { LingerMs = 0 });
+    private readonly IProducer<Null, byte[]> _producer = topic.Producer(config);
 
     public async Task<Dictionary<string, double>> RunAsync(Turn turn)
     {

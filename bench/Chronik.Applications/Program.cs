@@ -1,13 +1,16 @@
 using System.Globalization;
 using System.Text.Json;
 using Chronik.Applications;
+using Chronik.Client;
 using Confluent.Kafka;
 
 const string Help = """
     usage: applications HOST:PORT PID...
     Give the process of each broker. Topics get one partition, with a replica on each broker.
     Each line of the input is "LOAD SECONDS", and is answered with a line of JSON. The loads:
-      await-N        N tasks that each await ProduceAsync
+      await-N        N tasks that each await ProduceAsync, with linger.ms=0
+      linger-N       the same with the default of linger.ms
+      send-N         N tasks that each await SendAsync of Chronik.Client
       codec-NAME     full batches with none, gzip, snappy, lz4 or zstd
       commits        a consumer that commits after each record
       transactions   one transaction after the other
@@ -34,7 +37,7 @@ try
 
     return 0;
 }
-catch (Exception e) when (e is KafkaException or InvalidDataException or FormatException)
+catch (Exception e) when (e is KafkaException or ChronikException or InvalidDataException or FormatException)
 {
     Console.Error.WriteLine($"applications: {e.Message}");
     return 1;
@@ -46,9 +49,14 @@ finally
 
 static ILoad Create(string name, Topic topic) => name.Split('-') switch
 {
-    ["await", string count] when int.TryParse(count, out int tasks) && tasks > 0 => new AwaitedWrites(topic, tasks),
+    ["await", string count] => new AwaitedWrites(topic, TasksOf(count), new() { LingerMs = 0 }),
+    ["linger", string count] => new AwaitedWrites(topic, TasksOf(count), new()),
+    ["send", string count] => new AwaitedSends(topic, TasksOf(count)),
     ["codec", string text] when Enum.TryParse(text, ignoreCase: true, out CompressionType codec) => new FullBatches(topic, codec),
     ["commits"] => new Commits(topic),
     ["transactions"] => new Transactions(topic),
     _ => throw new FormatException($"unknown load {name}"),
 };
+
+static int TasksOf(string count) =>
+    int.TryParse(count, out int tasks) && tasks > 0 ? tasks : throw new FormatException($"'{count}' is not a number of tasks");

@@ -1,3 +1,4 @@
+using Chronik.Client;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -35,6 +36,8 @@ internal sealed class Topic(string address, string name)
         return new ProducerBuilder<Null, byte[]>(Configure(config, address)).Build();
     }
 
+    public ChronikClient Client() => new(address, options => options.Timeout = Patience);
+
     public IConsumer<Null, byte[]> Consumer(ConsumerConfig config)
     {
         config.GroupId = name;
@@ -58,6 +61,15 @@ internal sealed class Topic(string address, string name)
 
         Interlocked.Add(ref _writtenBytes, bytes);
         return bytes;
+    }
+
+    /// <summary>Returns the bytes of the record.</summary>
+    public async Task<int> SendAsync(ChronikClient client)
+    {
+        byte[] value = Orders.At(Interlocked.Increment(ref _written));
+        await client.SendAsync(name, value);
+        Interlocked.Add(ref _writtenBytes, value.Length);
+        return value.Length;
     }
 
     public ConsumeResult<Null, byte[]> Read(IConsumer<Null, byte[]> consumer)
