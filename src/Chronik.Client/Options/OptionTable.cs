@@ -57,10 +57,11 @@ internal sealed class OptionTable
         return this;
     }
 
+    /// <summary>Leaves the section's own value alone: the variable CHRONIK, which names the tool's path, arrives as one.</summary>
     /// <exception cref="ChronikStartException">A key or a value is not understood.</exception>
     public void Read(IConfigurationSection section)
     {
-        foreach (IConfigurationSection child in RequireSection(section).GetChildren())
+        foreach (IConfigurationSection child in section.GetChildren())
         {
             if (_sections.TryGetValue(child.Key, out Action<IConfigurationSection>? read)) read(RequireSection(child));
             else SetterOf(child.Key, child.Path)(TextOf(child));
@@ -86,7 +87,7 @@ internal sealed class OptionTable
     private static Dictionary<string, string> SettingsIn(IConfigurationSection topic) =>
         RequireSection(topic).GetChildren().ToDictionary(setting => setting.Key, setting => TextOf(setting).Value);
 
-    private static IConfigurationSection RequireSection(IConfigurationSection section) => string.IsNullOrEmpty(section.Value)
+    public static IConfigurationSection RequireSection(IConfigurationSection section) => string.IsNullOrEmpty(section.Value)
         ? section
         : throw new ChronikStartException($"{section.Path} must be a section with keys, not a value.");
 

@@ -82,8 +82,11 @@ internal sealed class ClientRegistration(string name)
 
     private void RequireKnownGroups(IConfigurationSection queues)
     {
-        if (queues.GetChildren().FirstOrDefault(one => !Groups.Contains(one.Key, StringComparer.OrdinalIgnoreCase)) is { } unknown)
-            throw new ChronikStartException($"{unknown.Path}: no AddQueue has this group{Model.Nearest.Question(unknown.Key, Groups)}");
+        foreach (IConfigurationSection queue in queues.GetChildren().Select(OptionTable.RequireSection))
+        {
+            if (!Groups.Contains(queue.Key, StringComparer.OrdinalIgnoreCase))
+                throw new ChronikStartException($"{queue.Path}: no AddQueue has this group{Model.Nearest.Question(queue.Key, Groups)}");
+        }
     }
 
     private sealed class TopicCreation(ClientCluster cluster) : IHostedService

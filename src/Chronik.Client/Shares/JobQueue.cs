@@ -7,7 +7,7 @@ namespace Chronik.Client;
 /// <remarks>
 /// A job's lock is the leader's acquisition lock on the record, and its holder is the reader whose session has that lock. With Chronik, a
 /// lock moves on to the reader of the next connection or leader. A begun job whose lock is lost is cancelled, but stays known:
-/// if its record comes again, the job gets the new lock, and does not run twice.
+/// if its record comes again, the job gets the new lock. The record then runs again only if that job fails.
 /// </remarks>
 internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 {

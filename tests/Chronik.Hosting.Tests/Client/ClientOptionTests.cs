@@ -16,6 +16,7 @@ public sealed partial class ClientOptionTests
     [InlineData("chronik:Tls=yes", "chronik:Tls = \"yes\": write true or false")]
     [InlineData("chronik:Timeout=30", "such as 00:00:30")]
     [InlineData("chronik:Compression=rar", "Compression = rar")]
+    [InlineData("chronik:Queues:mailers=8", "must be a section")]
     [InlineData("chronik:Topics=mails", "chronik:Topics must be a section")]
     [InlineData("chronik:BootstrapServers:0=a", "must be one value")]
     [InlineData("chronik:CaFile=ca.pem", "CaFile needs Tls")]
@@ -52,7 +53,7 @@ public sealed partial class ClientOptionTests
         await using WorkerApp app = await ClientApp.StartAsync(
             $"{Servers}; user=string; Password='a;b=c'; WorkerName=string;",
             chronik => chronik.Services.AddChronikClient("chronik", o => o.WorkerName = "code").Services.AddChronikClient("other"),
-            "Chronik:User=section", "Chronik:ClientId=section", "other:BootstrapServers=127.0.0.1:2");
+            "CHRONIK=bin/chronik", "Chronik:User=section", "Chronik:ClientId=section", "other:BootstrapServers=127.0.0.1:2");
         ChronikClientOptions first = ((ChronikClient)app.Client()).Cluster.Options;
         Assert.Equal(("section", "string", "a;b=c", "code"), (first.ClientId, first.User, first.Password, first.WorkerName));
         ChronikClient other = (ChronikClient)app.Services.GetRequiredKeyedService<IChronikClient>("other");
