@@ -15,9 +15,15 @@ public sealed partial class LayeringTests
             ["Chronik.Model", "Chronik.Protocol.Generator", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
         ["Chronik.Raft"] = ["Chronik.Model"],
         ["Chronik.Metadata"] = ["Chronik.Model"],
-        ["Chronik.Security"] = ["Chronik.Model", "Chronik.Metadata"],
+        ["Chronik.Security"] = ["Chronik.Model", "Chronik.Metadata", "Chronik.Protocol"],
         ["Chronik.Schemas"] = ["Chronik.Protocol", "protobuf-net.Reflection"],
-        ["Chronik.Clients"] = ["Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "Chronik.Security", "DiffPlex"],
+        ["Chronik.Client"] =
+        [
+            "Chronik.Protocol", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port", "System.IO.Hashing",
+            "Microsoft.Extensions.Diagnostics.HealthChecks", "Microsoft.Extensions.Hosting.Abstractions",
+            "OpenTelemetry.Api.ProviderBuilderExtensions",
+        ],
+        ["Chronik.Admin"] = ["Chronik.Client", "Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "Chronik.Security", "DiffPlex"],
         ["Chronik.Groups"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Transactions"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Storage"] = ["Chronik.Model", "Chronik.Protocol"],
@@ -34,7 +40,7 @@ public sealed partial class LayeringTests
         ["Chronik.Gateway"] = ["Chronik.Protocol", "Chronik.Security", "Chronik.Broker", "Akka", "Microsoft.IdentityModel.JsonWebTokens"],
         ["Chronik.Http"] = ["Chronik.Gateway"],
         ["Chronik.Registry"] = ["Chronik.Http"],
-        ["Chronik.WebConsole"] = ["Chronik.Clients", "Chronik.Http"],
+        ["Chronik.WebConsole"] = ["Chronik.Admin", "Chronik.Http"],
         ["Chronik.Server"] =
         [
             "Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
@@ -43,16 +49,16 @@ public sealed partial class LayeringTests
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore", "Chronik.Cli",
             "Chronik.Registry",
         ],
-        ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Clients", "Chronik.Storage", "System.CommandLine"],
+        ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Admin", "Chronik.Storage", "System.CommandLine"],
         ["Chronik.Aspire"] = ["Aspire.Hosting"],
         ["Chronik.Akka"] =
         [
-            "Chronik.Server", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
-            "AWSSDK.SecurityToken", "DnsClient", "K4os.Compression.LZ4.Streams", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
+            "Chronik.Server", "Chronik.Client", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
+            "AWSSDK.SecurityToken", "DnsClient", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "Azure.Storage.Blobs",
-            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection", "Snappier", "ZstdSharp.Port",
+            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection",
         ],
-        ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka", "System.IO.Hashing"],
+        ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],
         ["Chronik.Journal"] = ["Chronik.Hosting", "Chronik.Server", "Akka.Persistence.Hosting", "Akka.Persistence.Query"],
         ["Chronik.Testing"] = ["Chronik.Server", "Chronik.Akka"],
         ["Chronik.Testing.Xunit"] = ["Chronik.Testing", "xunit.extensibility.core"],
@@ -61,7 +67,10 @@ public sealed partial class LayeringTests
 
     /// <summary>Projects that are not part of the library's package.</summary>
     private static readonly string[] Apart =
-        ["Chronik.Protocol.Generator", "Chronik.Cli", "Chronik.Aspire", "Chronik.Hosting", "Chronik.Journal", ".Xunit"];
+    [
+        "Chronik.Model", "Chronik.Protocol", "Chronik.Client", "Chronik.Cli", "Chronik.Aspire", "Chronik.Hosting", "Chronik.Journal",
+        ".Xunit",
+    ];
 
     private static readonly string[] Pure =
         ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
@@ -158,6 +167,14 @@ public sealed partial class LayeringTests
             .SelectMany(p => Repository.References(p).Packages);
         string[] named = Repository.References("src/Chronik.Akka/Chronik.Akka.csproj").Packages;
         Repository.Empty(needed.Except(named), "Packages that src/Chronik.Akka/Chronik.Akka.csproj should name:");
+    }
+
+    [Fact]
+    public void The_client_package_brings_every_package_that_its_assemblies_need()
+    {
+        string[] needed = Repository.References("src/Chronik.Protocol/Chronik.Protocol.csproj").Packages;
+        string[] named = Repository.References("src/Chronik.Client/Chronik.Client.csproj").Packages;
+        Repository.Empty(needed.Except(named), "Packages that src/Chronik.Client/Chronik.Client.csproj should name:");
     }
 
     [Fact]
