@@ -7,6 +7,17 @@ from_conda_forge() { # FOLDER OPTIONS_AND_PACKAGES...
     >"$1.log" 2>&1 || { tail -3 "$1.log"; return 1; }
 }
 
+from_debian() { # PACKAGES...
+  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"; } \
+    >"$work/apt.log" 2>&1 || { tail -3 "$work/apt.log"; return 1; }
+}
+
+# Native AOT links with gcc. Its compiler is a NuGet package, which is restored here because tests use no network.
+install_native_aot() {
+  from_debian gcc libc6-dev zlib1g-dev && cp -r tests/programs/Worker "$work/worker" \
+    && dotnet restore -v q "$work/worker" --use-current-runtime -p:PublishAot=true -p:NuGetAudit=false && export CHRONIK_NATIVE_AOT=1
+}
+
 # First in PATH, so that kubectl has the version of the server.
 install_kubernetes() {
   from_conda_forge "$work/kubernetes" kubernetes-server kubernetes-client etcd && mkdir "$work/kubernetes/chosen" \
@@ -18,8 +29,7 @@ install_kubernetes() {
 use_arm64_release() { # ARCHIVE
   local arm=$work/arm64
   mkdir "$arm" && tar -xzf "$1" -C "$arm" --strip-components=1 || return
-  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    qemu-user libc6-arm64-cross libstdc++6-arm64-cross; } >"$arm/apt.log" 2>&1 || { tail -3 "$arm/apt.log"; return 1; }
+  from_debian qemu-user libc6-arm64-cross libstdc++6-arm64-cross || return
   from_conda_forge "$arm/openssl" --platform linux-aarch64 openssl || return
   cat >"$arm/chronik" <<END
 #!/bin/sh

@@ -14,6 +14,7 @@ public sealed partial class TidinessTests
         string solution = Repository.Read("Chronik.Akka.sln").Replace('\\', '/');
         IEnumerable<string> missing = Code.SelectMany(f => Repository.Files(f, ".csproj"))
             .Where(p => Path.GetFileName(p) != "Chronik.Benchmarks.csproj") // Its packages are large. .ci/run compiles it.
+            .Where(p => !p.StartsWith("tests/programs/", StringComparison.Ordinal)) // These are built from our packages.
             .Where(p => !solution.Contains($"\"{p}\"", StringComparison.Ordinal));
         Repository.Empty(missing, "Add these projects with `dotnet sln Chronik.Akka.sln add`:");
         IEnumerable<string> gone = SolutionProject().Matches(solution).Select(m => m.Groups[1].Value).Where(p => !Repository.Exists(p));

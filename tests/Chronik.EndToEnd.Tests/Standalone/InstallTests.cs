@@ -6,14 +6,10 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// <summary>
 /// The promises of docs/hosting.md to users who have a git URL and no checkout. Tests the last commit, without later changes.
 /// </summary>
-[Collection(nameof(InstallTests))]
-[CollectionDefinition(nameof(InstallTests), DisableParallelization = true)] // Compiling takes the processors that clusters need.
+[Collection(nameof(Installation))]
 [Trait("Tier", "3")]
-public sealed class InstallTests : IDisposable
+public sealed class InstallTests(Installation user)
 {
-    // The script compiles the whole broker. That takes minutes.
-    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(20);
-
     private const string AppHost = """
         using Aspire.Hosting;
 
@@ -59,25 +55,16 @@ public sealed class InstallTests : IDisposable
         }
         """;
 
-    // The packages that this build has restored.
-    private static readonly string Restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
-
-    private readonly string _home = Directory.CreateTempSubdirectory("chronik-install-").FullName;
-
-    public void Dispose() => Directory.Delete(_home, recursive: true);
-
     [ClientFact(Client.Git)]
     public async Task The_tool_and_the_library_run_without_a_checkout()
     {
-        string packages = Path.Combine(_home, "packages");
-        Directory.CreateDirectory(packages);
-        await AtHomeAsync("bash", Path.Combine(Shell.Repository, "deploy", "install"), $"file://{Shell.Repository}", packages);
-        AssertExactVersions(packages);
-        string installed = Directory.GetFiles(Path.Combine(_home, ".dotnet", "tools"), "chronik.dll", SearchOption.AllDirectories)[0];
+        await user.InstallAsync();
+        AssertExactVersions(user.Packages);
+        AssertNoAssemblyIsPackedTwice(user.Packages);
+        string installed = Directory.GetFiles(Path.Combine(user.Home, ".dotnet", "tools"), "chronik.dll", SearchOption.AllDirectories)[0];
         NoticesTests.AssertComplete(Path.GetDirectoryName(installed)!);
 
-        string chronik = Path.Combine(_home, ".dotnet", "tools", "chronik");
+        string chronik = Path.Combine(user.Home, ".dotnet", "tools", "chronik");
         await using (BrokerProcess tool = new() { File = chronik })
         {
             await tool.StartAsync();
@@ -136,13 +123,18 @@ public sealed class InstallTests : IDisposable
         string Only(string pattern) => Assert.Single(Regex.Matches(manifests, pattern).Select(match => match.Groups[1].Value).Distinct());
     }
 
+    private static void AssertNoAssemblyIsPackedTwice(string packages) =>
+        Assert.Distinct(Directory.GetFiles(packages, "*.nupkg").SelectMany(file =>
+        {
+            using ZipArchive package = ZipFile.OpenRead(file);
+            return package.Entries.Select(entry => entry.FullName).Where(name => Regex.IsMatch(name, @"^lib/.*\.dll$")).ToList();
+        }));
+
     /// <summary>Runs a program that references one of the packages, or the tests in it.</summary>
     private async Task<string> RunAsync(string name, string code, string? tests = null)
     {
-        string package = Path.GetFileNameWithoutExtension(
-            Assert.Single(Directory.GetFiles(Path.Combine(_home, "packages"), $"{name}.?.*.nupkg")));
-        string version = package[(name.Length + 1)..];
-        string program = Directory.CreateDirectory(Path.Combine(_home, $"{name}.Program")).FullName;
+        string version = await user.InstallAsync();
+        string program = Directory.CreateDirectory(Path.Combine(user.Home, $"{name}.Program")).FullName;
         await File.WriteAllTextAsync(Path.Combine(program, "Program.cs"), code);
         await File.WriteAllTextAsync(Path.Combine(program, "program.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
@@ -157,7 +149,7 @@ public sealed class InstallTests : IDisposable
               {tests}
             </Project>
             """);
-        return tests is null ? await AtHomeAsync("dotnet", "run", "--project", program) : await AtHomeAsync("dotnet", "test", program);
+        return tests is null ? await user.RunAsync("dotnet", "run", "--project", program) : await user.RunAsync("dotnet", "test", program);
     }
 
     private static string ReferencesFor(string xunit)
@@ -168,21 +160,6 @@ public sealed class InstallTests : IDisposable
         return $"""
             <ItemGroup>{string.Concat(references.Select(reference => $"<PackageReference {reference}"))}</ItemGroup>
             """;
-    }
-
-    /// <summary>Runs a command like a new user, but without the network: this build has restored all other packages.</summary>
-    private Task<string> AtHomeAsync(params string[] command)
-    {
-        string? orchestrator = Directory.GetDirectories(Path.Combine(Restored, "aspire.hosting.orchestration.linux-x64")).Max();
-        string[] variables =
-        [
-            $"HOME={_home}", $"DOTNET_CLI_HOME={_home}", $"NUGET_PACKAGES={_home}/nuget", $"NUGET_FALLBACK_PACKAGES={Restored}",
-            $"RestoreSources={_home}/packages", "MSBUILDDISABLENODEREUSE=1", "DOTNET_NOLOGO=1", "DOTNET_GENERATE_ASPNET_CERTIFICATE=false",
-            $"PATH={_home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
-            $"DcpPublisher__CliPath={orchestrator}/tools/dcp", "DcpPublisher__DashboardPath=none",
-            "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
-        ];
-        return Shell.RunAsync("env", ["-C", _home, .. variables, .. command], limit: CommandTimeout);
     }
 
     private static string CodeOf(string page, string language) =>

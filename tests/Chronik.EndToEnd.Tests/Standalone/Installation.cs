@@ -1,0 +1,69 @@
+namespace Chronik.EndToEnd.Tests.Standalone;
+
+/// <summary>The home folder of a user who has a git URL and no checkout. Its tests share the packages of the last commit.</summary>
+[CollectionDefinition(nameof(Installation), DisableParallelization = true)] // Compiling takes the processors that clusters need.
+public sealed class Installation : ICollectionFixture<Installation>, IDisposable
+{
+    // The script compiles the whole broker. That takes minutes.
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(20);
+
+    // The packages that this build has restored.
+    private static readonly string Restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+
+    private Task? _installed;
+
+    public string Home { get; } = Directory.CreateTempSubdirectory("chronik-install-").FullName;
+
+    public string Packages => Directory.CreateDirectory(Path.Combine(Home, "packages")).FullName;
+
+    public static string VersionIn(string packages) =>
+        Path.GetFileNameWithoutExtension(Assert.Single(Directory.GetFiles(packages, "Chronik.Akka.*.nupkg")))["Chronik.Akka.".Length..];
+
+    public static string OutputOf(string project) => Path.Combine(project, "bin", "published");
+
+    /// <summary>Runs deploy/install, unless another test has done so. Returns the version of the packages.</summary>
+    public async Task<string> InstallAsync()
+    {
+        _installed ??= RunAsync("bash", Path.Combine(Shell.Repository, "deploy", "install"), $"file://{Shell.Repository}", Packages);
+        await _installed;
+        return VersionIn(Packages);
+    }
+
+    /// <summary>Copies a project of tests/programs, and returns its new folder.</summary>
+    public string CopyProgram(string name)
+    {
+        string copy = Directory.CreateDirectory(Path.Combine(Home, $"{name}-{Guid.NewGuid():N}")).FullName;
+        foreach (string file in Directory.GetFiles(Path.Combine(Shell.Repository, "tests", "programs", name)))
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        return copy;
+    }
+
+    /// <summary>Publishes a copied project with that version of our packages, and returns the log.</summary>
+    public Task<string> PublishAsync(string project, string version, params string[] options) =>
+        RunAsync(["dotnet", "publish", project, "--output", OutputOf(project), $"-p:ChronikVersion={version}", .. options]);
+
+    /// <summary>Runs a command like a new user, but without the network: this build has restored all other packages.</summary>
+    public Task<string> RunAsync(params string[] command)
+    {
+        string? orchestrator = Directory.GetDirectories(Path.Combine(Restored, "aspire.hosting.orchestration.linux-x64")).Max();
+        string[] variables =
+        [
+            $"HOME={Home}", $"DOTNET_CLI_HOME={Home}", $"NUGET_PACKAGES={Home}/nuget", $"NUGET_FALLBACK_PACKAGES={Restored}",
+            $"RestoreSources={Packages}", "MSBUILDDISABLENODEREUSE=1", "DOTNET_NOLOGO=1", "DOTNET_GENERATE_ASPNET_CERTIFICATE=false",
+            $"PATH={Home}/.dotnet/tools:{Environment.GetEnvironmentVariable("PATH")}",
+            $"DcpPublisher__CliPath={orchestrator}/tools/dcp", "DcpPublisher__DashboardPath=none",
+            "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
+        ];
+        return Shell.RunAsync("env", ["-C", Home, .. variables, .. command], limit: CommandTimeout);
+    }
+
+    public void Dispose() => Directory.Delete(Home, recursive: true);
+}
+
+/// <summary>A test that .ci/nightly prepares; skipped without the variable that the script then sets.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class VariableFactAttribute : FactAttribute
+{
+    public VariableFactAttribute(string name) => Skip = Environment.GetEnvironmentVariable(name) is null ? $"{name} is not set" : null;
+}
