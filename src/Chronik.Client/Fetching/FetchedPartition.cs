@@ -19,7 +19,8 @@ internal sealed record FetchedPartition(int Partition, long From, ReadOnlyMemory
     /// <summary>If the partition lacks the offset, because it is deleted or beyond the end: the partition's first offset.</summary>
     public long? RestartAt { get; init; }
 
-    public BatchEnumerator Batches => new(Bytes, Aborted);
+    // A record prints its public properties. For a ref struct, the compiler writes invalid code there, which Native AOT reports.
+    internal BatchEnumerator Batches => new(Bytes, Aborted);
 
     /// <summary>Passes on the records that applications may see. Returns the offset to fetch next.</summary>
     /// <param name="isBounded">True for code that runs in a broker: it skips values that are too large for the heap.</param>

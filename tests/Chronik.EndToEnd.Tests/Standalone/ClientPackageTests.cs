@@ -29,7 +29,7 @@ public sealed class ClientPackageTests(Installation user)
     {
         string project = user.CopyProgram("Worker");
         string log = await user.PublishAsync(project, await user.InstallAsync(), "-p:PublishAot=true");
-        Assert.False(log.Contains("warning", StringComparison.Ordinal), log);
+        Assert.False(log.Contains("warning", StringComparison.Ordinal) || log.Contains("ILC:", StringComparison.Ordinal), log);
         string worker = Path.Combine(Installation.OutputOf(project), "Worker");
         Assert.False(File.Exists($"{worker}.dll"));
 
