@@ -27,6 +27,7 @@ public sealed class PublicApiTests
     [MemberData(nameof(Packages))]
     public void The_public_api_is_the_one_that_was_agreed_on(Type one) => AssertAgreed(one.Assembly, Folder());
 
+    /// <summary>The library includes the assemblies of the package Chronik.Client, on which it depends.</summary>
     [Fact]
     public void The_public_api_of_the_library_is_the_one_that_was_agreed_on()
     {
@@ -63,7 +64,8 @@ public sealed class PublicApiTests
 
     private static void AssertAgreed(Assembly assembly, string folder)
     {
-        ApiGeneratorOptions options = new() { IncludeAssemblyAttributes = false };
+        // A moved type also stays in the file of its old assembly, where compiled programs look for it.
+        ApiGeneratorOptions options = new() { IncludeAssemblyAttributes = false, IncludeForwardedTypes = true };
         string api = assembly.GeneratePublicApi(options).ReplaceLineEndings("\n") + "\n";
         string agreed = FileOf(assembly, folder);
         if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1") File.WriteAllText(agreed, api);
