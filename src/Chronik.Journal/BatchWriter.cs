@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Chronik.Client;
-using Chronik.Hosting;
 using Chronik.Model;
 
 namespace Chronik.Journal;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Persistence;
 using Chronik.Client;
-using Chronik.Hosting;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 

@@ -16,7 +16,6 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.Clients;
-using Chronik.Security;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
 using Chronik.Server.Endpoints;

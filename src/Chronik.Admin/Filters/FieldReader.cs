@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Chronik.Client;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Admin;

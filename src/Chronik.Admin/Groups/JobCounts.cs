@@ -1,4 +1,3 @@
-using Chronik.Client;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Admin;

@@ -1,5 +1,4 @@
 using Chronik.Admin;
-using Chronik.Security;
 
 namespace Chronik.Cli;
 

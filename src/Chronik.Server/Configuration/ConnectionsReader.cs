@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using Chronik.Gateway;
-using Chronik.Security;
 
 namespace Chronik.Server.Configuration;
 

@@ -1,6 +1,5 @@
 using Chronik.Broker;
 using Chronik.Client;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

@@ -3,7 +3,6 @@ using Chronik.Broker.Tls;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Schemas;
-using Chronik.Security;
 using Chronik.Storage;
 
 namespace Chronik.WebConsole;

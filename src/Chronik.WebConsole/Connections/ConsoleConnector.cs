@@ -1,7 +1,6 @@
 using System.Globalization;
 using Chronik.Client;
 using Chronik.Model;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

@@ -1,6 +1,5 @@
 using Chronik.Broker;
 using Chronik.Model;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

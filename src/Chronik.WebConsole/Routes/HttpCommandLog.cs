@@ -1,6 +1,5 @@
 using Chronik.Gateway.Access;
 using Chronik.Http;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Chronik.Admin;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 

@@ -1,6 +1,5 @@
 using Chronik.Admin;
 using Chronik.Http;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

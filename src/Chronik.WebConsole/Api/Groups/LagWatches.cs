@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Chronik.Admin;
 using Chronik.Client;
-using Chronik.Security;
 
 namespace Chronik.WebConsole;
 

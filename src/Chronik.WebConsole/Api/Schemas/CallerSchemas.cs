@@ -1,7 +1,6 @@
 using System.Globalization;
 using Chronik.Admin;
 using Chronik.Broker.Schemas;
-using Chronik.Client;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Metadata;
