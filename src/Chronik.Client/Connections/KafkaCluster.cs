@@ -13,7 +13,7 @@ namespace Chronik.Client;
 internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, CancellationToken stop) : IDisposable
 {
     // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
-    private const short MetadataVersion = 7;
+    public const short MetadataVersion = 7;
     private const short CoordinatorVersion = 2;
 
     public const short MetadataVersionWithIds = 10;
@@ -58,7 +58,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
             }
             catch (ConnectionLostException e)
             {
-                reasons.Add(e.Message);
+                reasons.Add(e.Message.TrimEnd('.'));
             }
         }
 

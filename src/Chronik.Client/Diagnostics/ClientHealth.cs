@@ -48,16 +48,8 @@ internal sealed class ClientHealth
     /// <summary>Also tests whether a broker accepts a new connection.</summary>
     public async Task<HealthCheckResult> CheckAsync(IDialer dialer, TimeSpan timeout, CancellationToken stop)
     {
-        using KafkaCluster connections = new(dialer, timeout, stop);
-        try
-        {
-            await connections.BrokerIdsAsync().ConfigureAwait(false);
-            return FindProblem() ?? HealthCheckResult.Healthy();
-        }
-        catch (Exception e) when (e is ClientException or ConnectionLostException)
-        {
-            return HealthCheckResult.Unhealthy(e.Message);
-        }
+        string? problem = await BrokerProbe.FindProblemAsync(dialer, timeout, stop).ConfigureAwait(false);
+        return problem is null ? FindProblem() ?? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem);
     }
 
     private sealed record Problem(string Text)

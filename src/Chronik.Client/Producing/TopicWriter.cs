@@ -185,7 +185,11 @@ internal sealed class TopicWriter : IAsyncDisposable
         if (partition.IsStuck && _producer!.Topic.Leaders is not null) Connections.ChangeBroker();
     }
 
-    private WriteFailure FailureOf(Exception cause) => new(WriteFailureKind.Disconnected, $"{_topic}: {cause.Message}") { Cause = cause };
+    private WriteFailure FailureOf(Exception cause)
+    {
+        string problem = cause.Message.StartsWith($"{_topic}: ", StringComparison.Ordinal) ? cause.Message : $"{_topic}: {cause.Message}";
+        return new(WriteFailureKind.Disconnected, problem) { Cause = cause };
+    }
 
     private void FailOverdue(WriteFailure failure)
     {

@@ -42,9 +42,9 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
     {
         await cluster.CreateTopicsAsync().WaitAsync(stop);
         using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
+        GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn);
         await TopicLookup.AutoCreateAsync(connections, share.Topic);
-        if (!options.ConfigureGroup) return;
-        await new GroupSetup(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn).ApplyAsync(connections);
+        if (options.ConfigureGroup) await group.ApplyAsync(connections);
     }
 
     private JobCall Read<T>(string topic, Job acquired, Traces traces, Func<Job<T>, CancellationToken, Task> handler)

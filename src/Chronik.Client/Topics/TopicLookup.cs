@@ -30,7 +30,21 @@ internal static class TopicLookup
     }
 
     /// <summary>Creates a missing topic, if auto.create.topics.enable and the user's permissions allow it.</summary>
-    public static Task AutoCreateAsync(KafkaCluster connections, string name) => connections.MetadataAsync([name], create: true);
+    /// <exception cref="ClientException">
+    /// The topic is still missing. That counts as temporary: a broker gives the same answer whether or not it is creating the topic.
+    /// </exception>
+    public static async Task AutoCreateAsync(KafkaCluster connections, string name)
+    {
+        short error = (await connections.MetadataAsync([name], create: true)).Topics[0].ErrorCode;
+        if ((KafkaError)error is KafkaError.UnknownTopicOrPartition or KafkaError.TopicAuthorizationFailed)
+        {
+            // A user who may use the topic, but not create it, waits for someone else to do that.
+            error = (await connections.MetadataAsync([name])).Topics[0].ErrorCode;
+        }
+
+        if ((KafkaError)error != KafkaError.UnknownTopicOrPartition) Refusal.ThrowIfError(name, error);
+        else throw new ClientException("the topic is missing, and the broker has not created it: add it to Topics.") { IsTemporary = true };
+    }
 
     /// <summary>Returns the topic unchanged if the broker refuses: a user who may write need not be allowed to read settings.</summary>
     private static async Task<TopicInfo> WithSettingsAsync(KafkaCluster connections, TopicInfo topic)

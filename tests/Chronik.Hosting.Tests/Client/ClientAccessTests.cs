@@ -29,6 +29,18 @@ public sealed class ClientAccessTests(SecuredFixture broker)
     }
 
     [Fact]
+    public async Task A_send_waits_for_a_topic_that_the_broker_has_not_created_yet()
+    {
+        await using ChronikClient client = await ConnectAsync("waiter");
+        await broker.OutputAsync("acl allow waiter --operation Write --topic awaited");
+        Task<RecordPosition> waiting = client.SendAsync("awaited", "x");
+        await using ChronikClient hasty = new($"{broker.BootstrapServers};User=waiter;Password={Login.Password};Timeout=00:00:01");
+        Assert.True((await Assert.ThrowsAsync<ChronikException>(() => hasty.SendAsync("awaited", "x"))).IsTransient);
+        await broker.OutputAsync("topic create awaited");
+        Assert.Equal(0, (await waiting).Offset);
+    }
+
+    [Fact]
     public async Task A_writer_that_may_not_read_learns_of_a_conflict_but_not_the_version()
     {
         await using ChronikClient client = await ConnectAsync("scribe");

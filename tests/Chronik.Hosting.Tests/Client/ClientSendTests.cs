@@ -94,6 +94,16 @@ public sealed class ClientSendTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task The_health_check_does_not_wait_for_a_frozen_broker()
+    {
+        using TcpListener frozen = new(IPAddress.Loopback, 0);
+        frozen.Start();
+        ExternalDialer dialer = new($"{frozen.LocalEndpoint},{Servers}", new ChronikClientOptions());
+        using CancellationTokenSource stop = new(Eventually.Timeout);
+        while (!frozen.Pending()) Assert.Null(await BrokerProbe.FindProblemAsync(dialer, Timeout.InfiniteTimeSpan, stop.Token));
+    }
+
+    [Fact]
     public async Task Disposal_writes_the_last_records_and_refuses_new_ones()
     {
         ChronikClient client = ClientApp.Connect(Servers, "last", 1);
