@@ -12,7 +12,7 @@ namespace Chronik.Benchmarks;
 public class AccessBenchmarks
 {
     private readonly Authorizer _authorizer = new([]);
-    private readonly Client _client = new(new Principal("User", "u1"), IPAddress.Loopback.ToString());
+    private readonly Security.Client _client = new(new Principal("User", "u1"), IPAddress.Loopback.ToString());
     private AclTable _acls = AclTable.Empty;
 
     [Params(100, 10_000)]
