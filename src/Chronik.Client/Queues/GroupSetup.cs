@@ -119,7 +119,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         wanted.TryAdd(LetterTopic, $"dlq.{topic}");
         foreach (string name in present.Keys) wanted.Remove(name);
 
-        // Whoever has named a topic without copies may want to keep the records from its readers.
+        // Copies stay off for a dead-letter topic that an operator has named: its readers may not be allowed to see the records.
         if (LetterTopicIn(wanted) is not null && !present.ContainsKey(LetterCopies)) wanted.TryAdd(LetterCopies, "true");
         return wanted;
     }

@@ -14,7 +14,7 @@ internal sealed class NewGroupCheck(IDialer dialer, ShareOptions options, Action
     private const string Setting = GroupSetup.Reset;
     private const short Version = 0;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // The check delays the first fetch, so it must be short.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // This timeout is short, because the first fetch waits.
 
     private bool? _isDue; // Null while it is unknown whether the group is new.
 

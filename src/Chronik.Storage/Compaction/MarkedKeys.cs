@@ -107,7 +107,7 @@ internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, Storage
 
     private readonly record struct Versioned(KafkaOffset Offset, long Version);
 
-    /// <summary>What is known of a key's versions before its mark. The version 0 stands for none.</summary>
+    /// <summary>A survey tracks one key's versions before its deletion mark. The version 0 stands for none.</summary>
     /// <param name="RestartAt">The key's versions began again here, so all its earlier records go.</param>
     private record struct KeySurvey(KafkaOffset RestartAt, Versioned FirstInSegment, long LastInSegment, Versioned FirstAfterSegment);
 }
