@@ -101,8 +101,10 @@ public sealed class TransactionTests(BrokerFixture broker)
 
     private IProducer<Null, string> Producer(string id)
     {
-        IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
-            new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = id, LingerMs = 1 }).Build();
+        // A transaction stays open while three of Kafka's tools run. On a busy machine, that takes longer than the default minute.
+        ProducerConfig config =
+            new() { BootstrapServers = broker.Bootstrap, TransactionalId = id, LingerMs = 1, TransactionTimeoutMs = 900_000 };
+        IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
         producer.InitTransactions(Eventually.Timeout);
         return producer;
     }
