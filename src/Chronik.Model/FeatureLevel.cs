@@ -47,6 +47,7 @@ public static class FeatureLevel
     /// <summary>
     /// Level 7: all objects in the store have checksums. The cluster copies on request, and knows when its backup is complete. An erasure
     /// uploads only the objects that it changed. The log has the locks of share groups, their dropped records, and why records failed.
+    /// Topics can be imported from another cluster.
     /// </summary>
     public const int Verifiable = 7;
 
@@ -62,6 +63,7 @@ public static class FeatureLevel
     internal const int DeletionMarks = Recoverable;
     internal const int ExtendedSchedules = Recoverable;
     internal const int ExtendedShares = Verifiable;
+    internal const int Imports = Verifiable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

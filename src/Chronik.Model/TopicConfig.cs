@@ -116,6 +116,9 @@ public sealed record TopicConfig
     /// <summary>key.required.headers: a list with commas, whose items may name alternatives with |.</summary>
     internal string RequiredHeaders { get; init; } = "";
 
+    /// <summary>chronik.import.source: only an import of this source may write; null for an ordinary topic.</summary>
+    internal string? ImportSource { get; init; }
+
     /// <summary>Null without schedule.target.</summary>
     internal ScheduleConfig? Schedule { get; init; }
 }

@@ -23,7 +23,7 @@ public sealed class ApiVersionsTests
         ApiVersionsResponse response = await client.CallAsync(Ask, version);
         Assert.Equal(0, response.ErrorCode);
         Assert.Equal(
-            host.Apis.All.Where(api => api.Key is not (ApiKey.ReadKey or ApiKey.ReadKeys or ApiKey.DescribeWaiting))
+            host.Apis.All.Where(api => api.Key is not (ApiKey.ReadKey or ApiKey.ReadKeys or ApiKey.DescribeWaiting or ApiKey.Import))
                 .Select(api => ((short)api.Key, api.MinAdvertisedVersion, api.MaxVersion)),
             response.ApiKeys.Select(api => (api.ApiKey, api.MinVersion, api.MaxVersion)));
         Assert.DoesNotContain(response.ApiKeys, api => api.ApiKey == (short)ApiKey.AlterReplicaLogDirs);

@@ -191,7 +191,7 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
         {
             'r' => KafkaClient.Batch("value"),
             'm' => TransactionMarkers.Build(1, 0, false, 0, 0),
-            _ => RecoveryEnd.Holes(at, at + (letter == 'J' ? Gap : 1), epoch).Single(),
+            _ => EmptyBatch.Holes(at, at + (letter == 'J' ? Gap : 1), epoch).Single(),
         };
         RecordBatchStamp.Place(batch, at, epoch);
         BufferSlice copy = _host.Buffers.Copy(batch);

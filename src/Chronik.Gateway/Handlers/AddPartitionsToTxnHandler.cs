@@ -97,9 +97,11 @@ internal sealed class AddPartitionsToTxnHandler(GatewayServices services)
     private KafkaError Check(string topic, int index)
     {
         if (topic is TopicNames.TransactionState or TopicNames.ClusterMetadata) return KafkaError.InvalidTopicException;
-        return Services.Node.Metadata.Topics.TryGetValue(topic, out TopicImage? image) && (uint)index < (uint)image.Partitions.Length
-            ? KafkaError.None
-            : KafkaError.UnknownTopicOrPartition;
+        if (!Services.Node.Metadata.Topics.TryGetValue(topic, out TopicImage? image) || (uint)index >= (uint)image.Partitions.Length)
+            return KafkaError.UnknownTopicOrPartition;
+
+        // A topic takes no marker during its import, so the transaction could not end. Clients retry this error.
+        return ImportConfigs.SourceOf(image.Configs) is null ? KafkaError.None : KafkaError.ConcurrentTransactions;
     }
 
     private static List<AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult> Refused(

@@ -83,6 +83,7 @@ internal sealed class ApiTable
             new ReadKeyHandler(services),
             new ReadKeysHandler(services),
             new DescribeWaitingHandler(services),
+            new ImportHandler(services),
         ];
         _byKey = new ApiHandler?[All.Max(handler => (int)handler.Key) + 1];
         foreach (ApiHandler handler in All) _byKey[(int)handler.Key] = handler;

@@ -62,7 +62,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
         long pause = Math.Max(request.PauseMs, CountForPause(request, QuotaKeys.RequestPercentage, PercentOfSecond(_unchargedWork)));
         _unchargedWork = TimeSpan.Zero;
-        if (request.Api == ApiKey.Produce)
+        if (request.Api is ApiKey.Produce or ApiKey.Import)
             pause = Math.Max(pause, CountForPause(request, QuotaKeys.ProducerByteRate, (long)request.Size + request.ScheduledBytes));
         if (request.Response is ReadKeyResponse read)
             pause = Math.Max(pause, CountForPause(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));

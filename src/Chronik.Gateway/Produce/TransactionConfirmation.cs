@@ -79,6 +79,7 @@ internal sealed class TransactionConfirmation(
         if (partition is null) return null;
         PartitionView view = partition.View;
         if (!view.IsLeader || records.Length < RecordBatchView.HeaderSize || TopicNames.IsInternal(partition.Name.Topic)) return null;
+        if (view.Config.ImportSource is not null) return null; // The leader refuses the batch, and could not take a marker either.
         RecordBatchView batch = new(records.Span);
         if (!batch.IsTransactional || view.Transactions.IsOpen(batch.ProducerId, batch.ProducerEpoch)) return null;
 

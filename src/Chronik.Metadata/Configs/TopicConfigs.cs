@@ -117,6 +117,7 @@ public static class TopicConfigs
             EraseMs = KeyIndexConfigs.EraseMsOf(topic.Configs),
             IndexedHeader = Value(KeyIndexConfigs.IndexedHeader) is { Length: > 0 } header ? header : null,
             RequiredHeaders = Value(KeyIndexConfigs.RequiredHeaders),
+            ImportSource = ImportConfigs.SourceOf(topic.Configs),
             Schedule = ScheduleConfigs.Parse(topic.Configs, image.ConfigVersion),
             VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,
         };

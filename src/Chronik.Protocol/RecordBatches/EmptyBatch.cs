@@ -29,6 +29,19 @@ public static class EmptyBatch
             batch.MaxTimestamp, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence));
     }
 
+    /// <summary>Holes that cover the offsets up to before <paramref name="to"/>. One batch counts its offsets in 32 bits.</summary>
+    internal static IEnumerable<byte[]> Holes(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch)
+    {
+        while (from < to)
+        {
+            long offsets = Math.Min(to - from, int.MaxValue);
+            byte[] hole = new byte[Bytes];
+            WriteHole(hole, from, from + (offsets - 1), epoch);
+            yield return hole;
+            from += offsets;
+        }
+    }
+
     private static void Write(Span<byte> destination, in HeaderFields fields)
     {
         Span<byte> header = destination[..Bytes];

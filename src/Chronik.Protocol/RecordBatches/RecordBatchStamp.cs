@@ -44,6 +44,15 @@ public static class RecordBatchStamp
         SetProducer(batch, producerId);
     }
 
+    /// <summary>Takes a batch away from its producer and its transaction. Also corrects its latest timestamp.</summary>
+    internal static void RemoveProducer(Span<byte> batch, long maxTimestamp)
+    {
+        short attributes = (short)(new RecordBatchView(batch).Attributes & ~RecordBatchView.TransactionalFlag);
+        BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchView.AttributesAt..], attributes);
+        batch[RecordBatchView.ProducerIdAt..RecordBatchView.RecordCountAt].Fill(0xFF); // Id, epoch and sequence become -1.
+        SetMaxTimestamp(batch, maxTimestamp);
+    }
+
     internal static void SetProducer(Span<byte> batch, long producerId)
     {
         BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchView.ProducerIdAt..], producerId);

@@ -47,19 +47,46 @@ public readonly record struct RecordBatchInfo(long MaxTimestamp, int MaxTimestam
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordBatchValidator
 {
+    private static RecordBatchInfo NoRecords => new(MaxTimestamp: -1, MaxTimestampDelta: 0, FirstNullKey: -1, BadRecord: -1);
+
     /// <param name="info">Partly filled when the result is an error.</param>
     /// <param name="message">The reason for an error; null when the batch is valid.</param>
     /// <returns>The error for the partition's response; None when the batch may be appended.</returns>
     public static KafkaError Validate(ReadOnlySpan<byte> field, in RecordBatchRules rules, out RecordBatchInfo info, out string? message)
     {
-        info = new RecordBatchInfo(MaxTimestamp: -1, MaxTimestampDelta: 0, FirstNullKey: -1, BadRecord: -1);
+        info = NoRecords;
         (KafkaError error, message) = ValidateHeader(field, rules);
-        if (error != KafkaError.None) return error;
+        return error != KafkaError.None ? error : ValidateRecords(new RecordBatchView(field), rules, ref info, out message);
+    }
 
-        RecordBatchView batch = new(field);
+    /// <summary>
+    /// Checks the first batch of bytes from another cluster's log. Compaction may have removed records, and no topic setting applies.
+    /// </summary>
+    /// <param name="maxTimestamp">The latest time of the batch's records.</param>
+    /// <returns>Null if the batch is valid.</returns>
+    internal static string? WhyNotImportable(ReadOnlySpan<byte> bytes, out long maxTimestamp)
+    {
+        maxTimestamp = -1;
+        if (ValidateLength(bytes).Message is { } incomplete) return incomplete;
+        RecordBatchView batch = new(bytes);
+        if (!batch.IsIntact) return "the checksum is wrong";
+        if (batch.RecordCount < 0 || batch.LastOffsetDelta < 0)
+            return $"{batch.RecordCount} records cannot end at offset delta {batch.LastOffsetDelta}";
+        if (batch.RecordCount == 0) return null;
+        RecordBatchRules rules = new(int.MaxValue);
+        if (ValidateCodec(batch.Compression, rules).Message is { } unknownCodec) return unknownCodec;
+        RecordBatchInfo info = NoRecords;
+        ValidateRecords(batch, rules, ref info, out string? message);
+        maxTimestamp = batch.IsLogAppendTime ? batch.MaxTimestamp : info.MaxTimestamp;
+        return message;
+    }
+
+    private static KafkaError ValidateRecords(
+        RecordBatchView batch, in RecordBatchRules rules, ref RecordBatchInfo info, out string? message)
+    {
         try
         {
-            return ValidateRecords(batch, rules, ref info, out message);
+            return ExpandAndWalk(batch, rules, ref info, out message);
         }
         catch (ProtocolException e)
         {
@@ -73,7 +100,7 @@ public static class RecordBatchValidator
         }
     }
 
-    private static (KafkaError Error, string? Message) ValidateHeader(ReadOnlySpan<byte> field, in RecordBatchRules rules)
+    private static (KafkaError Error, string? Message) ValidateLength(ReadOnlySpan<byte> field)
     {
         if (field.IsEmpty) return (KafkaError.InvalidRecord, "there is no record batch");
         if (field.Length > RecordBatchView.MagicAt && (sbyte)field[RecordBatchView.MagicAt] != RecordBatchView.CurrentMagic)
@@ -92,6 +119,13 @@ public static class RecordBatchValidator
             return (KafkaError.CorruptMessage, $"the batch claims {batch.Size} bytes, the field has {field.Length}");
         }
 
+        return (KafkaError.None, null);
+    }
+
+    private static (KafkaError Error, string? Message) ValidateHeader(ReadOnlySpan<byte> field, in RecordBatchRules rules)
+    {
+        if (ValidateLength(field) is { Error: not KafkaError.None } incomplete) return incomplete;
+        RecordBatchView batch = new(field);
         if (batch.Size < field.Length) return (KafkaError.InvalidRecord, "the field holds more than one record batch");
         if (batch.Size > rules.MaxBatchBytes)
         {
@@ -128,7 +162,7 @@ public static class RecordBatchValidator
             : (KafkaError.UnsupportedCompressionType, $"compression type {(int)type} is not known");
     }
 
-    private static unsafe KafkaError ValidateRecords(
+    private static unsafe KafkaError ExpandAndWalk(
         RecordBatchView batch, in RecordBatchRules rules, ref RecordBatchInfo info, out string? message)
     {
         ReadOnlySpan<byte> payload = batch.Payload;
@@ -155,16 +189,19 @@ public static class RecordBatchValidator
     private static KafkaError Walk(
         ref RecordWalker walker, RecordBatchView batch, in RecordBatchRules rules, ref RecordBatchInfo info, out string? message)
     {
+        int removedRecords = batch.LastOffsetDelta - (batch.RecordCount - 1); // 0 in the batch of a producer.
+        int previousDelta = -1;
         for (int index = 0; index < batch.RecordCount; index++)
         {
             info = info with { BadRecord = index }; // Set in advance, because the walker throws at a damaged record.
             WalkedRecord record = walker.Next();
-            if (record.OffsetDelta != index)
+            if (record.OffsetDelta <= previousDelta || record.OffsetDelta > index + removedRecords)
             {
                 message = $"record {index} has the offset delta {record.OffsetDelta}";
                 return KafkaError.InvalidRecord;
             }
 
+            previousDelta = record.OffsetDelta;
             if (record.BytesBesideValue > RecordLimits.RecordBytes)
             {
                 message = RecordLimits.DescribeExcess(

@@ -80,7 +80,7 @@ internal sealed class AppendValidator(
 
         BatchRefusal? invalid = request.ValidationRefusal ?? ScheduleRules.FindRefusal(group, batch, deliveries.Schedule);
         invalid ??= Versions?.AcceptOrRefuse(request, proposal.NextOffset); // Last, because it records the versions of an accepted batch.
-        if (invalid is null) AssignOffset(request, proposal, batch.RecordCount, producer);
+        if (invalid is null) AssignOffset(request, proposal, batch.LastOffsetDelta + 1L, producer);
         else RefuseInvalid(request, proposal, producer, invalid);
     }
 
@@ -133,12 +133,12 @@ internal sealed class AppendValidator(
         return lease.IsValid && (isConfirmedByCoordinator || isNonTransactional);
     }
 
-    private void AssignOffset(BatchAppend request, Proposal proposal, int records, ProducerBatch producer)
+    private void AssignOffset(BatchAppend request, Proposal proposal, long offsets, ProducerBatch producer)
     {
         long appendTime = AppendResult.NoAppendTime;
         KafkaOffset baseOffset = proposal.NextOffset;
-        KafkaOffset next = baseOffset + records;
-        if (group.Config.TimestampType == TimestampType.LogAppendTime)
+        KafkaOffset next = baseOffset + offsets;
+        if (group.Config.TimestampType == TimestampType.LogAppendTime && !request.IsImported)
         {
             appendTime = Math.Max(group.Node.NowMs, request.NotBeforeMs);
             RecordBatchStamp.SetLogAppendTime(request.Batch.Span, appendTime);
@@ -157,6 +157,9 @@ internal sealed class AppendValidator(
         if (!leadership.IsServing) return (KafkaError.NotLeaderOrFollower, "this node does not lead the partition at the moment");
         if (request.Epoch.Value >= 0 && request.Epoch != _core.Term.ToLeaderEpoch())
             return (KafkaError.NotLeaderOrFollower, $"the batch is for the leader of epoch {request.Epoch}, which this node is not");
+        if (group.Config.ImportSource is not null && !request.IsImported)
+            return (KafkaError.NotEnoughReplicas, "the topic takes no records until `chronik import finish` (chronik.import.source)");
+        if (group.Config.ImportSource is null && request.IsImported) return (KafkaError.PolicyViolation, "the topic's import is finished");
         if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         // The sender could not confirm the batch's transaction or schemas, and has left the refusal to this replica.

@@ -57,6 +57,9 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>The batch is appended only if it gets this offset; otherwise the answer is OFFSET_OUT_OF_RANGE. Null for any.</summary>
     internal KafkaOffset? ExpectedOffset { get; init; }
 
+    /// <summary>True for one of <see cref="ImportedBatches"/>. It keeps its times, and needs <see cref="ExpectedOffset"/>.</summary>
+    internal bool IsImported { get; init; }
+
     /// <summary>Why the sender's checks refuse the batch. The repetition of an appended batch still gets its first answer.</summary>
     internal BatchRefusal? ValidationRefusal { get; init; }
 

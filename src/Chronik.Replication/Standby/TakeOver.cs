@@ -206,7 +206,7 @@ public static class TakeOver
 
         public void AddHole(long offsets)
         {
-            foreach (byte[] hole in RecoveryEnd.Holes(_nextOffset, _nextOffset + offsets, term.ToLeaderEpoch())) AddBatch(hole);
+            foreach (byte[] hole in EmptyBatch.Holes(_nextOffset, _nextOffset + offsets, term.ToLeaderEpoch())) AddBatch(hole);
         }
 
         /// <summary>Advances the start of the log to its present end.</summary>

@@ -40,7 +40,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         bool beginsInsideBatch = read.First < range.First;
         int droppedBytes = beginsInsideBatch ? (int)first.Size : 0;
         KafkaOffset keptFrom = beginsInsideBatch ? first.NextOffset : read.First;
-        byte[] holes = [.. RecoveryEnd.Holes(range.First, keptFrom, first.LeaderEpoch).SelectMany(hole => hole)];
+        byte[] holes = [.. EmptyBatch.Holes(range.First, keptFrom, first.LeaderEpoch).SelectMany(hole => hole)];
         Reserve(_length + holes.Length);
         _content.AsSpan(droppedBytes.._length).CopyTo(_content.AsSpan(holes.Length));
         holes.CopyTo(_content, 0);

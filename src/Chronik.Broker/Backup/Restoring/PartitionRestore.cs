@@ -191,7 +191,7 @@ internal sealed class PartitionRestore(
     }
 
     private KafkaOffset AppendHole(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch) =>
-        AppendAll(RecoveryEnd.Holes(from, to, epoch).SelectMany(hole => hole).ToArray(), from);
+        AppendAll(EmptyBatch.Holes(from, to, epoch).SelectMany(hole => hole).ToArray(), from);
 
     private KafkaOffset AppendAt(KafkaOffset end, byte[] batch, LeaderEpoch epoch)
     {

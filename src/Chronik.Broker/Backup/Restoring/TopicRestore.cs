@@ -37,7 +37,7 @@ internal sealed class TopicRestore(
     private static readonly string[] DroppedConfigs =
     [
         TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, TopicConfigs.LeaderThrottledReplicas,
-        TopicConfigs.FollowerThrottledReplicas,
+        TopicConfigs.FollowerThrottledReplicas, ImportConfigs.Source,
     ];
 
     private readonly NodeContext _node = backups.Node;

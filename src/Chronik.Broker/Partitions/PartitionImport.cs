@@ -1,0 +1,49 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Partitions;
+
+/// <summary>Appends the batches of one Import request to one partition, and waits until all have their result.</summary>
+internal sealed class PartitionImport : IAppendSink
+{
+    private readonly TaskCompletionSource<BatchRefusal?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private BatchRefusal? _firstRefusal; // The later batches fail only because their offsets no longer fit.
+    private int _pending;
+
+    private PartitionImport(int batches) => _pending = batches;
+
+    /// <summary>Why a partition takes no batches of this source; null if it does.</summary>
+    public static BatchRefusal? FindRefusal(PartitionView view, string source)
+    {
+        if (!view.IsLeader) return new(KafkaError.NotLeaderOrFollower, "this node does not lead the partition at the moment");
+        if (view.Config.ImportSource != source) return new(KafkaError.PolicyViolation, $"its {ImportConfigs.Source} is not {source}");
+        if (view.Epoch.Value < RecoveryGaps.Epochs) return null;
+        if (view.FindShownEnd() is not { } shownEnd) return new(KafkaError.KafkaStorageError, "the disk cannot be read at the moment");
+        return shownEnd < view.HighWatermark
+            ? new(KafkaError.PolicyViolation, $"a restore or a take-over has skipped the offsets from {shownEnd} on")
+            : null;
+    }
+
+    /// <summary>Null once all batches are committed. After a refusal, the first ones may be committed all the same.</summary>
+    public static Task<BatchRefusal?> AppendAsync(Partition partition, IReadOnlyList<BufferSlice> batches)
+    {
+        if (batches.Count == 0) return Task.FromResult<BatchRefusal?>(null);
+        PartitionImport import = new(batches.Count);
+        foreach (BufferSlice batch in batches)
+        {
+            KafkaOffset offset = new RecordBatchView(batch.Span).BaseOffset;
+            partition.Append(new AppendRequest(batch, RequiredAcks.All, import, slot: 0) { IsImported = true, ExpectedOffset = offset });
+        }
+
+        return import._done.Task;
+    }
+
+    public void Appended(int slot, in AppendResult result)
+    {
+        if (result.Error != KafkaError.None)
+            Interlocked.CompareExchange(ref _firstRefusal, new BatchRefusal(result.Error, result.Message ?? $"{result.Error}"), null);
+        if (Interlocked.Decrement(ref _pending) == 0) _done.SetResult(_firstRefusal);
+    }
+}
