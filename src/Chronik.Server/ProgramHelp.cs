@@ -20,6 +20,7 @@ internal static class ProgramHelp
           schedule        Lists and cancels records that wait for their time
           dead-letter     Lists failed records, and sends them back
           schema          Lists, checks and registers schemas
+          import          Copies topics and groups from Kafka, with equal offsets
           user            Manages users and their passwords
           acl             Manages permissions, and says why a user is refused
           quota           Limits users, clients and IP addresses

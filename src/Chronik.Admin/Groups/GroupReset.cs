@@ -19,6 +19,9 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
     private const short CommitVersion = 7;
     private const short AlterSharesVersion = 0;
 
+    /// <summary>The texts that are committed with the offsets.</summary>
+    public Dictionary<TopicPartition, string> Metadata { private get; init; } = [];
+
     /// <param name="topics">None for all topics in which the group has offsets.</param>
     /// <param name="partitions">None for all partitions.</param>
     /// <exception cref="ClientException">The group has members, or the position does not exist.</exception>
@@ -61,7 +64,7 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
                 {
                     PartitionIndex = row.Partition,
                     CommittedOffset = row.To,
-                    CommittedMetadata = string.Empty,
+                    CommittedMetadata = Metadata.GetValueOrDefault(new(row.Topic, row.Partition), string.Empty),
                 })],
             })],
         };

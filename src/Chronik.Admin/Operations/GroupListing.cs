@@ -67,6 +67,20 @@ internal static class GroupListing
         return lags;
     }
 
+    /// <summary>The offsets of each group. A group that is not answered together with others is asked alone.</summary>
+    public static async Task<Dictionary<string, GroupProgress>> ProgressAsync(KafkaCluster cluster, IReadOnlyList<GroupEntry> groups)
+    {
+        Dictionary<string, GroupProgress> progress = [];
+        foreach (IGrouping<int, string> alike in groups.Where(one => !one.IsShared).GroupBy(one => one.Coordinator, one => one.Group))
+        {
+            foreach (string[] names in alike.Chunk(GroupsPerRequest)) await AddProgressAsync(cluster, alike.Key, names, progress);
+        }
+
+        foreach (string group in groups.Select(one => one.Group).Where(name => !progress.ContainsKey(name)))
+            progress[group] = await GroupDescription.ProgressAsync(cluster, group, await GroupDescription.RosterAsync(cluster, group));
+        return progress;
+    }
+
     private static void AddSum(Dictionary<string, long> lags, string group, List<long?> parts)
     {
         if (parts.Count > 0 && !parts.Contains(null)) lags[group] = parts.Sum(part => part!.Value);
@@ -93,6 +107,7 @@ internal static class GroupListing
         OffsetFetchResponse? answer = await TryAsync(cluster, coordinator, request, FetchVersion);
         foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer?.Groups ?? [])
         {
+            if (group.ErrorCode != 0) continue;
             GroupProgress own = new();
             progress[group.GroupId] = own;
             foreach (OffsetFetchResponse.OffsetFetchResponseTopics topic in group.Topics)

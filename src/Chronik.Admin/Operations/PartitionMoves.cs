@@ -18,7 +18,6 @@ internal sealed record PartitionMove(string Topic, int Partition, IReadOnlyList<
 internal static class PartitionMoves
 {
     private const short Version = 0;
-    private const short SizesVersion = 2;
 
     /// <summary>The replicas of all partitions of some topics. Leaves out topics that do not exist.</summary>
     /// <exception cref="ClientException">The broker refuses to describe a topic.</exception>
@@ -86,7 +85,7 @@ internal static class PartitionMoves
         {
             try
             {
-                sizes[broker] = await SizesAsync(await cluster.BrokerAsync(broker), moves);
+                sizes[broker] = await PartitionSizes.ReadAsync(await cluster.BrokerAsync(broker), moves.Select(move => move.Key));
             }
             catch (ConnectionLostException lost)
             {
@@ -105,22 +104,6 @@ internal static class PartitionMoves
         }
 
         long? SizeOn(int broker, PartitionMove move) => sizes.GetValueOrDefault(broker)?.Find(move.Key);
-    }
-
-    private static async Task<Dictionary<TopicPartition, long>> SizesAsync(ClientConnection broker, IEnumerable<PartitionMove> moves)
-    {
-        DescribeLogDirsRequest request = new() { Topics = [] };
-        foreach (IGrouping<string, int> topic in moves.GroupBy(move => move.Topic, move => move.Partition))
-            request.Topics.Add(new() { Topic = topic.Key, Partitions = [.. topic] });
-        Dictionary<TopicPartition, long> sizes = [];
-        DescribeLogDirsResponse answer = await broker.AskAsync(request, SizesVersion);
-        foreach (DescribeLogDirsResponse.DescribeLogDirsTopic topic in answer.Results.SelectMany(folder => folder.Topics))
-        {
-            foreach (DescribeLogDirsResponse.DescribeLogDirsPartition one in topic.Partitions)
-                sizes[new TopicPartition(topic.Name, one.PartitionIndex)] = one.PartitionSize;
-        }
-
-        return sizes;
     }
 
     private static async Task<Dictionary<TopicPartition, string>> AlterAsync(

@@ -26,7 +26,9 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     public IEnumerable<string> First => BrokerSocket.Split(brokers);
 
     /// <summary>The advice when no bootstrap broker answers.</summary>
-    public string AdviceForFirst => Profile switch
+    public string AdviceForFirst { get => field ?? UsualAdvice; init; }
+
+    private string UsualAdvice => Profile switch
     {
         null => $"Start one with `chronik`, or name another with -b HOST:PORT or in {CommonOptions.BrokersVariable}.",
         { LocalFolder: not null } => $"This is {Profile}. `chronik local up` starts its cluster, and `chronik local down` unselects it.",

@@ -54,7 +54,8 @@ internal static class MoveCommand
         return command;
     }
 
-    private static long RateOf(string size) => HoconUnits.Size(size) is >= MinRate and long rate
+    /// <summary>Reads the value of --throttle.</summary>
+    public static long RateOf(string size) => HoconUnits.Size(size) is >= MinRate and long rate
         ? rate
         : throw new CommandException($"--throttle {size}: must be a size of at least 1KiB, such as 50MB", ExitCodes.Usage);
 

@@ -102,7 +102,7 @@ internal sealed class ClientConnection(
         _hasWarned = true;
         string quota = api switch
         {
-            ApiKey.Produce => "producer_byte_rate or request_percentage",
+            ApiKey.Produce or ApiKey.Import => "producer_byte_rate or request_percentage",
             ApiKey.Fetch or ApiKey.ShareFetch or ApiKey.ReadKey or ApiKey.ReadKeys => "consumer_byte_rate or request_percentage",
             ApiKey.CreateTopics or ApiKey.CreatePartitions or ApiKey.DeleteTopics => "controller_mutation_rate or request_percentage",
             _ => "request_percentage",

@@ -206,7 +206,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         return opened;
     }
 
-    private async Task<ClientConnection> OpenAsync(string address)
+    /// <summary>Opens a connection that the caller owns. Thread-safe.</summary>
+    public async Task<ClientConnection> OpenAsync(string address)
     {
         try
         {

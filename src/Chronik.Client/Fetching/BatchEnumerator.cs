@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
@@ -15,9 +16,17 @@ internal ref struct BatchEnumerator(ReadOnlyMemory<byte> batches, IEnumerable<Fe
     /// <summary>True for a marker, and for a batch of an aborted transaction.</summary>
     public bool IsHidden { get; private set; }
 
-    /// <exception cref="ClientException">The batch is damaged.</exception>
+    /// <exception cref="ClientException">The batch is damaged, or has an old format.</exception>
     public bool MoveNext()
     {
+        if (_rest.Length <= RecordBatchView.MagicAt) return false;
+        byte format = _rest[RecordBatchView.MagicAt];
+        if (format != RecordBatchView.CurrentMagic)
+        {
+            long offset = BinaryPrimitives.ReadInt64BigEndian(_rest);
+            throw new ClientException($"the record at offset {offset} has message format {format}, and Chronik reads only format 2");
+        }
+
         if (_rest.Length < RecordBatchView.HeaderSize) return false;
         RecordBatchView batch = new(_rest);
         if (batch.Size > _rest.Length) return false; // The answer was full: only a part of the batch fits.

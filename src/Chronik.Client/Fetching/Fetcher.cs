@@ -81,6 +81,13 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
             if (await FetchAsync(position) is [var answer]) return answer;
     }
 
+    /// <summary>Sends one request, with topic ids if the broker knows them.</summary>
+    public static async Task<FetchResponse> SendAsync(ClientConnection leader, FetchRequest request)
+    {
+        bool hasIds = request.Topics.TrueForAll(one => one.TopicId != Guid.Empty) && await leader.ServesAsync(ApiKey.Fetch, VersionWithIds);
+        return await leader.AskAsync(request, hasIds ? VersionWithIds : Version);
+    }
+
     // A leader fills its answer in the order of the request, so partitions that have just got records come last (KIP-74).
     private async ValueTask AskIdleLeadersAsync(IReadOnlyDictionary<int, long> positions)
     {
@@ -107,8 +114,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         ClientConnection connection = await cluster.Pool.BorrowAsync(cluster.AddressOf(leader));
         try
         {
-            bool hasIds = request.Topics[0].TopicId != Guid.Empty && await connection.ServesAsync(ApiKey.Fetch, VersionWithIds);
-            return (connection, await connection.AskAsync(request, hasIds ? VersionWithIds : Version));
+            return (connection, await SendAsync(connection, request));
         }
         catch
         {

@@ -25,6 +25,7 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
 {
     private const short DescribeVersion = 3;
     private const short AlterVersion = 0;
+    private const int TopicsPerRequest = 500;
 
     /// <summary>The <see cref="SettingRow.Source"/> of the values that are set for this owner.</summary>
     public string OwnSource => Kind switch
@@ -61,18 +62,43 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>
         RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersion, _ => 0));
 
+    /// <summary>The settings of many topics, by name. Leaves out topics that do not exist.</summary>
+    /// <param name="keys">Null for all.</param>
+    /// <exception cref="ClientException">The broker refuses.</exception>
+    public static async Task<Dictionary<string, IReadOnlyList<SettingRow>>> ReadTopicsAsync(
+        KafkaCluster cluster, IEnumerable<string> topics, IEnumerable<string>? keys = null)
+    {
+        Dictionary<string, IReadOnlyList<SettingRow>> settings = [];
+        foreach (string[] names in topics.Chunk(TopicsPerRequest))
+        {
+            DescribeConfigsRequest request = new();
+            const sbyte Topic = (sbyte)ConfigResourceKind.Topic;
+            foreach (string name in names)
+                request.Resources.Add(new() { ResourceType = Topic, ResourceName = name, ConfigurationKeys = keys?.ToList() });
+            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
+            {
+                if (result.ErrorCode == (short)KafkaError.UnknownTopicOrPartition) continue;
+                settings[result.ResourceName] = TopicSettings.Of(result.ResourceName).RowsOf(explains: false, result);
+            }
+        }
+
+        return settings;
+    }
+
     private DescribeConfigsRequest DescribeRequest(bool explains) => new()
     {
         Resources = [new() { ResourceType = (sbyte)Kind, ResourceName = Name, ConfigurationKeys = null }],
         IncludeDocumentation = explains,
     };
 
-    private IReadOnlyList<SettingRow> RowsOf(bool explains, DescribeConfigsResponse answer)
+    private IReadOnlyList<SettingRow> RowsOf(bool explains, DescribeConfigsResponse answer) => RowsOf(explains, answer.Results[0]);
+
+    private IReadOnlyList<SettingRow> RowsOf(bool explains, DescribeConfigsResponse.DescribeConfigsResult result)
     {
-        Refusal.ThrowIfError(Subject, answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
+        Refusal.ThrowIfError(Subject, result.ErrorCode, result.ErrorMessage);
         return
         [
-            .. answer.Results[0].Configs.OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => new SettingRow(
+            .. result.Configs.OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => new SettingRow(
                 one.Name, one.IsSensitive ? null : one.Value, SourceOf(one.ConfigSource), explains ? one.Documentation : null,
                 one.ReadOnly, one.IsSensitive)),
         ];

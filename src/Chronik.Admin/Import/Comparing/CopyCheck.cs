@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using Chronik.Client;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Admin;
+
+/// <summary>
+/// Finds where copies end, and whether the source still continues them. A log changes only from its end, so one record shows that: the
+/// last one that both should have. The results are in each <see cref="PartitionCopy"/>.
+/// </summary>
+internal static class CopyCheck
+{
+    private const int AnswerBytes = 1 << 20;
+    private const int UsualBatchBytes = 32 << 10;
+
+    public static string Replaced(long offset) =>
+        $"the source no longer has the record that was copied to offset {offset}: its log was truncated";
+
+    public static async Task CheckImportingAsync(LeaderRequests source, LeaderRequests target, IReadOnlyList<PartitionCopy> copies)
+    {
+        if (copies.Count == 0) return;
+
+        // In this order, the work of a second importer cannot look like a loss at either end of the source.
+        await source.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = offset);
+        await target.ImportAsync(copies, _ => default, (copy, found) => (copy.Start, copy.End) = (found.LogStartOffset, found.EndOffset));
+        await ListSourceEndsAsync(source, copies);
+        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End > copy.SourceEnd))
+            copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source's log was truncated");
+        await StopOvertakenAsync(target, [.. copies.Where(copy => copy.End > 0 && copy.End < copy.SourceStart)]);
+        await CompareLastAsync(target, source, copies, copy => copy.End, Replaced);
+        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
+        {
+            copy.Position = Math.Max(copy.End, copy.SourceStart);
+            copy.IsChecked = true;
+        }
+    }
+
+    /// <summary>Reads the next batch to copy, which shows a wrong checksum or an old format.</summary>
+    public static Task CheckNextAsync(LeaderRequests source, IEnumerable<PartitionCopy> copies) => FindRecordsAsync(
+        source, copies.Where(copy => copy is { IsChecked: true, Lag: > 0 }), copy => (copy.Position, UsualBatchBytes), _ => -1);
+
+    /// <summary>For topics that are ordinary ones here. They must have the source's last record.</summary>
+    public static async Task CheckFinishedAsync(LeaderRequests source, LeaderRequests target, IReadOnlyList<PartitionCopy> copies)
+    {
+        await source.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.SourceStart = offset);
+        await ListSourceEndsAsync(source, copies);
+        await target.ListOffsetsAsync(copies, PartitionOffsets.Start, (copy, offset) => copy.Start = offset);
+        await target.ListOffsetsAsync(copies, PartitionOffsets.End, (copy, offset) => (copy.End, copy.Position) = (offset, offset));
+        foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End < copy.SourceEnd))
+            copy.Stop(Lacks(copy.SourceEnd - 1));
+        await CompareLastAsync(source, target, copies, copy => copy.SourceStableEnd, Lacks);
+
+        static string Lacks(long offset) => $"the source's record at offset {offset} is not here";
+    }
+
+    private static async Task ListSourceEndsAsync(LeaderRequests source, IReadOnlyList<PartitionCopy> copies)
+    {
+        // In the other order, each new record would look like an open transaction.
+        await source.ListOffsetsAsync(copies, PartitionOffsets.End, (copy, offset) => copy.SourceEnd = offset);
+        await source.ListOffsetsAsync(
+            copies, PartitionOffsets.End, (copy, offset) => copy.SourceStableEnd = Math.Min(offset, copy.SourceEnd), isCommitted: true);
+    }
+
+    /// <summary>A copy that has only the holes before its first batch has not begun, and so has lost nothing.</summary>
+    private static async Task StopOvertakenAsync(LeaderRequests target, PartitionCopy[] behindStart)
+    {
+        IReadOnlyDictionary<PartitionCopy, FoundRecord> first =
+            await FindRecordsAsync(target, behindStart.Where(copy => copy.Start == 0), _ => (0, AnswerBytes), _ => long.MaxValue);
+        foreach (PartitionCopy copy in behindStart.Where(copy => copy.IsHealthy && (copy.Start > 0 || first.ContainsKey(copy))))
+            copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied (retention)");
+    }
+
+    /// <summary>Looks for the last record of the shorter log in the longer one.</summary>
+    private static async Task CompareLastAsync(
+        LeaderRequests shorter, LeaderRequests longer, IEnumerable<PartitionCopy> copies, Func<PartitionCopy, long> endOf,
+        Func<long, string> reasonFor)
+    {
+        IEnumerable<PartitionCopy> overlapping = copies.Where(copy => endOf(copy) > Math.Max(copy.Start, copy.SourceStart));
+        IReadOnlyDictionary<PartitionCopy, FoundRecord> last =
+            await FindRecordsAsync(shorter, overlapping, copy => (endOf(copy) - 1, AnswerBytes), copy => endOf(copy) - 1);
+        IReadOnlyDictionary<PartitionCopy, FoundRecord> others =
+            await FindRecordsAsync(longer, last.Keys, copy => (endOf(copy) - 1, last[copy].BatchBytes), copy => last[copy].Record.Offset);
+        foreach ((PartitionCopy copy, (RecordDigest record, _)) in last.Where(one => one.Key.IsHealthy))
+        {
+            bool isThere = others.TryGetValue(copy, out FoundRecord other) && other.Record.Offset == record.Offset;
+            if (isThere ? other.Record != record : !copy.Route.IsCompacted) copy.Stop(reasonFor(record.Offset));
+        }
+    }
+
+    /// <summary>Reads one batch of each partition, and finds its last committed record or marker up to an offset, if it has one.</summary>
+    private static async Task<IReadOnlyDictionary<PartitionCopy, FoundRecord>> FindRecordsAsync(
+        LeaderRequests leaders, IEnumerable<PartitionCopy> copies, Func<PartitionCopy, (long Offset, int Bytes)> wanted,
+        Func<PartitionCopy, long> upTo)
+    {
+        ConcurrentDictionary<PartitionCopy, FoundRecord?> answered = new();
+        List<PartitionCopy> open = [.. copies.Where(copy => copy.IsHealthy)];
+        while (open.Count > 0)
+        {
+            ConcurrentBag<PartitionCopy> empty = [];
+            await leaders.FetchAsync(open, wanted, AnswerBytes, waitMs: 0, (copy, fetched) =>
+            {
+                if (TryFindRecord(copy, fetched, upTo(copy), out FoundRecord? found)) answered[copy] = found;
+                else if (fetched.LastStableOffset <= wanted(copy).Offset) answered[copy] = null;
+                else empty.Add(copy);
+            });
+
+            // A full answer leaves partitions for the next one. If no partition got a batch, asking again at once would not help.
+            if (open.RemoveAll(copy => !copy.IsHealthy || answered.ContainsKey(copy)) > 0) continue;
+            foreach (PartitionCopy copy in empty) copy.Fail($"a leader sends no batch for offset {wanted(copy).Offset}");
+        }
+
+        return answered.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!.Value);
+    }
+
+    /// <summary>False if the answer has no whole batch.</summary>
+    private static bool TryFindRecord(PartitionCopy copy, FetchResponse.PartitionData fetched, long upTo, out FoundRecord? found)
+    {
+        found = null;
+        try
+        {
+            BatchEnumerator batches = new((fetched.Records as MemoryRecords)?.Memory ?? default, fetched.AbortedTransactions);
+            if (!batches.MoveNext()) return false;
+            RecordBatchView batch = batches.Batch;
+            if (batch.RecordCount == 0 || (batches.IsHidden && !batch.IsControl)) return true;
+            foreach (RecordView record in batch.Records())
+            {
+                if (record.Offset.Value > upTo) break;
+                found = new FoundRecord(batch.IsControl ? RecordDigest.OfMarker(batch) : RecordDigest.Of(record), (int)batch.Size);
+            }
+        }
+        catch (Exception e) when (e is ClientException or ProtocolException or InvalidDataException)
+        {
+            copy.Stop(e.Message);
+        }
+
+        return true;
+    }
+
+    private readonly record struct FoundRecord(RecordDigest Record, int BatchBytes);
+}

@@ -1,0 +1,122 @@
+using Chronik.Client;
+using Chronik.Model;
+
+namespace Chronik.Admin;
+
+/// <param name="Lag">The offsets that remain to be copied; null while that is unknown for a partition.</param>
+/// <param name="Problem">A failure since the last report, which is being retried.</param>
+internal sealed record ImportProgress(int Topics, long Bytes, long? Lag, string? Problem);
+
+/// <summary>Follows an import.</summary>
+internal interface IImportObserver
+{
+    /// <summary>Called several times in a second.</summary>
+    void Progressed(ImportProgress progress);
+
+    void Finished(string topic);
+
+    void Stopped(string topic, string reason);
+}
+
+/// <summary>Copies topics until each is finished or must stop. It watches both clusters' metadata, and lanes do the copying.</summary>
+internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, IImportObserver observer)
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MetadataAge = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MetadataDelay = TimeSpan.FromSeconds(10); // A broker may learn of a change later than the others.
+
+    private readonly HashSet<string> _active = [];
+    private readonly Dictionary<string, Deadline> _missingUntil = [];
+    private bool _hasAllRoutes;
+
+    /// <param name="topics">Their copies exist.</param>
+    public async Task RunAsync(IEnumerable<string> topics)
+    {
+        _active.UnionWith(topics);
+        CopyRate rate = new(bytesPerSecond);
+        await using CopyLanes lanes = new(clusters, rate);
+        Deadline refreshAt = default;
+        Deadline changeBrokersAt = Deadline.In(MetadataDelay);
+        while (_active.Count > 0)
+        {
+            await lanes.ThrowIfFailedAsync();
+            string? problem = lanes.TakeProblem();
+            if (problem is not null && changeBrokersAt.HasPassed)
+            {
+                // A broker that is cut off from its cluster would never name the new leaders.
+                clusters.Source.ChangeBroker();
+                clusters.Target.ChangeBroker();
+                changeBrokersAt = Deadline.In(MetadataDelay);
+            }
+
+            if (problem is not null || !_hasAllRoutes || refreshAt.HasPassed)
+            {
+                problem = await TryRefreshAsync(lanes) ?? problem;
+                refreshAt = Deadline.In(MetadataAge);
+            }
+
+            bool isLagKnown = _hasAllRoutes && lanes.Copies.All(copy => copy.IsChecked || copy.Lag > 0);
+            if (_active.Count == 0) return;
+            observer.Progressed(new(_active.Count, rate.Bytes, isLagKnown ? lanes.Copies.Sum(copy => copy.Lag) : null, problem));
+            await Task.Delay(Tick, clusters.Stop);
+        }
+    }
+
+    /// <summary>Returns a failure; null if there is none. An import runs for days, so it outlasts any outage.</summary>
+    private async Task<string?> TryRefreshAsync(CopyLanes lanes)
+    {
+        try
+        {
+            // Taken before the metadata, which may show the true cause: the import is finished, or the source's topic is a new one.
+            ILookup<string, string> stops =
+                lanes.Copies.Where(copy => copy.StopReason is not null).ToLookup(copy => copy.Name.Topic, copy => copy.StopReason!);
+            if (stops.Count > 0) await Task.Delay(Tick, clusters.Stop);
+            IReadOnlyList<ImportTopic> topics = await clusters.DescribeAsync(_active);
+            foreach (ImportTopic topic in topics) EndIfDue(topic, stops[topic.Name].FirstOrDefault());
+            ImportTopic[] active = [.. topics.Where(topic => _active.Contains(topic.Name))];
+            lanes.Assign(active.SelectMany(topic => topic.Routes));
+            _hasAllRoutes = active.All(topic => topic.Original?.Partitions <= topic.Copy?.Partitions);
+            foreach (ImportTopic topic in active.Where(one => one.Original?.Partitions > one.Copy?.Partitions)) await GrowAsync(topic);
+            return null;
+        }
+        catch (Exception e) when (e is ClientException or ConnectionLostException)
+        {
+            if (e is ConnectionLostException lost) clusters.Target.DropConnection(lost);
+            return e.Message;
+        }
+    }
+
+    private void EndIfDue(ImportTopic topic, string? stopReason)
+    {
+        if (topic.IsOrdinary) observer.Finished(topic.Name);
+        else if ((topic.WhyOtherSource ?? WhyMissing(topic) ?? stopReason) is { } reason) observer.Stopped(topic.Name, reason);
+        else return;
+        _active.Remove(topic.Name);
+    }
+
+    private string? WhyMissing(ImportTopic topic)
+    {
+        if (topic is { Original: not null, Copy: not null })
+        {
+            _missingUntil.Remove(topic.Name);
+            return null;
+        }
+
+        _missingUntil.TryAdd(topic.Name, Deadline.In(MetadataDelay));
+        if (!_missingUntil[topic.Name].HasPassed) return null;
+        return topic.Original is null ? "the source's topic was deleted" : "the copy was deleted";
+    }
+
+    private async Task GrowAsync(ImportTopic topic)
+    {
+        try
+        {
+            await TopicChanges.GrowAsync(clusters.Target, topic.Name, topic.Original!.Partitions);
+        }
+        catch (ClientException e) when (e.Error == KafkaError.InvalidPartitions)
+        {
+            // A second importer may have added the partitions.
+            if ((await clusters.Target.TopicAsync(topic.Name)).Partitions.Count < topic.Original!.Partitions) throw;
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using Chronik.Client;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Admin;
+
+/// <param name="Offset">The group's offset at the source.</param>
+/// <param name="Kept">The offset that the group had here already, and keeps; null if it had none.</param>
+internal sealed record ImportedOffset(string Topic, int Partition, long Offset, long? Kept);
+
+/// <summary>Copies the offsets of a stopped group. It never replaces an offset that the group has here.</summary>
+internal sealed class GroupImport(ImportClusters clusters, string group, Action<string> note)
+{
+    private const short StableFetchVersion = 7;
+
+    /// <param name="topics">Null for all imported topics in which the group has offsets.</param>
+    /// <exception cref="ClientException">The group runs, or could not continue at its exact records.</exception>
+    public async Task<IReadOnlyList<ImportedOffset>> RunAsync(IReadOnlyList<ImportStatus>? topics = null)
+    {
+        Commits commits = await ReadSourceAsync();
+        topics ??= await FindImportedAsync(commits);
+        ILookup<string, KeyValuePair<TopicPartition, long>> byTopic = commits.Offsets.ToLookup(one => one.Key.Topic);
+        topics = await ImportStatus.WaitAsync(
+            clusters, topics, topic => byTopic[topic.Topic.Name].Sum(one => Missing(topic, one.Key, one.Value)), note);
+
+        // A consumer that assigns its partitions itself is no member, so only its commits show that it runs.
+        if ((await ReadSourceAsync()).Offsets.Except(commits.Offsets).Any()) throw StillRuns();
+        GroupProgress here =
+            await GroupDescription.ProgressAsync(clusters.Target, group, await GroupDescription.RosterAsync(clusters.Target, group));
+        List<ImportedOffset> offsets = [];
+        foreach (PartitionCopy copy in topics.SelectMany(topic => topic.Partitions).Where(copy => commits.Offsets.ContainsKey(copy.Name)))
+        {
+            ImportedOffset offset = new(copy.Name.Topic, copy.Name.Partition, commits.Offsets[copy.Name], here.Committed.Find(copy.Name));
+            if (WhyNotExact(copy, offset) is { } why) throw new ClientException($"{group}: {copy.Name}: {why}");
+            offsets.Add(offset);
+        }
+
+        // The commit names no leader epoch: the source's epochs mean nothing here.
+        IEnumerable<ResetRow> rows =
+            offsets.Where(one => one.Kept is null).Select(one => new ResetRow(one.Topic, one.Partition, From: null, one.Offset));
+        GroupReset reset = new(group, commits.IsShared, [.. rows]) { Metadata = commits.Metadata };
+        if (reset.Rows.Count > 0) await reset.ApplyAsync(clusters.Target);
+        return offsets;
+    }
+
+    private static string? WhyNotExact(PartitionCopy copy, ImportedOffset offset)
+    {
+        if (offset.Kept < offset.Offset)
+        {
+            return $"its offset is {offset.Kept} here, and {offset.Offset} at the source. An import replaces no offset. "
+                + "To take the source's, first run `chronik group delete` here.";
+        }
+
+        return offset.Kept is null && copy.Start > Math.Max(offset.Offset, copy.SourceStart)
+            ? $"it is at offset {offset.Offset}, but retention here has deleted the records before {copy.Start}. "
+                + "Let it read that far at the source."
+            : null;
+    }
+
+    private long Missing(ImportStatus topic, TopicPartition name, long offset)
+    {
+        if (topic.Partitions.ElementAtOrDefault(name.Partition) is not { } copy) return Math.Max(1, offset);
+        if (offset <= copy.SourceEnd) return Math.Max(0, offset - copy.End);
+        throw new ClientException($"{group}: {name}: its offset {offset} is beyond the source's end, {copy.SourceEnd}. Reset it there.");
+    }
+
+    private ClientException StillRuns() => new($"{group}: the group still runs at the source. Stop its consumers first.");
+
+    private async Task<IReadOnlyList<ImportStatus>> FindImportedAsync(Commits commits)
+    {
+        IReadOnlyList<ImportStatus> all = await ImportStatus.ReadAsync(clusters, commits.Offsets.Keys.Select(one => one.Topic).Distinct());
+        ILookup<bool, ImportStatus> byCopy = all.Where(one => one.Topic.Original is not null).ToLookup(one => one.Topic.Copy is not null);
+        foreach (ImportStatus left in byCopy[false]) note($"{group} also has offsets in {left.Topic.Name}, which is not imported");
+        return byCopy.Contains(true) ? [.. byCopy[true]] : throw new ClientException($"{group} has no offsets in an imported topic");
+    }
+
+    private async Task<Commits> ReadSourceAsync()
+    {
+        GroupRoster roster = await GroupDescription.RosterAsync(clusters.Source, group)
+            ?? throw new ClientException($"{group}: the source has no such group. `chronik import status` lists its groups.");
+        if (roster.Members.Count > 0) throw StillRuns();
+        if (roster.Kind == GroupRoster.Share)
+            return new(IsShared: true, (await GroupDescription.ProgressAsync(clusters.Source, group, roster)).Committed, []);
+
+        // RequireStable waits for offsets that an open transaction has committed.
+        OffsetFetchResponse answer = await clusters.Source.AskCoordinatorAsync(
+            group, new OffsetFetchRequest { GroupId = group, Topics = null, RequireStable = true }, StableFetchVersion,
+            found => found.Topics.SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode)
+                .Prepend(found.ErrorCode).FirstOrDefault(code => code != 0));
+        IEnumerable<(TopicPartition, string)> metadata =
+            from topic in answer.Topics
+            from one in topic.Partitions
+            select (new TopicPartition(topic.Name, one.PartitionIndex), one.Metadata ?? "");
+        return new(IsShared: false, GroupProgress.Of(answer).Committed, metadata.ToDictionary());
+    }
+
+    private sealed record Commits(bool IsShared, Dictionary<TopicPartition, long> Offsets, Dictionary<TopicPartition, string> Metadata);
+}
