@@ -68,6 +68,7 @@ internal static class PermissionTable
         [ApiKey.ReadKey] = [(Read, Topic)],
         [ApiKey.ReadKeys] = [(Read, Topic)],
         [ApiKey.DescribeWaiting] = [(Read, Topic)],
+        [ApiKey.Import] = [(Alter, Cluster)],
         [ApiKey.UnregisterBroker] = [(Alter, Cluster)],
         [ApiKey.DescribeTransactions] = [(Describe, TransactionalId), (Describe, Topic)],
         [ApiKey.ListTransactions] = [(Describe, TransactionalId)],

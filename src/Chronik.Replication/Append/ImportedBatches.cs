@@ -68,7 +68,7 @@ internal sealed class ImportedBatches(BufferPool buffers, KafkaOffset end) : IDi
             // A marker stays a marker, because some clients cannot read a log that ends with a hole. It has no transaction to end.
             byte[] marker = TransactionMarkers.Build(MarkerProducer, producerEpoch: 0, isCommit: true, coordinatorEpoch: 0, maxTimestamp);
             RecordBatchStamp.Place(marker, _next, LeaderEpoch.Unknown);
-            Take(buffers.Copy(marker));
+            Take(marker);
             return;
         }
 
@@ -80,8 +80,11 @@ internal sealed class ImportedBatches(BufferPool buffers, KafkaOffset end) : IDi
     private void AddHolesTo(KafkaOffset offset)
     {
         if (_next >= offset) return;
-        foreach (byte[] hole in EmptyBatch.Holes(_next, offset, LeaderEpoch.Unknown)) Take(buffers.Copy(hole));
+        foreach (byte[] hole in EmptyBatch.Holes(_next, offset, LeaderEpoch.Unknown)) Take(hole);
     }
+
+    /// <summary>A request may need thousands of markers and holes. The smallest pooled buffer is 50 times their size.</summary>
+    private void Take(byte[] batch) => Take(buffers.Wrap(batch).Slice(0, batch.Length));
 
     private void Take(BufferSlice batch)
     {

@@ -55,7 +55,7 @@ public class GoldenMessageTests
     }
 
     private static IEnumerable<MessageType> KafkasMessages() => MessageType.All.ExceptBy(
-        ["ReadKeyRequest", "ReadKeyResponse", "ReadKeysRequest", "ReadKeysResponse", "DescribeWaitingRequest", "DescribeWaitingResponse"],
+        ((string[])["ReadKey", "ReadKeys", "DescribeWaiting", "Import"]).SelectMany(api => (string[])[$"{api}Request", $"{api}Response"]),
         type => type.Name);
 
     private static string[] Lines() => File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "messages.txt"));

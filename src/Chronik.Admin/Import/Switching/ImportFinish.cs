@@ -17,8 +17,8 @@ internal sealed class ImportFinish(
     public async Task RunAsync(IReadOnlyCollection<string> names)
     {
         IReadOnlyList<ImportStatus> topics = await ImportStatus.ReadWithNextAsync(clusters, names);
+        topics = await ImportStatus.WaitAsync(clusters, topics, topic => topic.LacksPartitions ? 1 : 0, note);
         Deadline quietAt = Deadline.In(quiet);
-        ImportStatus.ThrowIfAnyProblem(topics);
         await RequireNoTransactionAsync(topics);
         _sourceEnds = topics.SelectMany(topic => topic.Partitions).ToDictionary(copy => copy.Name, copy => copy.SourceEnd);
         topics = await ImportStatus.WaitAsync(clusters, topics, Missing, note);
