@@ -106,7 +106,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         if (plan.Chosen() is not [.., var last] || last.Next.Value <= stableEnd) return plan;
         return plan with { Cut = Math.Min(cut, last.Next.Value), StableEnd = stableEnd };
 
-        long CountOffsets(RestoredPartition candidate) => RemoteRanges.CountOffsets(candidate.Chosen(), Start, cut);
+        long CountOffsets(RestoredPartition candidate) => planner.GapsOf(id).CountOffsets(candidate.Chosen(), Start, cut);
     }
 
     /// <summary>

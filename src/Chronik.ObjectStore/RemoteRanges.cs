@@ -43,15 +43,6 @@ public static class RemoteRanges
     /// <summary>Drops the ranges before the log start offset that the last range has recorded.</summary>
     internal static List<RemoteRange> WithoutDeleted(List<RemoteRange> chosen) => chosen.FindAll(range => range.Next > chosen[^1].LogStart);
 
-    /// <summary>True if <c>older</c> begins before <c>newer</c>, and has at least as many offsets in the span of <c>newer</c>.</summary>
-    internal static bool ExtendsBack(IReadOnlyList<RemoteRange> older, IReadOnlyList<RemoteRange> newer)
-    {
-        if (older.Count == 0 || older[0].First >= newer[0].First) return false;
-        long from = newer[0].First.Value;
-        long to = newer[^1].Next.Value;
-        return CountOffsets(older, from, to) >= CountOffsets(newer, from, to);
-    }
-
     /// <summary>How many of the offsets between two others the ranges have.</summary>
     internal static long CountOffsets(IEnumerable<RemoteRange> ranges, long from, long to) => ranges.Sum(range => Overlap(range, from, to));
 

@@ -19,6 +19,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     private readonly Dictionary<string, StoredPositions> _positions =
         StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
 
+    private readonly Lazy<RestorePlan?> _restoreBeforeOwner = new(() => ReadRestoreBefore(store, owner, cancellation));
+
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
     public RestorePlan? PreviousPlan { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
 
@@ -72,7 +74,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             IEnumerable<DeletionNote> expiredNotes =
                 NotesOfOwner(partition, itsObjects).Where(note => note.Object.Written <= expiredUntil);
             long start = expiredNotes.Max(note => note.LogStart?.Value) ?? 0;
-            (string? key, List<RemoteRange> chosen) = ExtendBackToStart(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
+            (string? key, List<RemoteRange> chosen) =
+                ExtendBackToStart(partition, ChooseAsOf(partition, lists, ranges, asOf), lists, ranges, start);
             chosen.RemoveAll(range => range.Next.Value <= start);
             RestoredPartition kept = latest.WithRanges(chosen) with
             {
@@ -92,6 +95,37 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
     /// <summary>Null if the list is gone or damaged.</summary>
     public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
+
+    /// <summary>
+    /// The gaps that the last restore has left in the partition's log. A take-over inherits them. The other gaps in a take-over's plan do
+    /// not count, because the surviving node may have their records.
+    /// </summary>
+    public RestoredGaps GapsOf(PartitionId partition)
+    {
+        RestorePlan? restore = PreviousPlan is { IsTakeOver: true } ? _restoreBeforeOwner.Value : PreviousPlan;
+        return new RestoredGaps(restore?.Find(partition).Chosen() ?? []);
+    }
+
+    /// <summary>The plan of the last restore before an owner. Null if there was none, or if an owner object is damaged.</summary>
+    private static RestorePlan? ReadRestoreBefore(IObjectStore store, int owner, CancellationToken cancellation)
+    {
+        // The store's first owner has no plan.
+        for (int number = owner - 1; number > 1; number--)
+        {
+            string key = StoreKeys.Owner(number);
+            if (store.Read(key, cancellation) is not { } bytes) continue;
+            try
+            {
+                if (StoredJson.ReadOwner(key, bytes).Restores is { IsTakeOver: false } plan) return plan;
+            }
+            catch (ObjectStoreException)
+            {
+                return null; // The old plan only improves the choice of ranges, so its damage must not stop a restore.
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>
     /// The plan of the owner with this number, or else of the next owner that has a plan. The store's first owner has none. Nor has an
@@ -205,7 +239,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         long? formerStart = PreviousPlan is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
         long start = notes.Select(note => note.LogStart?.Value).Append(formerStart).Max() ?? 0;
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
-        (list, chosen) = ExtendBackToStart(new Choice(list, chosen), lists, ranges, begin);
+        (list, chosen) = ExtendBackToStart(partition, new Choice(list, chosen), lists, ranges, begin);
 
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
         HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
@@ -229,15 +263,13 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// Chooses the ranges by the list that was newest at <c>asOf</c>. If the store has deleted some of their objects since, takes the first
     /// later list that is whole.
     /// </summary>
-    private Choice ChooseAsOf(List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
+    private Choice ChooseAsOf(PartitionId partition, List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
     {
         Choice choice = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
         foreach (RangeList later in lists.Where(list => list.Object.Written > asOf))
         {
             Choice next = ChooseWith(later, ranges);
-            bool hasStart = choice.Ranges.Count > 0 && (next.Ranges.Count == 0 || choice.Ranges[0].First <= next.Ranges[0].First);
-            bool isWhole = hasStart && RemoteRanges.CountMissing(choice.Ranges) <= RemoteRanges.CountMissing(next.Ranges);
-            if (isWhole) break;
+            if (GapsOf(partition).IsAsWhole(choice.Ranges, next.Ranges)) break;
             choice = next;
         }
 
@@ -248,14 +280,14 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// A rewrite leaves out the records that were deleted at its time, so the chosen ranges may begin after <c>start</c>. This method then
     /// tries older lists. It replaces the whole choice, and never mixes two: a rewritten object may lack the tombstone of an old value.
     /// </summary>
-    private Choice ExtendBackToStart(Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
+    private Choice ExtendBackToStart(PartitionId partition, Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
     {
         // The index -1 stands for the time before the first rewrite.
         for (int older = lists.FindIndex(list => list.Object.Key == best.ListKey) - 1; older >= -1; older--)
         {
             if (best.Ranges.Count == 0 || best.Ranges[0].First.Value <= start) break;
             Choice other = older >= 0 ? ChooseWith(lists[older], ranges) : ChooseWith(null, ranges.Where(range => !range.IsRewritten));
-            if (RemoteRanges.ExtendsBack(other.Ranges, best.Ranges)) best = other;
+            if (GapsOf(partition).ExtendsBack(other.Ranges, best.Ranges)) best = other;
         }
 
         return best;

@@ -1,0 +1,157 @@
+using Chronik.Model;
+using Chronik.ObjectStore.Testing;
+
+namespace Chronik.ObjectStore.Tests;
+
+/// <summary>A cluster was restored without the offsets 10 to 19, and then rewrites its copy into an object that spans them.</summary>
+public sealed class RestoredGapsTests
+{
+    private const long PointEnd = RecoveryGaps.Offsets + 40;
+    private const long End = PointEnd + 10;
+
+    private readonly MemoryStore _store = new();
+    private readonly StoredTopic _topic =
+        new() { Name = "orders", Id = Guid.NewGuid(), Partitions = 1, ReplicationFactor = 3, Configs = [] };
+
+    private readonly List<RemoteRange> _uploads = [];
+    private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
+    private LeaderEpoch _epoch = new(1);
+    private int _owner = 1;
+
+    public RestoredGapsTests()
+    {
+        _store.Clock = () => _now;
+        StoredCluster cluster = new() { ClusterId = "first", NextProducerId = 7, Topics = [_topic] };
+        Assert.True(_store.TryCreate(StoreKeys.Cluster(_owner, KafkaOffset.Zero), StoredJson.ToBytes(cluster), default));
+        Upload(Range(0, 10));
+        Upload(Range(20, 30));
+    }
+
+    private PartitionId Id => new(new TopicId(_topic.Id), 0);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_transaction_after_the_point_is_cut_off(int takeOvers)
+    {
+        Restore();
+        for (int i = 0; i < takeOvers; i++) TakeOver();
+        UploadPastPoint();
+        Rewrite(first: 0);
+
+        RestoredPartition plan = NewPlanner().PlanRestore().Find(Id);
+
+        Assert.Null(plan.MissedEnd);
+        Assert.Equal(_uploads[..^1], plan.Chosen());
+    }
+
+    [Fact]
+    public void Records_that_only_the_rewrite_has_are_restored()
+    {
+        Restore();
+        UploadPastPoint();
+        Delete(_uploads[1]);
+        AssertRestoreTakes(Rewrite(first: 0));
+    }
+
+    [Fact]
+    public void A_surviving_node_may_have_records_in_a_gap_of_the_store()
+    {
+        TakeOver();
+        UploadPastPoint();
+        AssertRestoreTakes(Rewrite(first: 0));
+    }
+
+    [Fact]
+    public void A_damaged_plan_of_an_earlier_owner_stops_no_restore()
+    {
+        Restore();
+        string key = StoreKeys.Owner(_owner);
+        TakeOver();
+        UploadPastPoint();
+        _store.Delete([key], default);
+        Assert.True(_store.TryCreate(key, "damaged"u8.ToArray(), default));
+        AssertRestoreTakes(Rewrite(first: 0));
+    }
+
+    [Fact]
+    public void Records_whose_deletion_does_not_count_yet_are_restored()
+    {
+        Restore();
+        UploadPastPoint();
+        Rewrite(first: 5);
+        Assert.Equal(_uploads, NewPlanner().PlanRestore(isLatest: true).Find(Id).Chosen());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(15)]
+    public void A_topic_is_restored_as_it_was_before_the_rewrite(long logStart)
+    {
+        Restore();
+        UploadPastPoint();
+        if (logStart > 0) Delete(_uploads[0]);
+        DateTimeOffset asOf = _now;
+        Rewrite(logStart);
+        RestorePlanner planner = NewPlanner();
+
+        RestoredTopic plan = planner.PlanKept(_topic, planner.List(_topic), asOf, expiredUntil: DateTimeOffset.MinValue);
+
+        Assert.Equal(_uploads, plan.Partitions[0].Chosen());
+    }
+
+    private void AssertRestoreTakes(RemoteRange rewritten)
+    {
+        RestoredPartition plan = NewPlanner().PlanRestore().Find(Id);
+        Assert.Equal([rewritten], plan.Chosen());
+        Assert.Equal(PointEnd, plan.MissedEnd);
+    }
+
+    private RestorePlanner NewPlanner() => new(_store, _owner, requests: 1, default);
+
+    private void Restore() => ReplaceOwner(NewPlanner().PlanRestore());
+
+    private void TakeOver() => ReplaceOwner(NewPlanner().PlanTakeOver()!);
+
+    private void ReplaceOwner(RestorePlan plan)
+    {
+        _owner++;
+        _epoch = new LeaderEpoch(plan.Epoch + 1);
+        Assert.True(new StoredOwner { ClusterId = $"cluster {_owner}", Restores = plan }.TryWrite(_store, _owner, default));
+    }
+
+    private void UploadPastPoint()
+    {
+        Upload(Range(30, PointEnd));
+        PartitionPoint ends = new(Start: 0, PointEnd, PointEnd);
+        new RestorePoint { Topics = new() { [_topic.Id] = [ends] }, Uncopied = [], Deleted = [] }.Write(_store, _owner, default);
+        Upload(Range(PointEnd, End) with { TransactionsTo = new KafkaOffset(End) });
+    }
+
+    private RemoteRange Rewrite(long first)
+    {
+        _now += TimeSpan.FromMinutes(1);
+        RemoteRange range = Range(first, End) with { Rewrite = 1 };
+        Create(range);
+        RangeList.Write(_store, Id, _epoch, count: 1, [range], default);
+        return range;
+    }
+
+    private RemoteRange Range(long first, long next) =>
+        new(new KafkaOffset(first), new KafkaOffset(next), _epoch, KafkaOffset.Zero, Bytes: 100, MaxTimestamp: 1);
+
+    private void Upload(RemoteRange range)
+    {
+        Create(range);
+        _uploads.Add(range);
+    }
+
+    private void Delete(RemoteRange range)
+    {
+        _store.Delete([StoreKeys.Range(Id, range)], default);
+        _uploads.Remove(range);
+    }
+
+    private void Create(RemoteRange range) => Assert.True(_store.TryCreate(StoreKeys.Range(Id, range), Array.Empty<byte>(), default));
+}
