@@ -15,7 +15,7 @@ public static class StoreLocation
     public static string? Refusal(string location)
     {
         if (AzureLocation.IsPortalFormat(location)) return $"is an address or a connection string of Azure: {AzureLocation.Advice}";
-        if (AzureLocation.Parse(location) is { } azure) return azure.WhyNotValid();
+        if (AzureLocation.Parse(location) is { } azure) return azure.WhyNotValid() ?? AzureLoader.WhyNotLoadable(AzureLoader.Sdk);
         if (Parse(location) is var (_, bucket, _)) return bucket.Length > 0 ? null : "names no bucket: it ends with BUCKET/PREFIX";
         if (location.Contains("://", StringComparison.Ordinal))
             return $"is none of s3://BUCKET/PREFIX, http://HOST:PORT/BUCKET/PREFIX, {AzureLocation.Form} and a folder";
@@ -25,7 +25,7 @@ public static class StoreLocation
     /// <summary>Opens the store. Nothing is read or written before the first call.</summary>
     public static IObjectStore Open(string location)
     {
-        if (AzureLocation.Parse(location) is { } azure) return AzureStore.Open(azure);
+        if (AzureLocation.Parse(location) is { } azure) return AzureLoader.Open(azure);
         return Parse(location) is var (endpoint, bucket, prefix)
             ? new S3Store(bucket, prefix, endpoint)
             : new FolderStore(location, new FileDisk());

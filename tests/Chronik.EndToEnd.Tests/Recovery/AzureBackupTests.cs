@@ -6,7 +6,7 @@ namespace Chronik.EndToEnd.Tests.Recovery;
 public sealed class AzureBackupTests
 {
     private const string Store = "azure://account/backups/kafka-1?credentials=connection-string";
-    private const string AzureAssembly = @"^(Azure\.|Microsoft\.Identity\.|System\.ClientModel|System\.Memory\.Data|Apache\.Arrow)";
+    private const string AzureAssembly = @"Azure\.|^(Microsoft\.Identity\.|System\.ClientModel|System\.Memory\.Data|Apache\.Arrow)";
 
     [AzuriteFact]
     [Trait("Tier", "2")]

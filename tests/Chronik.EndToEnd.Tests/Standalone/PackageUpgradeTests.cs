@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json.Nodes;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
@@ -28,6 +29,7 @@ public sealed class PackageUpgradeTests(Installation user)
         await user.PublishAsync(before, Installation.VersionIn(feed), $"-p:RestoreSources={feed}");
         string after = user.CopyProgram("Upgraded");
         await user.PublishAsync(after, await user.InstallAsync());
+        AssertNoHigherDependency(before, after);
 
         await using TlsBroker broker = new();
         await broker.StartAsync();
@@ -51,6 +53,26 @@ public sealed class PackageUpgradeTests(Installation user)
     }
 
     private static string AssemblyOf(string project) => Path.Combine(Installation.OutputOf(project), "Upgraded.dll");
+
+    /// <summary>An application that names a lower version than ours fails with NU1605. A new dependency has the same effect.</summary>
+    private static void AssertNoHigherDependency(string before, string after)
+    {
+        Dictionary<string, Version> released = DependenciesOf(before);
+        Assert.Contains("Microsoft.Extensions.Logging.Abstractions", released.Keys);
+        string[] raised =
+        [
+            .. from package in DependenciesOf(after)
+               where !released.TryGetValue(package.Key, out Version? old) || package.Value > old
+               select $"{package.Key} {package.Value}",
+        ];
+        Assert.True(raised.Length == 0, $"These dependencies are new, or higher than in the last release: {string.Join(", ", raised)}");
+    }
+
+    private static Dictionary<string, Version> DependenciesOf(string project) =>
+        JsonNode.Parse(File.ReadAllText(Path.Combine(project, "obj", "project.assets.json")))!["libraries"]!.AsObject()
+            .Select(library => library.Key.Split('/'))
+            .Where(parts => !parts[0].StartsWith("Chronik.", StringComparison.Ordinal))
+            .ToDictionary(parts => parts[0], parts => Version.Parse(parts[1].Split('-')[0]));
 
     private static async Task AssertRunsAsync(string project, TlsBroker broker, string queue)
     {

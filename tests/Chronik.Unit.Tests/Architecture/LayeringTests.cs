@@ -27,8 +27,8 @@ public sealed partial class LayeringTests
         ["Chronik.Groups"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Transactions"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Storage"] = ["Chronik.Model", "Chronik.Protocol"],
-        ["Chronik.ObjectStore"] =
-            ["Chronik.Model", "Chronik.Protocol", "Chronik.Storage", "AWSSDK.S3", "AWSSDK.SecurityToken", "Azure.Storage.Blobs"],
+        ["Chronik.ObjectStore"] = ["Chronik.Model", "Chronik.Protocol", "Chronik.Storage", "AWSSDK.S3", "AWSSDK.SecurityToken"],
+        ["Chronik.ObjectStore.Azure"] = ["Chronik.ObjectStore", "Azure.Storage.Blobs"],
         ["Chronik.Replication"] = ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Storage"],
         ["Chronik.Persistence"] = ["Chronik.Model", "Chronik.Storage", "Akka", "Akka.Persistence"],
         ["Chronik.Broker"] =
@@ -47,7 +47,7 @@ public sealed partial class LayeringTests
             "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Persistence", "Chronik.Broker", "Chronik.Gateway", "Akka",
             "Akka.Hosting", "Akka.Persistence", "DnsClient", "Chronik.Http", "Chronik.WebConsole", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore", "Chronik.Cli",
-            "Chronik.Registry",
+            "Chronik.Registry", "Chronik.ObjectStore.Azure",
         ],
         ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Admin", "Chronik.Storage", "System.CommandLine"],
         ["Chronik.Aspire"] = ["Aspire.Hosting"],
@@ -55,7 +55,7 @@ public sealed partial class LayeringTests
         [
             "Chronik.Server", "Chronik.Client", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
             "AWSSDK.SecurityToken", "DnsClient", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
-            "OpenTelemetry.Exporter.OpenTelemetryProtocol", "Azure.Storage.Blobs",
+            "OpenTelemetry.Exporter.OpenTelemetryProtocol",
             "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],
@@ -65,11 +65,11 @@ public sealed partial class LayeringTests
         ["Chronik.Testing.XunitV3"] = ["Chronik.Testing", "xunit.v3.extensibility.core"],
     };
 
-    /// <summary>Projects that are not part of the library's package.</summary>
+    /// <summary>Projects whose dependencies the library's package does not name.</summary>
     private static readonly string[] Apart =
     [
         "Chronik.Model", "Chronik.Protocol", "Chronik.Client", "Chronik.Cli", "Chronik.Aspire", "Chronik.Hosting", "Chronik.Journal",
-        ".Xunit",
+        ".Xunit", "Chronik.ObjectStore.Azure",
     ];
 
     private static readonly string[] Pure =

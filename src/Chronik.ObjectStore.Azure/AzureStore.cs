@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Azure;
 using Azure.Core.Pipeline;
@@ -48,8 +47,7 @@ internal sealed class AzureStore : IVersionedStore
 
     public bool WasDeletionSoft => _wasDeletionSoft;
 
-    /// <summary>If this method were inlined, its caller could load Azure's assemblies for every kind of store.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
+    /// <summary><see cref="AzureLoader"/> finds this method by its name.</summary>
     public static IObjectStore Open(AzureLocation location) =>
         new AzureStore(location, Environment.GetEnvironmentVariable, TimeSpan.FromSeconds(60));
 
