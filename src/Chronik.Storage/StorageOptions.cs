@@ -108,6 +108,9 @@ public sealed record LogOptions
     /// </summary>
     internal bool RollsAtJump { get; init; }
 
+    /// <summary>Whether the age of a segment counts from its creation, and not by the times of its records.</summary>
+    internal bool RollsByClock { get; init; }
+
     /// <summary>Bytes between two entries of a segment's index (index.interval.bytes).</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 }

@@ -8,7 +8,7 @@ namespace Chronik.Admin;
 /// <summary>The two clusters of an import (docs/decisions/import.md). The source is only read. Calls must not overlap.</summary>
 internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
 {
-    private static readonly string[] DescribedKeys = [ImportConfigs.Source, TopicConfigs.CleanupPolicy];
+    private static readonly string[] DescribedKeys = [ImportConfigs.Source, .. DescribedTopic.RetentionKeys];
 
     public CancellationToken Stop => Target.Stop;
 
@@ -47,7 +47,7 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     {
         IEnumerable<string> here = (await Target.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
         (_, Dictionary<string, DescribedTopic> others) =
-            await DescribeAsync(Target, [.. here.Except(ofSource.Select(one => one.Name))], "");
+            await DescribeAsync(Target, [.. here.Except(ofSource.Select(one => one.Name))], "this cluster");
         string? cluster = (await Source.MetadataAsync([])).ClusterId;
         return others.Select(one => new ImportTopic(one.Key, cluster, Original: null, one.Value)).Where(topic => topic.IsOfSourceCluster);
     }
@@ -55,8 +55,8 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     /// <summary>What both clusters say about some topics, sorted by name.</summary>
     public async Task<IReadOnlyList<ImportTopic>> DescribeAsync(IReadOnlyCollection<string> names)
     {
-        (string? cluster, Dictionary<string, DescribedTopic> originals) = await DescribeAsync(Source, names, " at the source");
-        (_, Dictionary<string, DescribedTopic> copies) = await DescribeAsync(Target, names, "");
+        (string? cluster, Dictionary<string, DescribedTopic> originals) = await DescribeAsync(Source, names, "the source");
+        (_, Dictionary<string, DescribedTopic> copies) = await DescribeAsync(Target, names, "this cluster");
         return
         [
             .. names.Order(StringComparer.Ordinal)
@@ -69,7 +69,8 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     {
         MetadataResponse metadata = await cluster.MetadataAsync(names, withIds: true);
         metadata.Topics.RemoveAll(topic => topic.ErrorCode == (short)KafkaError.UnknownTopicOrPartition);
-        foreach (MetadataResponse.MetadataResponseTopic topic in metadata.Topics) Refusal.ThrowIfError(topic.Name + place, topic.ErrorCode);
+        foreach (MetadataResponse.MetadataResponseTopic topic in metadata.Topics)
+            Refusal.ThrowIfError(topic.Name!, topic.ErrorCode, $"{place} refuses");
         Dictionary<string, IReadOnlyList<SettingRow>> settings =
             await SettingsOwner.ReadTopicsAsync(cluster, metadata.Topics.Select(topic => topic.Name!), DescribedKeys);
         return (metadata.ClusterId, metadata.Topics.Where(topic => settings.ContainsKey(topic.Name!)).ToDictionary(

@@ -8,6 +8,8 @@ namespace Chronik.Admin;
 /// <summary>A topic of one cluster, with the few settings that an import watches.</summary>
 internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic metadata, Dictionary<string, string> settings)
 {
+    public static readonly string[] RetentionKeys = [TopicConfigs.CleanupPolicy, TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes];
+
     private readonly Dictionary<int, MetadataResponse.MetadataResponsePartition> _partitions =
         metadata.Partitions.ToDictionary(one => one.PartitionIndex);
 
@@ -23,6 +25,11 @@ internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic meta
 
     public bool IsCompacted { get; } =
         TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, settings.GetValueOrDefault(TopicConfigs.CleanupPolicy, ""));
+
+    public bool HasRetention => ValueOf(TopicConfigs.CleanupPolicy)?.Contains("delete", StringComparison.Ordinal) == true
+        && (ValueOf(TopicConfigs.RetentionMs) != "-1" || ValueOf(TopicConfigs.RetentionBytes) != "-1");
+
+    public string? ValueOf(string key) => settings.GetValueOrDefault(key);
 
     public PartitionLeader LeaderOf(int partition) =>
         _partitions.TryGetValue(partition, out MetadataResponse.MetadataResponsePartition? one)

@@ -7,7 +7,11 @@ namespace Chronik.Admin;
 
 /// <param name="Coordinator">The broker that has listed the group.</param>
 /// <param name="IsShared">True for a share group.</param>
-internal sealed record GroupEntry(string Group, string State, int Coordinator, bool IsShared);
+internal sealed record GroupEntry(string Group, string State, int Coordinator, bool IsShared)
+{
+    /// <summary>True if its consumers assign their partitions themselves. They are no members, so the group looks empty.</summary>
+    public bool IsSimple { get; init; }
+}
 
 /// <summary>Lists all groups, and counts their lag with a few requests for each broker.</summary>
 internal static class GroupListing
@@ -27,9 +31,7 @@ internal static class GroupListing
             groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
             {
                 ListGroupsResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(new ListGroupsRequest(), ListVersion);
-                return (
-                    answer.Groups.Select(one => new GroupEntry(one.GroupId, one.GroupState, broker, one.ProtocolType == GroupRoster.Share)),
-                    (KafkaError)answer.ErrorCode);
+                return (answer.Groups.Select(one => EntryOf(one, broker)), (KafkaError)answer.ErrorCode);
             }));
         }
 
@@ -80,6 +82,9 @@ internal static class GroupListing
             progress[group] = await GroupDescription.ProgressAsync(cluster, group, await GroupDescription.RosterAsync(cluster, group));
         return progress;
     }
+
+    private static GroupEntry EntryOf(ListGroupsResponse.ListedGroup group, int broker) =>
+        new(group.GroupId, group.GroupState, broker, group.ProtocolType == GroupRoster.Share) { IsSimple = group.ProtocolType.Length == 0 };
 
     private static void AddSum(Dictionary<string, long> lags, string group, List<long?> parts)
     {

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Partitions;
 internal sealed class PartitionImport : IAppendSink
 {
     private readonly TaskCompletionSource<BatchRefusal?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private BatchRefusal? _firstRefusal; // The later batches fail only because their offsets no longer fit.
+    private BatchRefusal? _firstRefusal; // The later batches fail only because of it.
     private int _pending;
 
     private PartitionImport(int batches) => _pending = batches;
@@ -31,10 +31,12 @@ internal sealed class PartitionImport : IAppendSink
     {
         if (batches.Count == 0) return Task.FromResult<BatchRefusal?>(null);
         PartitionImport import = new(batches.Count);
+        AppendRequest? request = null;
         foreach (BufferSlice batch in batches)
         {
             KafkaOffset offset = new RecordBatchView(batch.Span).BaseOffset;
-            partition.Append(new AppendRequest(batch, RequiredAcks.All, import, slot: 0) { IsImported = true, ExpectedOffset = offset });
+            request = new(batch, RequiredAcks.All, import, slot: 0) { IsImported = true, ExpectedOffset = offset, Previous = request };
+            partition.Append(request);
         }
 
         return import._done.Task;

@@ -70,6 +70,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             IReadOnlyList<ImportStatus> all = await StatusAsync(clusters, session.Get(topics));
             IReadOnlyList<SourceGroup> groups = await SourceGroup.ListAsync(clusters, all.Select(one => one.Topic.Name));
             ImportText.Print(session, new ImportOverview([.. all.Select(ImportRow.Of)], groups));
+            foreach (string warning in all.SelectMany(topic => topic.Warnings())) session.PrintNote(warning);
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. all.Where(one => one.Problem is not null).Select(one => $"{one.Topic.Name}: {one.Problem}")]);
         });
@@ -115,7 +116,7 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             await new ImportFinish(clusters, time, verify, session.PrintNote).RunAsync(names);
             string[] fence = ["acl", "deny", "*", .. AclArguments.Of([.. names.Select(AclImport.Fence)]), .. _source.AsCluster(session)];
             session.PrintSuccess(
-                $"Finished {Words.FirstFew(names)}. If the source checks ACLs, this keeps late producers from writing there:\n"
+                $"Finished {Words.FirstFew(names)}. Where ACLs already protect a topic at the source, this refuses late producers:\n"
                 + $"  {ShellCommand.Line(fence)}");
         });
 

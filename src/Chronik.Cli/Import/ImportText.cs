@@ -34,7 +34,9 @@ internal static class ImportText
 
     private static void PrintGroups(Session session, IReadOnlyList<SourceGroup> groups) => PrintPart(
         session, ["GROUP", "AT THE SOURCE", "HERE", "TOPICS"], groups,
-        one => [one.Group, one.IsRunning ? "running" : "stopped", one.IsMoved ? "moved" : "not moved", Words.FirstFew(one.Topics)]);
+        one => [one.Group, StateOf(one), one.IsMoved ? "moved" : "not moved", Words.FirstFew(one.Topics)]);
+
+    private static string StateOf(SourceGroup group) => group.IsRunning switch { true => "running", false => "stopped", null => "unknown" };
 
     private static void PrintPart<T>(Session session, string[] headings, IReadOnlyList<T> rows, Func<T, string[]> cellsOf)
     {

@@ -162,6 +162,7 @@ internal sealed class AppendValidator(
         if (group.Config.ImportSource is null && request.IsImported) return (KafkaError.PolicyViolation, "the topic's import is finished");
         if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
+        if (request.Previous is { HasFailed: true }) return (KafkaError.OffsetOutOfRange, "the batch before this one was refused");
         // The sender could not confirm the batch's transaction or schemas, and has left the refusal to this replica.
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
         if (Versions?.WhyMustWait(proposal.NextOffset) is { } whyNotYet) return (KafkaError.NotEnoughReplicas, whyNotYet);

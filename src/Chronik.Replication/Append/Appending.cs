@@ -60,6 +60,11 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>True for one of <see cref="ImportedBatches"/>. It keeps its times, and needs <see cref="ExpectedOffset"/>.</summary>
     internal bool IsImported { get; init; }
 
+    /// <summary>If that append has failed, this one is refused: it would follow the batch of another writer.</summary>
+    internal BatchAppend? Previous { get; init; }
+
+    internal bool HasFailed { get; private set; }
+
     /// <summary>Why the sender's checks refuse the batch. The repetition of an appended batch still gets its first answer.</summary>
     internal BatchRefusal? ValidationRefusal { get; init; }
 
@@ -72,7 +77,11 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>With LogAppendTime, the earliest timestamp. It orders the batch after records of other partitions.</summary>
     internal long NotBeforeMs { get; init; }
 
-    internal void Answer(in AppendResult result) => sink?.Appended(slot, result);
+    internal void Answer(in AppendResult result)
+    {
+        HasFailed = result.Error != KafkaError.None;
+        sink?.Appended(slot, result);
+    }
 
     /// <summary>Answers with an error, and releases the batch.</summary>
     internal void Refuse(KafkaError error, string? message = null, int? badRecord = null)

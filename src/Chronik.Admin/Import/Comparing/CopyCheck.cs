@@ -13,7 +13,7 @@ namespace Chronik.Admin;
 internal static class CopyCheck
 {
     private const int AnswerBytes = 1 << 20;
-    private const int UsualBatchBytes = 32 << 10;
+    private const int UsualBatchBytes = 32 << 10; // A larger batch comes when its partition is the first of a request.
 
     public static string Replaced(long offset) =>
         $"the source no longer has the record that was copied to offset {offset}: its log was truncated";
@@ -67,7 +67,7 @@ internal static class CopyCheck
     private static async Task StopOvertakenAsync(LeaderRequests target, PartitionCopy[] behindStart)
     {
         IReadOnlyDictionary<PartitionCopy, FoundRecord> first =
-            await FindRecordsAsync(target, behindStart.Where(copy => copy.Start == 0), _ => (0, AnswerBytes), _ => long.MaxValue);
+            await FindRecordsAsync(target, behindStart.Where(copy => copy.Start == 0), _ => (0, UsualBatchBytes), _ => long.MaxValue);
         foreach (PartitionCopy copy in behindStart.Where(copy => copy.IsHealthy && (copy.Start > 0 || first.ContainsKey(copy))))
             copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied (retention)");
     }
@@ -79,7 +79,7 @@ internal static class CopyCheck
     {
         IEnumerable<PartitionCopy> overlapping = copies.Where(copy => endOf(copy) > Math.Max(copy.Start, copy.SourceStart));
         IReadOnlyDictionary<PartitionCopy, FoundRecord> last =
-            await FindRecordsAsync(shorter, overlapping, copy => (endOf(copy) - 1, AnswerBytes), copy => endOf(copy) - 1);
+            await FindRecordsAsync(shorter, overlapping, copy => (endOf(copy) - 1, UsualBatchBytes), copy => endOf(copy) - 1);
         IReadOnlyDictionary<PartitionCopy, FoundRecord> others =
             await FindRecordsAsync(longer, last.Keys, copy => (endOf(copy) - 1, last[copy].BatchBytes), copy => last[copy].Record.Offset);
         foreach ((PartitionCopy copy, (RecordDigest record, _)) in last.Where(one => one.Key.IsHealthy))

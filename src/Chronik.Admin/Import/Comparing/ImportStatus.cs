@@ -38,6 +38,16 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
     /// <summary>The source's partitions that have an open transaction.</summary>
     public IEnumerable<PartitionCopy> Unstable => Partitions.Where(copy => copy.SourceStableEnd < copy.SourceEnd);
 
+    /// <summary>Says if an unfinished copy keeps other records than the source. The user may want that, so it stops nothing.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        if (Topic is not { IsImporting: true, Original: { } original, Copy: { } copy }) yield break;
+        foreach (string key in DescribedTopic.RetentionKeys.Where(key => original.ValueOf(key) != copy.ValueOf(key)))
+            yield return $"{Topic.Name}: {key} is {copy.ValueOf(key)} here, and {original.ValueOf(key)} at the source";
+        if (Partitions.FirstOrDefault(one => one.Start > one.SourceStart) is { } shorter)
+            yield return $"{shorter.Name}: the offsets {shorter.SourceStart} to {shorter.Start - 1} are deleted here, not at the source";
+    }
+
     /// <summary>Compares the ends of both clusters' topics, sorted by name.</summary>
     /// <exception cref="ClientException">A partition has not answered within the timeout.</exception>
     public static async Task<IReadOnlyList<ImportStatus>> ReadAsync(ImportClusters clusters, IEnumerable<string> names)

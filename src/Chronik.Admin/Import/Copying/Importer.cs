@@ -79,6 +79,13 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
             foreach (ImportTopic topic in active.Where(one => one.Original?.Partitions > one.Copy?.Partitions)) await GrowAsync(topic);
             return null;
         }
+        catch (ClientException e) when (e is { Error: KafkaError.TopicAuthorizationFailed, Subject: { } topic } && _active.Contains(topic))
+        {
+            // Otherwise this topic would keep all others from learning of their new leaders.
+            _active.Remove(topic);
+            observer.Stopped(topic, e.Message);
+            return e.Message;
+        }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
             if (e is ConnectionLostException lost) clusters.Target.DropConnection(lost);

@@ -14,10 +14,17 @@ internal static class AclImport
     /// <exception cref="ClientException">The copies would be open to people whom the source refuses, or that is unknown.</exception>
     public static async Task<IReadOnlyList<AclRule>> FindMissingAsync(ImportClusters clusters)
     {
-        if (await ListAsync(clusters.Source, "the source") is not { Count: > 0 } originals) return [];
+        if (await ListAsync(clusters.Source, "the source") is not { } originals) return [];
         IReadOnlyList<AclRule> present = await ListAsync(clusters.Target, "this cluster") ?? throw new ClientException(
-            $"the source has {Words.Count(originals.Count, "ACL")}, but this cluster checks none, so everyone could read the copies. "
+            "the source checks ACLs, but this cluster checks none, so everyone could read the copies. "
             + "Start it with chronik.kafka.acls = on, or add --no-acls.");
+        bool isOpenHere = (await AclSettings.ReadAsync(clusters.Target)).AllowsUnprotected == true;
+        if (isOpenHere && (await AclSettings.ReadAsync(clusters.Source)).AllowsUnprotected == false)
+        {
+            throw new ClientException(
+                $"only this cluster has {AclSettings.UnprotectedKey}=true, so everyone could read copies that have no ACL. "
+                + "Turn it off, or add --no-acls.");
+        }
 
         // A copied fence would stop the producers that have moved here.
         IEnumerable<AclRule> fences = (await clusters.Target.MetadataAsync(null)).Topics.Select(topic => Fence(topic.Name!));

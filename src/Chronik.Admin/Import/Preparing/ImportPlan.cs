@@ -50,6 +50,8 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
             notes.AddRange(texts.Select(text => (copy.Topic.Name, text)));
         }
 
+        IEnumerable<ImportTopic> expiring = topics.Where(topic => topic.Copy is null && topic.Original!.HasRetention);
+        Note(expiring.Select(topic => topic.Name), "the source's retention may overtake a long copy, which then stops. Raise it first");
         foreach (IGrouping<string, string> alike in notes.GroupBy(one => one.Text, one => one.Topic)) Note(alike, alike.Key);
         Dictionary<string, long> sizes = (await TryAsync("sizes", () => SizesAsync(topics))).ToDictionary();
         return

@@ -16,10 +16,7 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
 {
     /// <summary>These decide which records stay and are accepted, so a default of this cluster must never replace them.</summary>
     private static readonly string[] AlwaysCopied =
-    [
-        TopicConfigs.CleanupPolicy, TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes, TopicConfigs.MessageTimestampType,
-        TopicConfigs.MaxMessageBytes,
-    ];
+        [.. DescribedTopic.RetentionKeys, TopicConfigs.MessageTimestampType, TopicConfigs.MaxMessageBytes];
 
     /// <summary>These refer to the source's brokers or to its object store.</summary>
     private static readonly string[] NeverCopied =

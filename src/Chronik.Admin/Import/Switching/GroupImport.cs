@@ -20,10 +20,12 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
         Commits commits = await ReadSourceAsync();
         topics ??= await FindImportedAsync(commits);
         ILookup<string, KeyValuePair<TopicPartition, long>> byTopic = commits.Offsets.ToLookup(one => one.Key.Topic);
+        if (Words.FirstFew(byTopic.Select(one => one.Key).Except(topics.Select(one => one.Topic.Name))) is { Length: > 0 } others)
+            note($"{group} also has offsets in {others}, which are not copied now. It needs them, too, before it starts here");
         topics = await ImportStatus.WaitAsync(
             clusters, topics, topic => byTopic[topic.Topic.Name].Sum(one => Missing(topic, one.Key, one.Value)), note);
 
-        // A consumer that assigns its partitions itself is no member, so only its commits show that it runs.
+        // The group may have run at the source during the wait.
         if ((await ReadSourceAsync()).Offsets.Except(commits.Offsets).Any()) throw StillRuns();
         GroupProgress here =
             await GroupDescription.ProgressAsync(clusters.Target, group, await GroupDescription.RosterAsync(clusters.Target, group));
@@ -33,6 +35,12 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
             ImportedOffset offset = new(copy.Name.Topic, copy.Name.Partition, commits.Offsets[copy.Name], here.Committed.Find(copy.Name));
             if (WhyNotExact(copy, offset) is { } why) throw new ClientException($"{group}: {copy.Name}: {why}");
             offsets.Add(offset);
+        }
+
+        if (offsets.Find(one => one.Kept > one.Offset) is { } ahead)
+        {
+            note($"{group} is ahead here. If it was started before its offsets were copied, it has skipped records, such as the offsets "
+                + $"{ahead.Offset} to {ahead.Kept - 1} of {ahead.Topic}-{ahead.Partition}. `chronik group reset` goes back");
         }
 
         // The commit names no leader epoch: the source's epochs mean nothing here.
@@ -47,8 +55,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
     {
         if (offset.Kept < offset.Offset)
         {
-            return $"its offset is {offset.Kept} here, and {offset.Offset} at the source. An import replaces no offset. "
-                + "To take the source's, first run `chronik group delete` here.";
+            return $"its offset is {offset.Kept} here, and {offset.Offset} at the source. An import replaces no offset; "
+                + "`chronik group reset` does.";
         }
 
         return offset.Kept is null && copy.Start > Math.Max(offset.Offset, copy.SourceStart)
@@ -69,9 +77,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
     private async Task<IReadOnlyList<ImportStatus>> FindImportedAsync(Commits commits)
     {
         IReadOnlyList<ImportStatus> all = await ImportStatus.ReadAsync(clusters, commits.Offsets.Keys.Select(one => one.Topic).Distinct());
-        ILookup<bool, ImportStatus> byCopy = all.Where(one => one.Topic.Original is not null).ToLookup(one => one.Topic.Copy is not null);
-        foreach (ImportStatus left in byCopy[false]) note($"{group} also has offsets in {left.Topic.Name}, which is not imported");
-        return byCopy.Contains(true) ? [.. byCopy[true]] : throw new ClientException($"{group} has no offsets in an imported topic");
+        ImportStatus[] imported = [.. all.Where(one => one.Topic is { Original: not null, Copy: not null })];
+        return imported.Length > 0 ? imported : throw new ClientException($"{group} has no offsets in an imported topic");
     }
 
     private async Task<Commits> ReadSourceAsync()

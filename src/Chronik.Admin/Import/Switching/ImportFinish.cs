@@ -31,6 +31,7 @@ internal sealed class ImportFinish(
         IReadOnlyList<SourceGroup> groups = [.. (await SourceGroup.ListAsync(clusters, names)).Where(group => !group.IsMoved)];
         await Task.Delay(quietAt.Left, clusters.Stop);
         topics = await ImportStatus.WaitAsync(clusters, await ImportStatus.ReadAsync(clusters, names), Missing, note);
+        foreach (string warning in topics.SelectMany(topic => topic.Warnings())) note(warning);
         foreach (ImportStatus topic in topics.Where(one => one.Topic.IsImporting)) await OpenAsync(topic.Topic.Name);
 
         // Groups come last, because producers wait for the opening, and a refused command must have moved no group.
@@ -81,8 +82,9 @@ internal sealed class ImportFinish(
     {
         try
         {
+            if (group.IsRunning is null) throw new ClientException($"{group.Group}: the source cannot tell whether its consumers run.");
             await new GroupImport(clusters, group.Group, note).RunAsync(topics);
-            note($"moved the group {group.Group}");
+            note($"copied the offsets of the group {group.Group} in {Words.FirstFew(group.Topics)}");
         }
         catch (ClientException e)
         {

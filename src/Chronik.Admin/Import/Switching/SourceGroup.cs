@@ -4,9 +4,9 @@ using Chronik.Model;
 namespace Chronik.Admin;
 
 /// <summary>A group of the source that has offsets in the topics of an import.</summary>
-/// <param name="IsRunning">True if it has members at the source.</param>
+/// <param name="IsRunning">True if it has members at the source; null if its consumers do not join it, as those of Flink.</param>
 /// <param name="IsMoved">True if it has offsets here in the same partitions, and none is behind the source's.</param>
-internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, bool IsShared, bool IsRunning, bool IsMoved)
+internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, bool IsShared, bool? IsRunning, bool IsMoved)
 {
     public static async Task<IReadOnlyList<SourceGroup>> ListAsync(ImportClusters clusters, IEnumerable<string> topics)
     {
@@ -23,7 +23,8 @@ internal sealed record SourceGroup(string Group, IReadOnlyList<string> Topics, b
             if (offsets.Length == 0) continue;
             bool isMoved = offsets.All(one => here.GetValueOrDefault(entry.Group)?.Committed.Find(one.Key) >= one.Value);
             string[] read = [.. offsets.Select(one => one.Key.Topic).Distinct().Order(StringComparer.Ordinal)];
-            groups.Add(new SourceGroup(entry.Group, read, entry.IsShared, IsRunning: entry.State is not ("Empty" or "Dead"), isMoved));
+            bool? isRunning = entry.IsSimple ? null : entry.State is not ("Empty" or "Dead");
+            groups.Add(new SourceGroup(entry.Group, read, entry.IsShared, isRunning, isMoved));
         }
 
         return groups;

@@ -109,7 +109,7 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
     {
         await import.Target.OutputAsync("topic create guarded -p 1 -c chronik.import.source=x -c retention.ms=-1");
         await AppendAsync(import.Target, "guarded", "x", [Batch("0 a 1")]);
-        Assert.Equal(KafkaError.OffsetOutOfRange, await ErrorAsync("x", "0 a 1", end: 0));
+        Assert.Equal(KafkaError.OffsetOutOfRange, await ErrorAsync("x", "0 b 1,1 b 2", end: 0));
         Assert.Equal(KafkaError.OffsetOutOfRange, await ErrorAsync("x", "2 a 1", end: 2));
         Assert.Equal(KafkaError.PolicyViolation, await ErrorAsync("y", "1 a 1", end: 1));
         await import.Target.RefusedAsync("topic config guarded chronik.import.source=y", "can only be removed");
@@ -119,8 +119,19 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         Assert.Equal(KafkaError.PolicyViolation, await ErrorAsync("x", "2 a 1", end: 2));
         await import.Target.RefusedAsync("topic config guarded chronik.import.source=x", "is set when a topic is created");
 
-        async Task<KafkaError> ErrorAsync(string source, string record, long end) =>
-            (await Assert.ThrowsAsync<ClientException>(() => AppendAsync(import.Target, "guarded", source, [Batch(record)], end))).Error;
+        async Task<KafkaError> ErrorAsync(string source, string records, long end) => (await Assert.ThrowsAsync<ClientException>(
+            () => AppendAsync(import.Target, "guarded", source, records.Split(',').Select(Batch), end))).Error;
+    }
+
+    [Fact]
+    public async Task Status_says_when_the_copy_keeps_less_than_the_source()
+    {
+        await import.PlantSourceAsync("kept", [Batch("0 a 1")]);
+        await import.CopyAsync("kept");
+        await import.Target.OutputAsync("topic config kept retention.bytes=5");
+        await import.Target.OutputAsync("topic empty kept");
+        Answer answer = await import.Target.RunAsync($"import status kept --from {import.Source.Broker.BootstrapServers}");
+        Assert.Matches("(?s)retention.bytes is 5 here, and -1 at the source.*the offsets 0 to 0 are deleted here", answer.Errors);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class ImportSetupTests(ImportFixture import) : IClassFixture<Impor
         await import.Target.OutputAsync($"acl deny * --operation Write --topic done {there}");
         string run = $"import run secret --from {source.BootstrapServers}";
 
-        await import.Target.RefusedAsync(run, "the source has 2 ACLs, but this cluster checks none").WaitAsync(Eventually.Timeout);
+        await import.Target.RefusedAsync(run, "the source checks ACLs, but this cluster checks none").WaitAsync(Eventually.Timeout);
         await using RunningImport running = new(stop => import.Target.RunAsync($"{run} {here}", stop: stop));
         await Eventually.TrueAsync(async () => (await import.Target.RunAsync($"topic describe secret {here}")).Code == 0);
 

@@ -71,7 +71,7 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
         commit.Topics[0].Partitions.Add(new() { CommittedOffset = 1, CommittedLeaderEpoch = 1, CommittedMetadata = "note" });
         await ImportFixture.UseAsync(
             import.Source, cluster => cluster.AskCoordinatorAsync("billing", commit, 7, one => one.Topics[0].Partitions[0].ErrorCode));
-        await import.Source.OutputAsync("group reset idle --topic orders --to 2 --execute");
+        await import.Source.OutputAsync("consume orders --group idle");
         await import.RefusedAsync("group billing", "no offsets in an imported topic");
         await import.CopyAsync("orders");
 
@@ -80,13 +80,13 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
         OffsetFetchResponse here = await ImportFixture.UseAsync(import.Target, cluster =>
             cluster.AskCoordinatorAsync("billing", new OffsetFetchRequest { GroupId = "billing", Topics = null }, 7, one => one.ErrorCode));
         Assert.True(here.Topics[0].Partitions is [{ CommittedOffset: 1, CommittedLeaderEpoch: -1, Metadata: "note" }]);
-        Assert.Matches("billing\tstopped\tmoved\torders\nidle\tstopped\tnot moved", await import.OutputAsync("status orders"));
+        Assert.Matches("billing\tunknown\tmoved\torders\nidle\tstopped\tnot moved", await import.OutputAsync("status orders"));
         await import.Target.OutputAsync("group reset billing --to 2 --execute");
         Assert.Equal("orders\t0\t1\tkeeps 2\n", await import.OutputAsync("group billing"));
         await import.Source.OutputAsync("group reset billing --to 3 --execute");
         await import.RefusedAsync("group billing", "its offset is 2 here, and 3 at the source");
         await import.OutputAsync("finish orders --quiet-for 0s");
-        Assert.Matches("billing\tstopped\tnot moved\torders\nidle\tstopped\tmoved", await import.OutputAsync("status orders"));
+        Assert.Matches("billing\tunknown\tnot moved\torders\nidle\tstopped\tmoved", await import.OutputAsync("status orders"));
     }
 
     private static IProducer<Null, string> Producer(BrokerFixture broker, string? transactionalId)
