@@ -19,6 +19,7 @@ public sealed partial class TopicSettingsPageTests
         new("Schemas", @"^(confluent|chronik\.schema)\.", "See the [schema registry](registry.md)."),
         new("Schedules", @"^schedule\.", "See [scheduled records](schedules.md)."),
         new("Dead letters", @"^errors\.", "The other settings for [dead letters](dead-letters.md) belong to the group."),
+        new("Import", @"^chronik\.import\.", "See [coming from Kafka](migration.md)."),
     ];
 
     private static IEnumerable<ConfigKey> Served => TopicConfigTable.Keys.Where(key => key.Effect != ConfigEffect.None);

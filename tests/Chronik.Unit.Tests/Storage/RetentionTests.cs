@@ -90,6 +90,16 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
+    public void Years_of_imported_records_share_a_segment_that_is_rolled_by_the_clock()
+    {
+        PartitionLog log = _storage.OpenLog(Make.GroupA, LogOptions.Default with { SegmentMs = 60_000, RollsByClock = true });
+        Make.AppendTo(log, _pool, Make.Batch(0, 1, 1), Make.Batch(1, 1, 100_000_000_000));
+        _clock.Advance(TimeSpan.FromMinutes(2));
+        Make.AppendTo(log, _pool, Make.Batch(2, 1, 1));
+        Assert.Equal([0, 2], SegmentStarts(_disk));
+    }
+
+    [Fact]
     public void Old_records_are_deleted_in_time_although_new_ones_follow()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, LogOptions.Default with { SegmentMs = 700 });
