@@ -13,6 +13,7 @@ namespace Chronik.Admin;
 internal static class CopyCheck
 {
     private const int AnswerBytes = 1 << 20;
+    private const int WaitMs = 1000; // The batch may be only in an object store.
     private const int UsualBatchBytes = 32 << 10; // A larger batch comes when its partition is the first of a request.
 
     public static string Replaced(long offset) =>
@@ -99,7 +100,7 @@ internal static class CopyCheck
         while (open.Count > 0)
         {
             ConcurrentBag<PartitionCopy> empty = [];
-            await leaders.FetchAsync(open, wanted, AnswerBytes, waitMs: 0, (copy, fetched) =>
+            await leaders.FetchAsync(open, wanted, AnswerBytes, WaitMs, (copy, fetched) =>
             {
                 if (TryFindRecord(copy, fetched, upTo(copy), out FoundRecord? found)) answered[copy] = found;
                 else if (fetched.LastStableOffset <= wanted(copy).Offset) answered[copy] = null;

@@ -40,7 +40,8 @@ internal sealed class CopyLane(ImportClusters clusters, CopyRate rate)
             await CopyCheck.CheckImportingAsync(source, target, [.. due.Where(copy => !copy.IsChecked)]);
             long began = Stopwatch.GetTimestamp();
             int bytes = await CopyAsync(source, target, due);
-            AdaptFetchSize(bytes, Stopwatch.GetElapsedTime(began));
+            bool isRefused = due.Any(copy => copy.ServedInRound == _round && copy.Problem is not null);
+            AdaptFetchSize(bytes, mustShrink: isRefused || Stopwatch.GetElapsedTime(began) > SlowRound);
             if (Array.Find(due, copy => copy.Problem is not null) is { } failed) _problem = $"{failed.Name}: {failed.Problem}";
             TimeSpan pause = rate.Count(bytes);
             bool hasBacklog = bytes > 0 && due.Any(copy => copy.Lag > 0);
@@ -48,10 +49,13 @@ internal sealed class CopyLane(ImportClusters clusters, CopyRate rate)
         }
     }
 
-    /// <summary>On a slow link, a large answer would not arrive within the timeout, however often it is asked for.</summary>
-    private void AdaptFetchSize(int bytes, TimeSpan taken)
+    /// <summary>
+    /// On a slow link, a large answer would never arrive within the timeout. And while a disk here is full, large fetches would load the
+    /// source for nothing.
+    /// </summary>
+    private void AdaptFetchSize(int bytes, bool mustShrink)
     {
-        if (taken > SlowRound) _fetchBytes /= 2;
+        if (mustShrink) _fetchBytes /= 2;
         else if (bytes > _fetchBytes / 2) _fetchBytes *= 2;
         _fetchBytes = Math.Min(Math.Max(_fetchBytes, SmallestFetch), FetchBytesMax);
     }
