@@ -1,0 +1,17 @@
+// node kafkajs_follow.js BOOTSTRAP TOPIC GROUP WAIT_MS: reads a topic in a group, and prints its values until it is killed.
+const { Kafka, logLevel } = require('kafkajs');
+
+const [bootstrap, topic, groupId, waitMs] = process.argv.slice(2);
+const kafka = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING });
+
+async function main() {
+  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: Number(waitMs), retry: { retries: 10 } });
+  await consumer.connect();
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ message }) => console.log(`${message.value}`) });
+}
+
+main().catch(error => {
+  console.error(error);
+  process.exit(1);
+});

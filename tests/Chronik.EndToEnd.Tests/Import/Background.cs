@@ -1,0 +1,32 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Chronik.EndToEnd.Tests.Import;
+
+/// <summary>A program that runs beside the test. Disposing of it sends SIGKILL.</summary>
+internal sealed class Background : IDisposable
+{
+    private readonly ConcurrentQueue<string> _lines = new();
+    private readonly ChronikProcess _process;
+
+    public Background(string file, params string[] arguments) => _process = new ChronikProcess(
+        new ProcessStartInfo(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }, _lines.Enqueue);
+
+    /// <summary>The lines of both its streams.</summary>
+    public IEnumerable<string> Lines => _lines;
+
+    public string Output => string.Join('\n', _lines);
+
+    public Task PrintsAsync(string text) =>
+        Eventually.GetAsync(() => Task.FromResult(Output), all => all.Contains(text, StringComparison.Ordinal), $"'{text}' is printed");
+
+    public async Task SucceedsAsync() => Assert.True(await _process.EndedAsync() == 0, Output);
+
+    public void Kill() => _process.Kill();
+
+    public void Dispose()
+    {
+        Kill();
+        _process.Dispose();
+    }
+}
