@@ -74,7 +74,7 @@ public enum Client
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ClientFactAttribute : FactAttribute
 {
-    public ClientFactAttribute(Client client) => Skip = Installed.SkipReason(client);
+    public ClientFactAttribute(params Client[] clients) => Skip = clients.Select(Installed.SkipReason).OfType<string>().FirstOrDefault();
 }
 
 /// <summary>As <see cref="ClientFactAttribute"/>, with data.</summary>

@@ -61,7 +61,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
             .. clusterArguments(),
         ];
         if (place.RegistryPort is not null) command.AddRange(["--registry", RegistryAddress]);
-        if (place.LoginPort is not null) command.AddRange(["--kafka", $"SASL_PLAINTEXT://{place.Host}:{place.LoginPort}"]);
+        if (place.LoginPort is not null) command.AddRange(["--kafka", $"{place.LoginProtocol}://{place.Host}:{place.LoginPort}"]);
         ProcessStartInfo start = ChronikProcess.Command(command[0], command.Skip(1), cache: folder);
         // Nodes run for seconds only, so no code is worth a second compilation.
         start.Environment["DOTNET_TC_CallCounting"] = "0";
@@ -149,4 +149,6 @@ internal sealed record NodePlace(string Host, int KafkaPort, int AkkaPort, int H
 
     /// <summary>A second port for clients, with logins; null for none. A node with ACLs needs one for its super user.</summary>
     public int? LoginPort { get; init; }
+
+    public string LoginProtocol { get; init; } = "SASL_PLAINTEXT";
 }
