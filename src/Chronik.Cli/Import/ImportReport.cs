@@ -8,7 +8,7 @@ namespace Chronik.Cli;
 internal sealed class ImportReport(Session session) : IImportObserver, IDisposable
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(20); // Speed and time left are averages over this time.
-    private static readonly TimeSpan ShortProblem = TimeSpan.FromSeconds(3); // An election is not worth a message.
+    private static readonly TimeSpan ShortProblem = TimeSpan.FromSeconds(3); // A single election is not worth a message.
     private static readonly TimeSpan ProblemInterval = TimeSpan.FromSeconds(30);
 
     private readonly TimeSpan _interval = TimeSpan.FromSeconds(session.Terminal.AreErrorsSeen ? 1 : 10);
@@ -22,7 +22,7 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
 
     public void Progressed(ImportProgress progress)
     {
-        if (progress.Problem is { } problem) NoteIfLasting(problem);
+        if (progress.Problem is { } problem) NoteIfRepeated(problem);
         string line = $"{Words.Count(progress.Topics, "topic")}, {Words.Size(progress.Bytes)} read{Outlook(progress)}";
         bool isFirstCatchUp = progress.Lag == 0 && !_hasCaughtUp;
         _hasCaughtUp |= isFirstCatchUp;
@@ -65,7 +65,7 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
         _shown = "";
     }
 
-    private void NoteIfLasting(string problem)
+    private void NoteIfRepeated(string problem)
     {
         if (_problemOverAt.HasPassed) _problemDueAt = Deadline.In(ShortProblem);
         _problemOverAt = Deadline.In(session.Timeout + ShortProblem); // A silent broker fails only once in each timeout.

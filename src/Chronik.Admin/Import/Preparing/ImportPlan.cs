@@ -19,6 +19,7 @@ internal sealed record ImportPlan(
 internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options)
 {
     private const int NamesInNote = 20;
+    private const long LongCopyBytes = 1 << 30;
 
     private readonly List<string> _notes = [];
 
@@ -50,10 +51,14 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
             notes.AddRange(texts.Select(text => (copy.Topic.Name, text)));
         }
 
-        IEnumerable<ImportTopic> expiring = topics.Where(topic => topic.Copy is null && topic.Original!.HasRetention);
-        Note(expiring.Select(topic => topic.Name), "the source's retention may overtake a long copy, which then stops. Raise it first");
         foreach (IGrouping<string, string> alike in notes.GroupBy(one => one.Text, one => one.Topic)) Note(alike, alike.Key);
         Dictionary<string, long> sizes = (await TryAsync("sizes", () => SizesAsync(topics))).ToDictionary();
+        if (sizes.Count == 0 || sizes.Values.Sum() > LongCopyBytes)
+        {
+            IEnumerable<string> expiring = topics.Where(one => one.Copy is null && one.Original!.HasRetention).Select(one => one.Name);
+            Note(expiring, "the source's retention may overtake a long copy, which then stops. Raise it first");
+        }
+
         return
         [
             .. topics.Zip(states, (topic, status) =>
