@@ -13,7 +13,11 @@ internal static class LogMaintenance
     {
         if (!host.IsLeading) return;
         long records = host.Replica.View.HighWatermark.Value - host.Log.LogStartOffset.Value;
-        KafkaOffset start = host.Log.LogStartOffset + (long)(records * part);
+        host.DeleteRecords(host.Log.LogStartOffset + (long)(records * part));
+    }
+
+    public static void DeleteRecords(this ReplicaHost host, KafkaOffset start)
+    {
         host.Group.GivenUpTo = Math.Max(host.Group.GivenUpTo, start.Value);
         host.Input(() => host.Replica.DeleteRecords(start, result =>
         {

@@ -151,6 +151,9 @@ internal sealed record Parameters
 
     public bool HasVersions { get; init; }
 
+    /// <summary>True if a topic is copied from another cluster.</summary>
+    public bool HasImport { get; init; }
+
     /// <summary>Mean time between an operator's changes of the topics.</summary>
     public long OperatorEvery { get; init; }
 
@@ -158,7 +161,7 @@ internal sealed record Parameters
     /// True if replicas get their settings from their node's metadata, as in production. Otherwise they know them from the start, and so
     /// also work while the metadata have no leader.
     /// </summary>
-    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters || HasUndo || CopiesSchemas;
+    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters || HasUndo || HasImport || CopiesSchemas;
 
     /// <summary>The topic of the schemas is copied only at a level that the first settings do not know.</summary>
     private bool CopiesSchemas => HasSchemas && Store is not null;

@@ -6,6 +6,7 @@ using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Members;
 using Chronik.Simulation.Deliveries;
+using Chronik.Simulation.Imports;
 using Chronik.Simulation.Restarts;
 using Chronik.Simulation.Services;
 using Chronik.Simulation.Store;
@@ -79,6 +80,7 @@ internal sealed class Simulation
         if (parameters.HasKeys || parameters.HasVersions || Operator is not null) Workloads.Add(new KeyChecker(this, RandomOf(0x60)));
         if (parameters.Erases) Workloads.Add(new ErasureChecker(this, RandomOf(0x66)));
         if (parameters.HasAcls) Workloads.Add(Acls = new AclClient(this, RandomOf(0x5D)));
+        if (parameters.HasImport) Workloads.Add(Importers = new Importers(this, RandomOf(0x6A)));
 
         SimRandom RandomOf(ulong part) => new(parameters.Seed ^ (part << 56));
     }
@@ -151,6 +153,9 @@ internal sealed class Simulation
 
     /// <summary>Those who change ACLs, users and quotas, or null.</summary>
     public AclClient? Acls { get; }
+
+    /// <summary>Null if no topic is imported.</summary>
+    public Importers? Importers { get; }
 
     public List<IWorkload> Workloads { get; } = [];
 
@@ -229,6 +234,7 @@ internal sealed class Simulation
         Undo?.Stop();
         if (Store is not null && Standby is { IsAlone: true }) OperatorRestore.FollowTakeOver(this);
         if (Store is { Check.IsWhole: true }) Store.AwayUntil = long.MaxValue; // Clients do not notice when the store is away.
+        Importers?.Finish();
         Recovery.RequireProgress("after all faults have stopped");
         Store?.AwayUntil = 0;
         Recovery.RestartOnFullDisks(); // Checks the state on the disks alone.

@@ -110,6 +110,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         if (isAll) sim.StopClients(but: sim.Transactions);
         sim.Heal();
         sim.Operator?.Repair();
+        if (isAll) sim.Importers?.Finish();
         if (isAll) sim.Recovery.RequireProgress("before a standby takes over");
         if (isAll) sim.Recovery.CompareReplicas();
         if (!sim.RunUntil(() => HasEnough(Node, isAll), sim.Parameters.ProgressWithin))

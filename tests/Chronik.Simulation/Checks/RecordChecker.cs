@@ -37,6 +37,9 @@ internal sealed class RecordChecker
     /// <summary>True if production code writes records without a number into this log.</summary>
     public bool HasOwnFormat { get; set; }
 
+    /// <summary>True if new batches may have fewer records than offsets, as in their source.</summary>
+    public bool IsImported { get; set; }
+
     /// <summary>Negative for records that are not in the log.</summary>
     public IReadOnlyList<long> Offsets => _offsetOf;
 
@@ -201,7 +204,7 @@ internal sealed class RecordChecker
         if (!isRestored && start < Former?.UsedEnd)
             throw Violation($"offset {start} is given out again after a restore, the lost cluster had come to {Former.UsedEnd}");
         if (isNew && start < LostEnd) throw Violation($"offset {start} is given out again, the lost cluster had come to {LostEnd}");
-        if (!isRestored && entry.NextOffset.Value != start + _records.Count)
+        if (!isRestored && !IsImported && entry.NextOffset.Value != start + _records.Count)
             throw Violation($"entry {entry.Index} ends at {entry.NextOffset}");
         if (Batches.IsMoved(payload) || (HasOwnFormat && _records is [(-1, _), ..]))
         {
@@ -217,13 +220,13 @@ internal sealed class RecordChecker
             if (key < 0 || key >= _nextKey) throw Violation($"entry {entry.Index} has a record that nobody wrote");
             if (_offsetOf[key] == -2) throw Violation($"record {key} was refused, and is at offset {start + i}");
             if (_offsetOf[key] >= 0) throw Violation($"record {key} is at offsets {_offsetOf[key]} and {start + i}");
-            long offset = isRestored ? _records[i].Offset : start + i;
+            long offset = isRestored || IsImported ? _records[i].Offset : start + i;
             if (isRestored && !Former!.Had(key, offset)) throw Violation($"record {key} is restored at {offset}, where it never was");
             _offsetOf[key] = offset;
         }
     }
 
-    private static ulong HashOf(in RecordView record)
+    public static ulong HashOf(in RecordView record)
     {
         ulong hash = Batches.Hash(record.Key) + (3 * Batches.Hash(record.Value)) + (ulong)record.Timestamp;
         foreach (RecordHeaderView header in record.Headers) hash = (31 * hash) + Batches.Hash(header.Key) - Batches.Hash(header.Value);

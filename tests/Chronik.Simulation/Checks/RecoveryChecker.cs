@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Replication;
 using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;
@@ -145,6 +146,7 @@ internal sealed class RecoveryChecker(Simulation sim)
     {
         KafkaOffset start = replica.Log.LogStartOffset;
         IEnumerable<string> producers = replica.Replica.DescribeProducers().OrderBy(producer => producer.ProducerId)
+            .Where(producer => producer.ProducerId != ImportedBatches.MarkerProducer) // Its markers are old, so a replica may forget it.
             .Select(producer =>
                 $"{producer.ProducerId}/{producer.ProducerEpoch}:{producer.LastSequence}-{producer.CoordinatorEpoch}@{producer.OpenSince}");
         IEnumerable<string> epochs = replica.View.Epochs.From(start).Starts.Select(epoch => $"{epoch.Epoch}@{epoch.Start}");

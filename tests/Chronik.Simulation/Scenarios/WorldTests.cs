@@ -48,6 +48,10 @@ public sealed class WorldTests(ITestOutputHelper output)
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]
+    public void A_default_seed_stops_an_import_after_a_restore() =>
+        RequireSeedWith(Feature.StoppedImports, run => run is { HasImport: true, Store.LosesAllAtOnce: true });
+
+    [Fact]
     public void A_default_seed_takes_the_store_over() =>
         RequireSeedWith(Feature.StoreTakenOver, run => run is { HasStandby: true, Store.LosesAllAtOnce: false });
 

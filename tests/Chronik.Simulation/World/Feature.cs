@@ -25,6 +25,7 @@ internal enum Feature
     FullWal,
     ClockSteps,
     LateMetadata,
+    Imports,
 
     // Events in runs with a store. They are too rare to meet every feature.
     Rewrites,
@@ -35,6 +36,7 @@ internal enum Feature
     Undo,
     StoreTakenOver,
     PointCuts,
+    StoppedImports,
 
     // Not in runs with a store, a standby or an operator.
     Growth,

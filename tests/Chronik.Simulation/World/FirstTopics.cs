@@ -2,6 +2,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Simulation.Deliveries;
+using Chronik.Simulation.Imports;
 
 namespace Chronik.Simulation.World;
 
@@ -31,6 +32,7 @@ internal sealed class FirstTopics
         if (_run.HasSchedule) Add(Topics.Later, 1 + _random.Next(2), [.. ScheduleClient.Settings], Wishes());
         if (_run.HasLetters) AddLetters();
         if (_run.HasConsumer) Add(Topics.Offsets, 1, [], []);
+        if (_run.HasImport) AddImported();
     }
 
     /// <summary>The records that create the topics.</summary>
@@ -63,6 +65,17 @@ internal sealed class FirstTopics
         Records.AddRange(Decide(Operator.Setting(group, "errors.deadletterqueue.copy.record.enable", "true")).Records);
     }
 
+    private void AddImported()
+    {
+        bool isFinished = FindStored(Topics.Imported)?.Configs.ContainsKey(ImportConfigs.Source) == false;
+        List<string> wishes = Wishes();
+        if (_random.Chance(0.3)) wishes.Add("message.timestamp.type=LogAppendTime");
+        Add(Topics.Imported, 1, isFinished ? [] : [$"{ImportConfigs.Source}={SourceLog.Id}"], wishes);
+    }
+
+    private StoredTopic? FindStored(string name) =>
+        _sim.Former?.Plan.Topics.Select(one => one.Topic).FirstOrDefault(one => one.Name == name);
+
     private void Add(string name, int partitions, List<string> settings, List<string> wishes)
     {
         foreach (string wish in wishes)
@@ -70,7 +83,7 @@ internal sealed class FirstTopics
         Decision decision = Create(name, settings);
         if (decision.Records is not [TopicCreated created]) throw new SimulationFailure($"{name}: {decision.Results[0].Message}");
         Apply([created]);
-        StoredTopic? stored = _sim.Former?.Plan.Topics.Select(one => one.Topic).FirstOrDefault(one => one.Name == name);
+        StoredTopic? stored = FindStored(name);
         if (stored is not null) (created, partitions) = (created with { Id = new TopicId(stored.Id) }, stored.Partitions);
         Records.Add(created with { Partitions = [.. Enumerable.Range(0, partitions).Select(_ => NextPartition())] });
         if (stored is not null) Records.Add(new TopicRestored(created.Id, _sim.Former!.Plan.Epoch, partitions));

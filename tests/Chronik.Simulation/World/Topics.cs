@@ -19,6 +19,7 @@ internal sealed class Topics
     public const string Undone = "undone";
     public const string Events = "events";
     public const string Later = "later";
+    public const string Imported = "imported";
     public const string TransactionLog = TopicNames.TransactionState;
     public const string GroupLog = "group-log";
 
@@ -131,7 +132,7 @@ internal sealed class Topics
                 OfClients.RemoveAll(group => group.IsDeleted);
                 break;
             case ConfigChanged changed when Committed.Topics.ContainsKey(changed.Resource.Name):
-                Apply(Feature.Settings);
+                Apply(changed.Key == ImportConfigs.Source ? Feature.Imports : Feature.Settings);
                 Configured?.Invoke(changed);
                 break;
         }
@@ -150,7 +151,7 @@ internal sealed class Topics
         TopicConfig config = ConfigOf(Committed, topic);
         string origin = topic.Name == Undone ? Data : topic.Name;
         bool compacts = ConfigOf(First, First.Topics[origin]).IsCompacted; // The operator may switch that off and on.
-        int keys = compacts && origin == Data ? _sim.Parameters.Keys : 0;
+        int keys = compacts && origin is Data or Imported ? _sim.Parameters.Keys : 0;
         for (int partition = Of(topic.Name).Count; partition < topic.Partitions.Length; partition++)
         {
             PartitionId id = new(topicId, partition);
@@ -159,6 +160,7 @@ internal sealed class Topics
                 : _sim.Former!.RecordsOf(id);
             RaftGroupChecker check = new($"{topic.Name}-{partition}#{All.Count}", _sim.Parameters.Nodes, former);
             check.Records.HasOwnFormat = topic.Name == TopicNames.Schemas;
+            check.Records.IsImported = topic.Name == Imported;
             Membership first = new(topic.Partitions[partition].Replicas);
             Add(new Group(All.Count, id, topic.Name, check, first, config) { MayBeCompacted = compacts, SharedKeys = keys });
         }
@@ -169,7 +171,7 @@ internal sealed class Topics
         _byId.Add(group.Id, group);
         All.Add(group);
         Living.Add(group);
-        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or Offsets or TopicNames.Schemas or Undone))
+        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or Offsets or TopicNames.Schemas or Undone or Imported))
             OfClients.Add(group);
         _added?.Invoke(group);
     }

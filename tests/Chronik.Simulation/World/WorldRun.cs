@@ -24,6 +24,7 @@ internal static class WorldRun
         run => run with { TimeoutFactorMax = 2 },
         run => run with { HasVersions = true, Erases = true },
         run => run is { HasStandby: false, Store: null, OperatorEvery: 0 } ? run.WithGrowth() : run,
+        run => run with { HasImport = true },
     ];
 
     public static Parameters Draw(ulong seed)
