@@ -1,4 +1,6 @@
+using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.World;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -11,5 +13,19 @@ public sealed class ImportTests
     {
         Plant plant = Plant.Find(nameof(ReplicaFault.AppendAnywhere))!;
         Assert.Contains("where the source has", plant.Search(RunKind.Import, first: 1, seeds: 20)?.Failure.Message);
+    }
+
+    [Fact]
+    public void The_store_takes_no_imported_marker_for_a_transaction()
+    {
+        Parameters run = Parameters.Calm(seed: 1).WithStore() with { HasImport = true, Duration = 3_000_000 };
+        Simulation sim = new(run with { Store = run.Store! with { LosesAllAtOnce = false } });
+
+        sim.Run();
+        sim.Close();
+
+        List<RemoteRange> stored = sim.Store!.Check.Of(sim.Topics.Of(Topics.Imported)[0]).EverNamed;
+        Assert.NotEmpty(stored);
+        Assert.DoesNotContain(stored, range => range.HasTransactions);
     }
 }

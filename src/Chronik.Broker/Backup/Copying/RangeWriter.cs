@@ -108,7 +108,9 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
                 while (walk.Next < until && walk.MoveNext())
                 {
                     lastSize = (int)walk.Current.Size;
-                    if (walk.Current.IsTransactional) transactionsTo = walk.Next;
+                    // An imported marker ends no transaction, so a restore need not cut the log before it.
+                    if (walk.Current is { IsTransactional: true, ProducerId: not ImportedBatches.MarkerProducer })
+                        transactionsTo = walk.Next;
                     if (walk.Current.RecordCount > 0) maxTimestamp = Math.Max(maxTimestamp, walk.Current.MaxTimestamp);
                 }
 
