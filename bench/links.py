@@ -72,8 +72,8 @@ class Network:
 class Client:
     """A connection with the few requests that this measurement needs."""
 
-    def __init__(self, host):
-        self.socket = socket.create_connection((host, 9092), timeout=30)
+    def __init__(self, host, port=9092):
+        self.socket = socket.create_connection((host, port), timeout=30)
         self.input = self.socket.makefile("rb", 1 << 20)
 
     def ask(self, key, version, body):
