@@ -68,7 +68,7 @@ internal sealed record ImportTopic(string Name, string? SourceCluster, Described
         {
             if (Copy?.ImportSource is not { } source || Original is null || source == SourceId) return null;
             return IsOfSourceCluster
-                ? "the source's topic was deleted and created again"
+                ? $"the source's topic was deleted and created again. {CopyCheck.Remedy}"
                 : $"it is being imported from another cluster ({ImportConfigs.Source}={source})";
         }
     }

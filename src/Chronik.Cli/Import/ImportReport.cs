@@ -24,10 +24,13 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
     {
         if (progress.Problem is { } problem) NoteIfRepeated(problem);
         string line = $"{Words.Count(progress.Topics, "topic")}, {Words.Size(progress.Bytes)} read{Outlook(progress)}";
+        if (_stopped.Count > 0) line += $"; {_stopped.Count} stopped";
         bool isFirstCatchUp = progress.Lag == 0 && !_hasCaughtUp;
         _hasCaughtUp |= isFirstCatchUp;
         if (line == _shown || !(_showAt.HasPassed || isFirstCatchUp)) return;
-        if (session.Terminal.AreErrorsSeen) session.Terminal.Overwrite(line.PadRight(_shown.Length));
+
+        // The cursor returns to the line's start, so that a connection's warning replaces the line.
+        if (session.Terminal.AreErrorsSeen) session.Terminal.Overwrite($"{line.PadRight(_shown.Length)}\r");
         else session.PrintNote(line);
         _shown = line;
         _showAt = Deadline.In(_interval);
@@ -51,8 +54,7 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
     public void End()
     {
         EraseLine();
-        if (_stopped.Count > 0)
-            throw new CommandException($"not imported: {Words.FirstFew(_stopped)}. To copy a topic from its start again, delete it here.");
+        if (_stopped.Count > 0) throw new CommandException($"not imported: {Words.FirstFew(_stopped)}");
         session.PrintSuccess("No topic is left to import.");
     }
 
@@ -83,7 +85,7 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
         if (lag == 0) return "; caught up";
         (long at, long bytesBefore, long lagBefore) = _samples.Peek();
         string behind = $"; {Words.Count(lag, "offset")} behind";
-        if (_samples.Count == 1) return behind;
+        if (progress.Bytes == bytesBefore) return behind;
         double seconds = Stopwatch.GetElapsedTime(at).TotalSeconds;
         string speed = $", {Words.Size((progress.Bytes - bytesBefore) / seconds)}/s";
         if (lag >= lagBefore) return speed + behind;

@@ -14,7 +14,7 @@ internal sealed class NewCopyOptions
 
     private readonly Option<string[]> _settings = new("--config", "-c")
     {
-        Description = "A setting for new topics, in place of the source's; may be repeated",
+        Description = "A setting for new topics but _schemas, in place of the source's; may be repeated",
         HelpName = "KEY=VALUE",
     };
 

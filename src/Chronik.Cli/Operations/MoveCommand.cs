@@ -57,7 +57,7 @@ internal static class MoveCommand
     /// <summary>Reads the value of --throttle.</summary>
     public static long RateOf(string size) => HoconUnits.Size(size) is >= MinRate and long rate
         ? rate
-        : throw new CommandException($"--throttle {size}: must be a size of at least 1KiB, such as 50MB", ExitCodes.Usage);
+        : throw new CommandException($"--throttle {size}: must be a size of at least 1KiB, such as 50MB or 500kB", ExitCodes.Usage);
 
     private static async Task MoveAsync(Session session, IReadOnlyList<PartitionMove> moves, long? rate, bool waits)
     {

@@ -12,12 +12,14 @@ namespace Chronik.Admin;
 /// </summary>
 internal static class CopyCheck
 {
+    public const string Remedy = "Delete the copy, and import the topic again";
+
     private const int AnswerBytes = 1 << 20;
     private const int WaitMs = 1000; // The batch may be only in an object store.
     private const int UsualBatchBytes = 32 << 10; // A larger batch comes when its partition is the first of a request.
 
     public static string Replaced(long offset) =>
-        $"the source no longer has the record that was copied to offset {offset}: its log was truncated";
+        $"the source no longer has the record that was copied to offset {offset}: its log was truncated. {Remedy}";
 
     public static async Task CheckImportingAsync(LeaderRequests source, LeaderRequests target, IReadOnlyList<PartitionCopy> copies)
     {
@@ -28,7 +30,7 @@ internal static class CopyCheck
         await target.ImportAsync(copies, _ => default, (copy, found) => (copy.Start, copy.End) = (found.LogStartOffset, found.EndOffset));
         await ListSourceEndsAsync(source, copies);
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy && copy.End > copy.SourceEnd))
-            copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source's log was truncated");
+            copy.Stop($"the source ends at offset {copy.SourceEnd}, and the copy at {copy.End}: the source was truncated. {Remedy}");
         await StopOvertakenAsync(target, [.. copies.Where(copy => copy.End > 0 && copy.End < copy.SourceStart)]);
         await CompareLastAsync(target, source, copies, copy => copy.End, Replaced);
         foreach (PartitionCopy copy in copies.Where(copy => copy.IsHealthy))
@@ -70,7 +72,7 @@ internal static class CopyCheck
         IReadOnlyDictionary<PartitionCopy, FoundRecord> first =
             await FindRecordsAsync(target, behindStart.Where(copy => copy.Start == 0), _ => (0, UsualBatchBytes), _ => long.MaxValue);
         foreach (PartitionCopy copy in behindStart.Where(copy => copy.IsHealthy && (copy.Start > 0 || first.ContainsKey(copy))))
-            copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied (retention)");
+            copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied. {Remedy}");
     }
 
     /// <summary>Looks for the last record of the shorter log in the longer one.</summary>

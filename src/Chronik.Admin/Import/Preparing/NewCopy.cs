@@ -39,6 +39,7 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
 
     public static NewCopy Of(ImportTopic topic, IEnumerable<SettingRow> effective, CopyOptions options, int brokers)
     {
+        if (topic.Name == TopicNames.Schemas) options = options with { Settings = [] }; // The user's are meant for ordinary topics.
         Dictionary<string, string> settings = [];
         List<string> notes = [];
         foreach (SettingRow row in effective.Where(IsChosen).ExceptBy(options.Settings.Select(one => one.Name), row => row.Name))

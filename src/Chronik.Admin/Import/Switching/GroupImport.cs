@@ -43,6 +43,8 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
                 + $"{ahead.Offset} to {ahead.Kept - 1} of {ahead.Topic}-{ahead.Partition}. `chronik group reset` goes back");
         }
 
+        if (commits.IsShared) note($"{group} is a share group: it gets all records from these offsets on, also those that it has finished");
+
         // The commit names no leader epoch: the source's epochs mean nothing here.
         IEnumerable<ResetRow> rows =
             offsets.Where(one => one.Kept is null).Select(one => new ResetRow(one.Topic, one.Partition, From: null, one.Offset));
@@ -78,7 +80,9 @@ internal sealed class GroupImport(ImportClusters clusters, string group, Action<
     {
         IReadOnlyList<ImportStatus> all = await ImportStatus.ReadAsync(clusters, commits.Offsets.Keys.Select(one => one.Topic).Distinct());
         ImportStatus[] imported = [.. all.Where(one => one.Topic is { Original: not null, Copy: not null })];
-        return imported.Length > 0 ? imported : throw new ClientException($"{group} has no offsets in an imported topic");
+        return imported.Length > 0
+            ? imported
+            : throw new ClientException($"{group} has no offsets in an imported topic. `chronik import run` copies its topics.");
     }
 
     private async Task<Commits> ReadSourceAsync()

@@ -25,7 +25,7 @@ internal sealed class ImportFinish(
         foreach (ImportStatus topic in topics.Where(one => one.Topic is { IsImporting: true, IsCompacted: true }))
         {
             if (verify is not null && (await verify(topic)).Differences is [var first, ..])
-                throw new ClientException($"{topic.Topic.Name}: {first}. Delete the topic here, and import it again.");
+                throw new ClientException($"{topic.Topic.Name}: {first}. {CopyCheck.Remedy}.");
         }
 
         IReadOnlyList<SourceGroup> groups = [.. (await SourceGroup.ListAsync(clusters, names)).Where(group => !group.IsMoved)];
