@@ -24,10 +24,11 @@ public sealed class ChangeTests(ConsoleBroker broker)
         string topic = $"topics/{name}";
         await ChangeAsync("POST", "topics", new { name, partitions = 2 }, $"topics?filter={name}", "rows.0.partitions", "2");
         await ChangeAsync("POST", $"{topic}/partitions", new { count = 3 }, topic, "topic.partitions", "3");
+        int row = (await Api.GetAsync($"{topic}/settings")).EnumerateArray().TakeWhile(one => one.Text("name") != "cleanup.policy").Count();
         Dictionary<string, string?> setting = new() { ["cleanup.policy"] = "compact,delete" };
-        await ChangeAsync("PATCH", $"{topic}/settings", setting, $"{topic}/settings", "1.source", "topic");
+        await ChangeAsync("PATCH", $"{topic}/settings", setting, $"{topic}/settings", $"{row}.source", "topic");
         setting["cleanup.policy"] = null;
-        await ChangeAsync("PATCH", $"{topic}/settings", setting, $"{topic}/settings", "1.value", "delete");
+        await ChangeAsync("PATCH", $"{topic}/settings", setting, $"{topic}/settings", $"{row}.value", "delete");
         object[] records =
             [new { key = "a b", value = "it's $HOME", headers = new { h = "1" } }, new { key = "-k", value = "two\nlines\\" }];
         for (int i = 0; i < records.Length; i++)
