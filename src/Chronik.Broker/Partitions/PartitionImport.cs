@@ -9,7 +9,7 @@ namespace Chronik.Broker.Partitions;
 internal sealed class PartitionImport : IAppendSink
 {
     private readonly TaskCompletionSource<BatchRefusal?> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private BatchRefusal? _firstRefusal; // The later batches fail only because of it.
+    private BatchRefusal? _firstRefusal; // Later batches fail only because an earlier one has failed.
     private int _pending;
 
     private PartitionImport(int batches) => _pending = batches;

@@ -60,7 +60,7 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>True for one of <see cref="ImportedBatches"/>. It keeps its times, and needs <see cref="ExpectedOffset"/>.</summary>
     internal bool IsImported { get; init; }
 
-    /// <summary>If that append has failed, this one is refused: it would follow the batch of another writer.</summary>
+    /// <summary>The request's preceding batch. If it has failed, this one is refused, because it would follow a foreign one.</summary>
     internal BatchAppend? Previous { get; init; }
 
     internal bool HasFailed { get; private set; }

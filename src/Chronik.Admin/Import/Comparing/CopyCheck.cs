@@ -15,6 +15,7 @@ internal static class CopyCheck
     public const string Remedy = "Delete the copy, and import the topic again";
 
     private const int AnswerBytes = 1 << 20;
+    private const int PartitionsInRound = 128; // An answer holds few batches, so naming all partitions each time would be quadratic.
     private const int WaitMs = 1000; // The batch may be only in an object store.
     private const int UsualBatchBytes = 32 << 10; // A larger batch comes when its partition is the first of a request.
 
@@ -102,7 +103,7 @@ internal static class CopyCheck
         while (open.Count > 0)
         {
             ConcurrentBag<PartitionCopy> empty = [];
-            await leaders.FetchAsync(open, wanted, AnswerBytes, WaitMs, (copy, fetched) =>
+            await leaders.FetchAsync(open.Take(PartitionsInRound), wanted, AnswerBytes, WaitMs, (copy, fetched) =>
             {
                 if (TryFindRecord(copy, fetched, upTo(copy), out FoundRecord? found)) answered[copy] = found;
                 else if (fetched.LastStableOffset <= wanted(copy).Offset) answered[copy] = null;

@@ -14,11 +14,11 @@ internal sealed record CopyOptions(short? Replicas, IReadOnlyList<(string Name, 
 /// <param name="Notes">What cannot come along.</param>
 internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<string, string> Settings, IReadOnlyList<string> Notes)
 {
-    /// <summary>These decide which records stay and are accepted, so a default of this cluster must never replace them.</summary>
+    /// <summary>These settings decide which records stay and are accepted, so no default of this cluster may replace them.</summary>
     private static readonly string[] AlwaysCopied =
         [.. DescribedTopic.RetentionKeys, TopicConfigs.MessageTimestampType, TopicConfigs.MaxMessageBytes];
 
-    /// <summary>These refer to the source's brokers or to its object store.</summary>
+    /// <summary>These settings refer to the source's brokers or to its object store.</summary>
     private static readonly string[] NeverCopied =
     [
         TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.LeaderDataCenter, ImportConfigs.Source,
@@ -39,7 +39,7 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
 
     public static NewCopy Of(ImportTopic topic, IEnumerable<SettingRow> effective, CopyOptions options, int brokers)
     {
-        if (topic.Name == TopicNames.Schemas) options = options with { Settings = [] }; // The user's are meant for ordinary topics.
+        if (topic.Name == TopicNames.Schemas) options = options with { Settings = [] }; // The registry needs its own settings.
         Dictionary<string, string> settings = [];
         List<string> notes = [];
         foreach (SettingRow row in effective.Where(IsChosen).ExceptBy(options.Settings.Select(one => one.Name), row => row.Name))

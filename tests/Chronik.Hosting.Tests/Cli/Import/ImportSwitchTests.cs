@@ -12,10 +12,9 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
     {
         await CreateAsync(topic, "a\nb");
         await import.CopyAsync(topic);
-        using IProducer<Null, string> producer = Producer(import.Target, transactionalId);
-        int before = import.Target.Broker.Requests.Count;
+        using IProducer<Null, string> producer = Producer(import.Target, clientId: topic, transactionalId);
         Task<DeliveryResult<Null, string>> written = producer.ProduceAsync(topic, new() { Value = "c" });
-        await Eventually.TrueAsync(() => import.Target.Broker.Requests.Skip(before).Count(one => one.Api == refusedApi) > 1);
+        await Eventually.TrueAsync(() => import.Target.Broker.Requests.Count(one => one.Api == refusedApi && one.ClientId == topic) > 1);
         Assert.False(written.IsCompleted);
 
         Assert.Matches($@"acl deny '\*' --operation Write --topic {topic} -b", await import.OutputAsync($"finish {topic} --quiet-for 0s"));
@@ -31,7 +30,7 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
     public async Task Finish_names_an_open_transaction_and_the_copy_has_only_committed_records()
     {
         await CreateAsync("sales", "first");
-        using IProducer<Null, string> producer = Producer(import.Source, "till");
+        using IProducer<Null, string> producer = Producer(import.Source, clientId: "shop", "till");
         await producer.ProduceAsync("sales", new() { Value = "committed" });
         producer.CommitTransaction(Eventually.Timeout);
         await import.CopyAsync("sales");
@@ -89,9 +88,9 @@ public sealed class ImportSwitchTests(ImportFixture import) : IClassFixture<Impo
         Assert.Matches("billing\tunknown\tnot moved\torders\nidle\tstopped\tmoved", await import.OutputAsync("status orders"));
     }
 
-    private static IProducer<Null, string> Producer(BrokerFixture broker, string? transactionalId)
+    private static IProducer<Null, string> Producer(BrokerFixture broker, string clientId, string? transactionalId)
     {
-        ProducerConfig config = new() { BootstrapServers = broker.Broker.BootstrapServers, EnableIdempotence = true };
+        ProducerConfig config = new() { BootstrapServers = broker.Broker.BootstrapServers, ClientId = clientId, EnableIdempotence = true };
         if (transactionalId is null) return new ProducerBuilder<Null, string>(config).Build();
         config.TransactionalId = transactionalId;
         config.TransactionTimeoutMs = 900_000;
