@@ -52,7 +52,7 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
         return others.Select(one => new ImportTopic(one.Key, cluster, Original: null, one.Value)).Where(topic => topic.IsOfSourceCluster);
     }
 
-    /// <summary>What both clusters say about some topics, sorted by name.</summary>
+    /// <summary>Reads the metadata and settings of topics from both clusters. The result is sorted by name.</summary>
     public async Task<IReadOnlyList<ImportTopic>> DescribeAsync(IReadOnlyCollection<string> names)
     {
         (string? cluster, Dictionary<string, DescribedTopic> originals) = await DescribeAsync(Source, names, "the source");

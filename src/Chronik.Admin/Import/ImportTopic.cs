@@ -40,7 +40,7 @@ internal sealed class DescribedTopic(MetadataResponse.MetadataResponseTopic meta
 /// <param name="Broker">-1 if the partition has no leader.</param>
 internal readonly record struct PartitionLeader(Guid TopicId, int Broker, int Epoch);
 
-/// <summary>From where to where a partition is copied. After any change of it, the copy is checked again.</summary>
+/// <summary>A partition's leaders in both clusters. After any change of a route, the copy is checked again.</summary>
 /// <param name="SourceId">The value of chronik.import.source.</param>
 internal sealed record ImportRoute(TopicPartition Name, string SourceId, bool IsCompacted, PartitionLeader Source, PartitionLeader Target);
 

@@ -6,7 +6,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Admin;
 
-/// <summary>What one fetch adds to a copy. The offsets are those of <see cref="PartitionCopy"/> after the append.</summary>
+/// <summary>The batches that one fetch adds to a copy, and the offsets of its <see cref="PartitionCopy"/> afterwards.</summary>
 internal readonly record struct CopyAppend(ReadOnlyMemory<byte> Batches, long Start, long End, long Position)
 {
     /// <summary>Leaves out aborted and empty batches, by moving the others together in the answer's own memory.</summary>

@@ -3,7 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Admin;
 
-/// <summary>What is known about the copy of one partition. One task changes it; others may read it for a report.</summary>
+/// <summary>A partition's offsets in both clusters, and its last failure. One task changes them; others may read them.</summary>
 internal sealed class PartitionCopy(ImportRoute route)
 {
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(200);

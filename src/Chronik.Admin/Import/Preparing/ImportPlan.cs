@@ -8,7 +8,7 @@ namespace Chronik.Admin;
 /// <param name="State">As <see cref="ImportStatus.State"/>.</param>
 internal sealed record PlannedTopic(string Topic, int Partitions, int Replicas, long? Bytes, string State);
 
-/// <summary>What an import would copy. Making the plan changes nothing.</summary>
+/// <summary>The topics, groups, schemas and ACLs that an import would copy. Making the plan changes nothing.</summary>
 /// <param name="Acls">The source's rules that this cluster lacks.</param>
 /// <param name="Notes">All that cannot come along, or differs here.</param>
 internal sealed record ImportPlan(

@@ -11,7 +11,7 @@ namespace Chronik.Admin;
 internal sealed record CopyOptions(short? Replicas, IReadOnlyList<(string Name, string Value)> Settings, bool CopiesAcls);
 
 /// <summary>The topic that an import creates for one of the source.</summary>
-/// <param name="Notes">What cannot come along.</param>
+/// <param name="Notes">A message for each setting that is not copied.</param>
 internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<string, string> Settings, IReadOnlyList<string> Notes)
 {
     /// <summary>These settings decide which records stay and are accepted, so no default of this cluster may replace them.</summary>
