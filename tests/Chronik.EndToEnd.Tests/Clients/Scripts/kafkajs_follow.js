@@ -8,7 +8,8 @@ async function main() {
   const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: Number(waitMs), retry: { retries: 10 } });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
-  await consumer.run({ eachMessage: async ({ message }) => console.log(`${message.value}`) });
+  // Without a threshold, a position after markers is committed only with a later record, and partitions come in random order.
+  await consumer.run({ autoCommitThreshold: 1, eachMessage: async ({ message }) => console.log(`${message.value}`) });
 }
 
 main().catch(error => {
