@@ -16,6 +16,13 @@ internal interface IImportObserver
     void Finished(string topic);
 
     void Stopped(string topic, string reason);
+
+    /// <summary>Only its records tell a finished topic from one that a client has created in place of the copy.</summary>
+    sealed void FoundOrdinary(ImportStatus status)
+    {
+        if (status.Problem is { } problem) Stopped(status.Topic.Name, $"it exists here, and is not being imported: {problem}");
+        else Finished(status.Topic.Name);
+    }
 }
 
 /// <summary>Copies topics until each is finished or must stop. It watches both clusters' metadata, and lanes do the copying.</summary>
@@ -72,12 +79,13 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
                 lanes.Copies.Where(copy => copy.StopReason is not null).ToLookup(copy => copy.Name.Topic, copy => copy.StopReason!);
             if (stops.Count > 0) await Task.Delay(Tick, clusters.Stop);
             IReadOnlyList<ImportTopic> topics = await clusters.DescribeAsync(_active);
-            foreach (ImportTopic topic in topics) EndIfDue(topic, stops[topic.Name].FirstOrDefault());
-            ImportTopic[] active = [.. topics.Where(topic => _active.Contains(topic.Name))];
+            foreach (ImportTopic topic in topics.Where(one => !one.IsOrdinary)) StopIfDue(topic, stops[topic.Name].FirstOrDefault());
+            ImportTopic[] active = [.. topics.Where(topic => !topic.IsOrdinary && _active.Contains(topic.Name))];
             lanes.Assign(active.SelectMany(topic => topic.Routes));
             _hasAllRoutes = active.All(topic => topic.Original?.Partitions <= topic.Copy?.Partitions);
-            foreach (ImportTopic topic in active.Where(one => one.Original?.Partitions > one.Copy?.Partitions)) await GrowAsync(topic);
-            return null;
+            string? refusal = await GrowAllAsync(active.Where(one => one.Original?.Partitions > one.Copy?.Partitions));
+            await EndOrdinaryAsync([.. topics.Where(one => one.IsOrdinary).Select(one => one.Name)]);
+            return refusal;
         }
         catch (ClientException e) when (e is { Error: KafkaError.TopicAuthorizationFailed, Subject: { } topic } && _active.Contains(topic))
         {
@@ -93,12 +101,21 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
         }
     }
 
-    private void EndIfDue(ImportTopic topic, string? stopReason)
+    private void StopIfDue(ImportTopic topic, string? stopReason)
     {
-        if (topic.IsOrdinary) observer.Finished(topic.Name);
-        else if ((topic.WhyOtherSource ?? WhyMissing(topic) ?? stopReason) is { } reason) observer.Stopped(topic.Name, reason);
-        else return;
+        if ((topic.WhyOtherSource ?? WhyMissing(topic) ?? stopReason) is not { } reason) return;
+        observer.Stopped(topic.Name, reason);
         _active.Remove(topic.Name);
+    }
+
+    private async Task EndOrdinaryAsync(string[] topics)
+    {
+        if (topics.Length == 0) return;
+        foreach (ImportStatus status in (await ImportStatus.ReadAsync(clusters, topics)).Where(one => one.Topic.IsOrdinary))
+        {
+            observer.FoundOrdinary(status);
+            _active.Remove(status.Topic.Name);
+        }
     }
 
     private string? WhyMissing(ImportTopic topic)
@@ -114,16 +131,23 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
         return topic.Original is null ? "the source's topic was deleted" : "the copy was deleted";
     }
 
-    private async Task GrowAsync(ImportTopic topic)
+    /// <summary>Returns the first refusal; null if there is none. A topic that is beyond a limit must not hold up the others.</summary>
+    private async Task<string?> GrowAllAsync(IEnumerable<ImportTopic> topics)
     {
-        try
+        string? refusal = null;
+        foreach (ImportTopic topic in topics)
         {
-            await TopicChanges.GrowAsync(clusters.Target, topic.Name, topic.Original!.Partitions);
+            try
+            {
+                await TopicChanges.GrowAsync(clusters.Target, topic.Name, topic.Original!.Partitions);
+            }
+            catch (ClientException e) when (!e.IsTemporary && e.Error != KafkaError.TopicAuthorizationFailed)
+            {
+                // A second importer may have added the partitions.
+                if ((await clusters.Target.TopicAsync(topic.Name)).Partitions.Count < topic.Original!.Partitions) refusal ??= e.Message;
+            }
         }
-        catch (ClientException e) when (e.Error == KafkaError.InvalidPartitions)
-        {
-            // A second importer may have added the partitions.
-            if ((await clusters.Target.TopicAsync(topic.Name)).Partitions.Count < topic.Original!.Partitions) throw;
-        }
+
+        return refusal;
     }
 }

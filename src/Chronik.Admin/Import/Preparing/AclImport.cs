@@ -4,32 +4,41 @@ using Chronik.Model;
 
 namespace Chronik.Admin;
 
-/// <summary>Finds the source's ACLs that this cluster lacks.</summary>
-internal static class AclImport
+/// <summary>The ACLs that new copies need.</summary>
+/// <param name="Missing">The source's rules that this cluster lacks.</param>
+/// <param name="Exposed">The topics whose copies everyone could read even with those rules, although the source may refuse that.</param>
+internal sealed record AclImport(IReadOnlyList<AclRule> Missing, IReadOnlyList<string> Exposed)
 {
+    public const string WhyExposed =
+        $"no ACL covers the topic, and {AclSettings.UnprotectedKey} may open its copy to people whom the source refuses. "
+        + "Give the topic an ACL here, or run again with --no-acls.";
+
+    public static readonly AclImport None = new([], []);
+
     /// <summary>The rule with which the operator closes a finished topic at the source.</summary>
     public static AclRule Fence(string topic) =>
         new(AclResourceType.Topic, topic, AclPatternType.Literal, AclRule.AnyUser, AclRule.AnyName, AclOperation.Write, AclPermission.Deny);
 
-    /// <exception cref="ClientException">The copies would be open to people whom the source refuses, or that is unknown.</exception>
-    public static async Task<IReadOnlyList<AclRule>> FindMissingAsync(ImportClusters clusters)
+    /// <exception cref="ClientException">Only the source checks ACLs, or a cluster does not list them.</exception>
+    public static async Task<AclImport> PlanAsync(ImportClusters clusters, IEnumerable<string> newTopics)
     {
-        if (await ListAsync(clusters.Source, "the source") is not { } originals) return [];
+        if (await ListAsync(clusters.Source, "the source") is not { } originals) return None;
         IReadOnlyList<AclRule> present = await ListAsync(clusters.Target, "this cluster") ?? throw new ClientException(
             "the source checks ACLs, but this cluster checks none, so everyone could read the copies. "
             + "Start it with chronik.kafka.acls = on, or add --no-acls.");
-        bool isOpenHere = (await AclSettings.ReadAsync(clusters.Target)).AllowsUnprotected == true;
-        if (isOpenHere && (await AclSettings.ReadAsync(clusters.Source)).AllowsUnprotected == false)
-        {
-            throw new ClientException(
-                $"only this cluster has {AclSettings.UnprotectedKey}=true, so everyone could read copies that have no ACL. "
-                + "Turn it off, or add --no-acls.");
-        }
 
         // A copied fence would stop the producers that have moved here.
         IEnumerable<AclRule> fences = (await clusters.Target.MetadataAsync(null)).Topics.Select(topic => Fence(topic.Name!));
-        return [.. originals.Except(present).Except(fences)];
+        AclRule[] missing = [.. originals.Except(present).Except(fences)];
+        if (!await MayBeMoreOpenAsync(clusters)) return new AclImport(missing, []);
+        AclTable all = present.Concat(missing).Aggregate(AclTable.Empty, (table, rule) => table.Add(rule));
+        return new AclImport(missing, [.. newTopics.Where(topic => !all.Covers(AclResourceType.Topic, topic))]);
     }
+
+    /// <summary>An unknown value counts as the worse one. Kafka hides this setting whenever it is set.</summary>
+    private static async Task<bool> MayBeMoreOpenAsync(ImportClusters clusters) =>
+        (await AclSettings.ReadAsync(clusters.Target)).AllowsUnprotected != false
+        && (await AclSettings.ReadAsync(clusters.Source)).AllowsUnprotected != true;
 
     /// <summary>Null if the cluster's ACLs are off.</summary>
     private static async Task<IReadOnlyList<AclRule>?> ListAsync(KafkaCluster cluster, string place)

@@ -25,7 +25,7 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     public async Task<ImportPlan> PlanAsync(IReadOnlyCollection<string> names)
     {
-        IReadOnlyList<ImportTopic> topics = await ImportSetup.ChooseWithSchemasAsync(clusters, names);
+        IReadOnlyList<ImportTopic> topics = await ImportSetup.ChooseWithSchemasAsync(clusters, names, _notes.Add);
         IReadOnlyList<PlannedTopic> planned = await PlanTopicsAsync(topics);
         IReadOnlyList<SourceGroup> groups = await TryAsync("groups", () => SourceGroup.ListAsync(clusters, topics.Select(one => one.Name)));
         Note(groups.Where(one => one.IsShared).Select(one => one.Group), "a share group brings only its start offsets, and no settings");
@@ -34,7 +34,7 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
         if (!hasSchemas) _notes.Add($"schemas: the source shows no topic {TopicNames.Schemas}, so none are copied");
         IReadOnlyList<PlannedSubject> schemas =
             hasSchemas ? await TryAsync("schemas", () => SchemaSurvey.RunAsync(clusters.Source, _notes.Add)) : [];
-        IReadOnlyList<AclRule> acls = options.CopiesAcls ? await TryAsync("ACLs", () => AclImport.FindMissingAsync(clusters)) : [];
+        IReadOnlyList<AclRule> acls = options.CopiesAcls ? await TryAsync("ACLs", () => PlanAclsAsync(topics)) : [];
         if (acls.Count > 0) _notes.Add($"ACLs: set {AclSettings.SuperUsersKey} and {AclSettings.UnprotectedKey} here as at the source");
         await NoteUsersAndQuotasAsync();
         return new ImportPlan(planned, groups, schemas, [.. acls.Select(rule => rule.ToString())], _notes);
@@ -64,6 +64,13 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
             .. topics.Zip(states, (topic, status) =>
                 new PlannedTopic(topic.Name, topic.Original!.Partitions, topic.Original.Replicas, sizes.Find(topic.Name), status.State)),
         ];
+    }
+
+    private async Task<IReadOnlyList<AclRule>> PlanAclsAsync(IEnumerable<ImportTopic> topics)
+    {
+        AclImport acls = await AclImport.PlanAsync(clusters, topics.Where(one => one.Copy is null).Select(one => one.Name));
+        Note(acls.Exposed, AclImport.WhyExposed);
+        return acls.Missing;
     }
 
     private async Task<IReadOnlyList<KeyValuePair<string, long>>> SizesAsync(IReadOnlyList<ImportTopic> topics)

@@ -1,5 +1,6 @@
 using Chronik.Client;
 using Chronik.Metadata;
+using Chronik.Model;
 
 namespace Chronik.Admin;
 
@@ -7,9 +8,15 @@ namespace Chronik.Admin;
 internal static class ImportSetup
 {
     /// <summary>Adds the registry's topic to the chosen ones, because records name their schemas by id.</summary>
-    public static async Task<IReadOnlyList<ImportTopic>> ChooseWithSchemasAsync(ImportClusters clusters, IReadOnlyCollection<string> names)
+    public static async Task<IReadOnlyList<ImportTopic>> ChooseWithSchemasAsync(
+        ImportClusters clusters, IReadOnlyCollection<string> names, Action<string> note)
     {
-        bool addsSchemas = names.Count > 0 && (await clusters.Source.MetadataAsync([TopicNames.Schemas])).Topics[0].ErrorCode == 0;
+        KafkaError error = (KafkaError)(await clusters.Source.MetadataAsync([TopicNames.Schemas])).Topics[0].ErrorCode;
+
+        // Kafka also refuses a topic that does not exist, so the refusal cannot stop the import.
+        if (error == KafkaError.TopicAuthorizationFailed)
+            note($"schemas: if the source has any, their copy needs Read and DescribeConfigs on the topic {TopicNames.Schemas} there");
+        bool addsSchemas = names.Count > 0 && error is not (KafkaError.UnknownTopicOrPartition or KafkaError.TopicAuthorizationFailed);
         return await clusters.ChooseAsync(addsSchemas ? [TopicNames.Schemas, .. names] : names);
     }
 
@@ -17,29 +24,29 @@ internal static class ImportSetup
     public static async Task<IReadOnlyList<string>> RunAsync(
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer, Action<string> note)
     {
-        IReadOnlyList<ImportTopic> topics = await ChooseWithSchemasAsync(clusters, names);
+        IReadOnlyList<ImportTopic> topics = await ChooseWithSchemasAsync(clusters, names, note);
         foreach (ImportStatus one in await ImportStatus.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))
-        {
-            if (one.Problem is { } problem) observer.Stopped(one.Topic.Name, $"it exists here, and is not being imported: {problem}");
-            else observer.Finished(one.Topic.Name);
-        }
+            observer.FoundOrdinary(one);
 
         // ACLs come only with new topics, so that a restart does not bring back those that were deleted here.
         IReadOnlyList<NewCopy> missing = await NewCopy.PlanAsync(clusters, topics, options);
-        if (missing.Count > 0 && options.CopiesAcls && await AclImport.FindMissingAsync(clusters) is { Count: > 0 } rules)
+        bool copiesAcls = missing.Count > 0 && options.CopiesAcls;
+        AclImport acls = copiesAcls ? await AclImport.PlanAsync(clusters, missing.Select(copy => copy.Topic.Name)) : AclImport.None;
+        if (acls.Missing.Count > 0)
         {
-            await AclChanges.CreateAsync(clusters.Target, rules);
-            note($"copied {Words.Count(rules.Count, "ACL")}");
+            await AclChanges.CreateAsync(clusters.Target, acls.Missing);
+            note($"copied {Words.Count(acls.Missing.Count, "ACL")}");
         }
 
+        foreach (string topic in acls.Exposed) observer.Stopped(topic, AclImport.WhyExposed);
         List<string> copied = [.. topics.Where(topic => topic.IsImporting).Select(topic => topic.Name)];
-        foreach (NewCopy copy in missing.OrderBy(copy => copy.Topic.Name != TopicNames.Schemas))
+        foreach (NewCopy copy in missing.ExceptBy(acls.Exposed, one => one.Topic.Name).OrderBy(one => one.Topic.Name != TopicNames.Schemas))
         {
             string name = copy.Topic.Name;
             try
             {
                 IReadOnlyList<string> notes = await copy.CreateAsync(clusters.Target, isDry: false);
-                note($"created {name} with {Words.Count(copy.Topic.Original!.Partitions, "partition")}");
+                note($"importing {name} with {Words.Count(copy.Topic.Original!.Partitions, "partition")}");
                 foreach (string text in notes) note($"{name}: {text}");
                 copied.Add(name);
             }

@@ -1,6 +1,7 @@
 using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Testing;
 using static Chronik.Cli.Tests.ImportFixture;
 
 namespace Chronik.Cli.Tests;
@@ -83,6 +84,39 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         await import.RefusedAsync("status again", "deleted and created again");
         Assert.Empty(await import.Target.Broker.ReadAsync("again"));
         await import.AssertEqualAsync("steady", records: 1);
+    }
+
+    [Fact]
+    public async Task A_topic_that_a_client_has_created_in_place_of_the_copy_is_not_called_finished()
+    {
+        await import.PlantSourceAsync("replaced", [Batch("0 a 1")]);
+        await using RunningImport running = import.Start("replaced");
+        await import.CaughtUpAsync("replaced");
+
+        await import.Target.OutputAsync("topic delete replaced");
+        await import.Target.OutputAsync("topic create replaced -p 1");
+
+        Answer answer = await running.EndAsync();
+        Assert.Matches("replaced is stopped: ", answer.Errors);
+        Assert.Equal(1, answer.Code);
+    }
+
+    [Fact]
+    public async Task A_topic_that_gets_no_more_partitions_does_not_hold_up_the_others()
+    {
+        await using ChronikBroker small = await ChronikBroker.StartAsync(one => one.Settings["chronik.limits.partitions-per-broker"] = "9");
+        string run = $"import run large modest --from {import.Source.Broker.BootstrapServers} -b {small.BootstrapServers}";
+        await import.Source.OutputAsync("topic create large modest -p 1");
+        await using RunningImport running = new(stop => import.Target.RunAsync(run, stop: stop));
+        await ListsAsync("large\t1\t1\nmodest\t1\t1\n");
+
+        await import.Source.OutputAsync("topic partitions large 10");
+        await import.Source.OutputAsync("topic partitions modest 2");
+
+        await ListsAsync("large\t1\t1\nmodest\t2\t1\n");
+
+        Task ListsAsync(string topics) =>
+            Eventually.GetAsync(() => import.Target.OutputAsync($"topic list -b {small.BootstrapServers}"), text => text == topics);
     }
 
     [Theory]

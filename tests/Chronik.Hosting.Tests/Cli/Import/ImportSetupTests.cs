@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Protocol.Messages;
-using Chronik.Testing;
 
 namespace Chronik.Cli.Tests;
 
@@ -23,32 +22,6 @@ public sealed class ImportSetupTests(ImportFixture import) : IClassFixture<Impor
         Assert.Matches("\"id\":1", await RegisterAsync(import.Target, "text-value", "string"));
         await import.OutputAsync("finish _schemas --quiet-for 0s");
         Assert.Matches("\"id\":8", await RegisterAsync(import.Target, "number-value", "int"));
-    }
-
-    [Fact]
-    public async Task Acls_are_copied_without_the_fence_of_a_finished_topic_and_never_dropped_silently()
-    {
-        await using ChronikBroker source = await ChronikBroker.StartAsync(CheckAcls);
-        await using ChronikBroker target = await ChronikBroker.StartAsync(CheckAcls);
-        (string there, string here) = ($"-b {source.BootstrapServers}", $"-b {target.BootstrapServers}");
-        await import.Target.OutputAsync($"topic create done {here}");
-        await import.Target.OutputAsync($"topic create done secret {there}");
-        await import.Target.OutputAsync($"acl allow anna --operation Read --topic secret {there}");
-        string wanted = await import.Target.OutputAsync($"acl list {there}");
-        await import.Target.OutputAsync($"acl deny * --operation Write --topic done {there}");
-        string run = $"import run secret --from {source.BootstrapServers}";
-
-        await import.Target.RefusedAsync(run, "the source checks ACLs, but this cluster checks none").WaitAsync(Eventually.Timeout);
-        await using RunningImport running = new(stop => import.Target.RunAsync($"{run} {here}", stop: stop));
-        await Eventually.TrueAsync(async () => (await import.Target.RunAsync($"topic describe secret {here}")).Code == 0);
-
-        Assert.Equal(wanted, await import.Target.OutputAsync($"acl list {here}"));
-
-        static void CheckAcls(ChronikBrokerOptions options)
-        {
-            options.Settings["chronik.kafka.acls"] = "on";
-            options.Settings["chronik.broker.super.users"] = "User:ANONYMOUS";
-        }
     }
 
     [Theory]

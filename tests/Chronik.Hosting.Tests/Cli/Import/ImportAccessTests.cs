@@ -1,0 +1,98 @@
+using Chronik.Testing;
+
+namespace Chronik.Cli.Tests;
+
+/// <summary>Both brokers check ACLs, and open each resource that has none. At the source, the import is no super user.</summary>
+/// <param name="cli">It runs the commands. Its own broker checks no ACLs.</param>
+public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerFixture>, IAsyncLifetime
+{
+    private const string Password = "a-long-password";
+
+    private readonly string _profile = $"source-{Guid.NewGuid():N}";
+    private ChronikBroker _source = null!;
+    private ChronikBroker _target = null!;
+
+    private string From => $"--from {_profile}";
+
+    public async Task InitializeAsync()
+    {
+        _target = await StartAsync(superUser: "ANONYMOUS");
+        _source = await StartAsync(superUser: "admin", users: ["admin", "mover"]);
+        await cli.OutputAsync($"profile create {_profile} -b {_source.BootstrapServers} --user mover --password-file -", Password);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _source.DisposeAsync();
+        await _target.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Acls_are_copied_without_the_fence_of_a_finished_topic_and_never_dropped_silently()
+    {
+        await HereAsync("topic create done");
+        await ThereAsync("topic create done secret");
+        await ThereAsync("acl allow mover --operation All --topic secret");
+        string wanted = await ThereAsync("acl list");
+        await ThereAsync("acl deny * --operation Write --topic done");
+
+        await cli.RefusedAsync($"import run secret {From}", "checks ACLs, but this cluster checks none").WaitAsync(Eventually.Timeout);
+        await using RunningImport running = Import("secret");
+        await AppearsAsync("secret");
+
+        Assert.Equal(wanted, await HereAsync("acl list"));
+    }
+
+    [Fact]
+    public async Task A_topic_without_acls_is_not_opened_to_everyone_if_the_source_hides_its_own_setting()
+    {
+        await ThereAsync("topic create bare listed -p 1");
+        await ThereAsync("acl allow mover --operation All --topic listed");
+        Assert.DoesNotMatch("no ACL covers", await HereAsync($"import plan {From}"));
+        await ThereAsync("acl allow mover --operation Describe --cluster"); // The cluster's first ACL takes DescribeConfigs away.
+
+        Assert.Matches("bare: no ACL covers", await HereAsync($"import plan {From}"));
+        await using RunningImport running = Import("bare listed");
+        await AppearsAsync("listed");
+        await HereAsync($"import finish listed --quiet-for 0s {From}");
+
+        Assert.Matches("bare is stopped: no ACL covers.*--no-acls", (await running.EndAsync()).Errors);
+        Assert.DoesNotMatch("bare", await HereAsync("topic list"));
+        await using RunningImport again = Import("bare --no-acls");
+        await AppearsAsync("bare");
+    }
+
+    [Fact]
+    public async Task Refused_schemas_are_named_and_a_revoked_permission_stops_only_its_topic()
+    {
+        await ThereAsync("topic create revoked steady -p 1");
+        await ThereAsync("acl allow other --operation Read --topic _schemas");
+        await using RunningImport running = Import("revoked steady");
+        await AppearsAsync("steady");
+
+        await ThereAsync("acl allow other --operation Read --topic revoked");
+        await _source.ProduceAsync("steady", key: null, "later");
+        await HereAsync($"import finish steady --quiet-for 0s {From}");
+
+        Assert.Matches("(?s)needs Read.* on the topic _schemas.*revoked is stopped", (await running.EndAsync()).Errors);
+        Assert.Equal("later", Assert.Single(await _target.ReadAsync("steady")).Value);
+    }
+
+    private static Task<ChronikBroker> StartAsync(string superUser, params string[] users) => ChronikBroker.StartAsync(options =>
+    {
+        foreach (string user in users) options.Users[user] = Password;
+        options.Settings["chronik.kafka.acls"] = "on";
+        options.Settings["chronik.broker.allow.everyone.if.no.acl.found"] = "true";
+        options.Settings["chronik.broker.super.users"] = $"User:{superUser}";
+    });
+
+    private Task<string> HereAsync(string command) => cli.OutputAsync($"{command} -b {_target.BootstrapServers}");
+
+    private Task<string> ThereAsync(string command) => cli.OutputAsync($"{command} -b {_source.BootstrapServers} --profile {_profile}");
+
+    private RunningImport Import(string arguments) =>
+        new(stop => cli.RunAsync($"import run {arguments} {From} -b {_target.BootstrapServers}", stop: stop));
+
+    private Task AppearsAsync(string topic) =>
+        Eventually.TrueAsync(async () => (await HereAsync("topic list")).Contains($"{topic}\t", StringComparison.Ordinal));
+}
