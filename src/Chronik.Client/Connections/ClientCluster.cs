@@ -9,6 +9,7 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
 {
     private readonly Lock _lock = new();
     private Task? _topicsCreated;
+    private Deadline _topicsKnownAt;
 
     public ChronikClientOptions Options => options;
 
@@ -33,14 +34,22 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
         {
             if (_topicsCreated is { IsFaulted: false }) return _topicsCreated;
             StartTopics topics = new(options.Topics, options.TopicSettings) { Timeout = options.Timeout };
-            return _topicsCreated = Task.Run(() => topics.CreateAsync(Dialer, log.Warn, stop));
+            return _topicsCreated = Task.Run(async () =>
+            {
+                await topics.CreateAsync(Dialer, log.Warn, stop);
+                _topicsKnownAt = Deadline.In(options.Timeout);
+            });
         }
     }
+
+    /// <summary>True for a topic of the options that one broker has just confirmed. The other brokers may learn of it later.</summary>
+    public bool MayBeNew(string topic) => options.Topics.ContainsKey(topic) && !_topicsKnownAt.HasPassed;
 
     public async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name)
     {
         await CreateTopicsAsync().WaitAsync(connections.Stop);
         if (await TopicLookup.FindAsync(connections, name) is { } topic) return topic;
+        if (MayBeNew(name)) throw new ClientException($"{name}: a broker does not know this topic") { IsTemporary = true };
 
         // Another broker may have created the topic just now.
         await Task.Delay(2 * RetryTimeout.Backoff, connections.Stop);

@@ -28,7 +28,7 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
             {
                 cancel.ThrowIfCancellationRequested();
                 ObjectDisposedException.ThrowIf(cluster.Stop.IsCancellationRequested, typeof(ChronikClient));
-                bool mayBeNewTopic = isFirst && e is ClientException { Error: KafkaError.UnknownTopicOrPartition };
+                bool mayBeNewTopic = (isFirst || cluster.MayBeNew(topic)) && e is ClientException { Error: KafkaError.UnknownTopicOrPartition };
                 if (!(e.IsRetriable() || mayBeNewTopic) || !retries.AllowsRetry()) throw ChronikException.Of(e);
             }
 

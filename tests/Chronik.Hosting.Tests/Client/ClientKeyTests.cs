@@ -1,5 +1,6 @@
 using Chronik.Cli.Tests;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Testing;
 
 namespace Chronik.Client.Tests;
 
@@ -9,6 +10,25 @@ public sealed class ClientKeyTests(BrokerFixture broker)
     private const string Versions = "key.index=versions";
 
     private string Servers => broker.Broker.BootstrapServers;
+
+    [Fact]
+    public async Task Reads_and_writes_wait_while_a_broker_does_not_know_a_topic_that_the_client_has_just_created()
+    {
+        await using ChronikBroker own = await ChronikBroker.StartAsync();
+        await using ChronikClient client = ClientApp.Connect(own.BootstrapServers, "fresh", 1, Versions);
+        await client.SendAsync("any-other", "the first call creates the topics");
+        await broker.OutputAsync($"topic delete fresh --yes -b {own.BootstrapServers}"); // The broker now looks like one that lags.
+        int before = Lookups();
+
+        Task both = Task.WhenAll(client.GetAsync<int>("fresh", "k"), client.PutAsync("fresh", "k", 7, 0));
+        await Eventually.TrueAsync(() => Lookups() > before + 10 || both.IsCompleted);
+        await broker.OutputAsync($"topic create fresh -p 1 -c {Versions} -b {own.BootstrapServers}");
+
+        await both;
+        Assert.Equal(7, (await client.GetAsync<int>("fresh", "k"))!.Value);
+
+        int Lookups() => own.Requests.Count(one => one.Api == "Metadata");
+    }
 
     [Fact]
     public async Task A_key_is_written_read_and_deleted_with_its_version()
