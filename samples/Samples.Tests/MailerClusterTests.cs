@@ -30,7 +30,7 @@ public sealed class MailerClusterTests : IDisposable
         await using MailerApp app = new($"{cluster.BootstrapServers};Tls=true;CaFile={authority};User=mailer;Password=mailer-secret");
         using HttpClient http = app.CreateClient();
         Assert.Equal(await PostAsync(http, "Welcome"), await app.NextSentAsync());
-        await AssertSucceedsAsync(http.GetAsync("/health"));
+        await BecomesHealthyAsync(http);
 
         int leader = await cluster.LeaderOfAsync("mails");
         TaskCompletionSource killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -70,6 +70,13 @@ public sealed class MailerClusterTests : IDisposable
         await AssertSucceedsAsync(http.DeleteAsync("/reminders/bill-1"));
         await AssertSucceedsAsync(http.PutAsJsonAsync("/reminders/bill-2?minutes=0", new Mail("nowhere", "Pay")));
         Assert.Contains("nowhere", Assert.Single(await cluster.ReadAsync("dlq.mails", atLeast: 1)).Value);
+    }
+
+    /// <summary>A worker that has joined slowly may handle its first job before the health check learns of it.</summary>
+    private static async Task BecomesHealthyAsync(HttpClient http)
+    {
+        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(90));
+        while (!(await http.GetAsync("/health", limit.Token)).IsSuccessStatusCode) await Task.Delay(100, limit.Token);
     }
 
     private static async Task AssertSucceedsAsync(Task<HttpResponseMessage> call)

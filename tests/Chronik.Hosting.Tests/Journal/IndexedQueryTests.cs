@@ -35,7 +35,7 @@ public sealed class IndexedQueryTests(JournalFixture shop) : OwnJournal(shop)
     {
         await StartAsync();
         string[] ids = [.. Enumerable.Range(0, 200).Select(n => $"{n:D3}")];
-        await Task.WhenAll(ids.Select(async id => await (await OpenAsync(id)).WriteAsync(id.PadRight(40_000, '.'))));
+        foreach (string id in ids) Assert.Equal(1L, await (await OpenAsync(id)).WriteAsync(id.PadRight(40_000, '.')));
         Assert.Equal(ids, (await Task.WhenAll(ids.Select(OpenAsync))).Select(actor => $"{actor.Recovered}".TrimEnd('.')));
 
         await (await OpenAsync("only a snapshot")).AskAsync(new Notebook.Save("state"));

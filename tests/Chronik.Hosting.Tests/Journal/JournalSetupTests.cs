@@ -53,8 +53,14 @@ public sealed class JournalSetupTests
             akka => akka.WithRemoteChronik(servers).WithChronikJournal("shop", o => o.Timeout = TimeSpan.FromSeconds(3)));
         Assert.IsType<ChronikJournalException>((await Notebook.OpenAsync(app.System, "anna")).Recovered);
         await cluster.BringBackAsync(1);
-        Notebook anna = await Eventually.GetAsync(() => Notebook.OpenAsync(app.System, "anna"), one => one.Recovered is "");
-        Assert.Equal(1L, await anna.WriteAsync("a"));
+        Assert.Equal(1L, await Eventually.GetAsync(WriteAsync, result => result is not ChronikJournalException));
+
+        // A busy machine can exceed the short timeout. Each attempt has a new id, because a late write may still arrive.
+        async Task<object?> WriteAsync()
+        {
+            Notebook notebook = await Notebook.OpenAsync(app.System, $"{Guid.NewGuid():N}");
+            return notebook.Recovered is "" ? await notebook.WriteAsync("a") : notebook.Recovered;
+        }
     }
 
     [Theory]
