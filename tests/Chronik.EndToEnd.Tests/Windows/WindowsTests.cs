@@ -25,6 +25,10 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     {
         int port = FreePort.Next(count: 9);
         string brokers = $"127.0.0.1:{port},127.0.0.1:{port + 1},127.0.0.1:{port + 2}";
+
+        // Without a selected profile, `local up` lists all sockets. Wine takes minutes for that while other tests open thousands.
+        await RunAsync("profile", "create", "own", "-b", brokers);
+        await RunAsync("profile", "use", "own");
         try
         {
             // The output ends only if the nodes have not inherited its pipe. The rack's name has what cmd.exe would misread.
@@ -51,10 +55,12 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
 
         Assert.Matches(@"^(node \d: .*: down\r\n){3}$", await LocalAsync("status"));
 
-        async Task<string> LocalAsync(params string[] command)
+        Task<string> LocalAsync(params string[] command) => RunAsync(["local", "-d", "cluster Jörg", .. command]);
+
+        async Task<string> RunAsync(params string[] command)
         {
             await using WineProcess local = wine.Start(
-                WinePrefix.Chronik, ["local", "-d", "cluster Jörg", .. command],
+                WinePrefix.Chronik, command, ("CHRONIK_PROFILES", "local profiles"),
                 ("CHRONIK_KAFKA_PORT", $"{port}"), ("CHRONIK_AKKA_PORT", $"{port + 3}"), ("CHRONIK_HTTP_PORT", $"{port + 6}"));
             return await local.EndAsync();
         }
