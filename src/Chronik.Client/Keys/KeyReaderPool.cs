@@ -28,7 +28,8 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
             {
                 cancel.ThrowIfCancellationRequested();
                 ObjectDisposedException.ThrowIf(cluster.Stop.IsCancellationRequested, typeof(ChronikClient));
-                bool mayBeNewTopic = (isFirst || cluster.MayBeNew(topic)) && e is ClientException { Error: KafkaError.UnknownTopicOrPartition };
+                bool isUnknownTopic = e is ClientException { Error: KafkaError.UnknownTopicOrPartition };
+                bool mayBeNewTopic = isUnknownTopic && (isFirst || cluster.MayBeNew(topic));
                 if (!(e.IsRetriable() || mayBeNewTopic) || !retries.AllowsRetry()) throw ChronikException.Of(e);
             }
 
