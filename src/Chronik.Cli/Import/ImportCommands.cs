@@ -88,6 +88,8 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             List<VerifiedTopic> results = [];
             foreach (ImportStatus topic in copied) results.Add(await VerifyAsync(session, clusters, topic));
             session.PrintResult(results, ImportJson.Default.IReadOnlyListVerifiedTopic, ImportText.TableOf);
+            foreach (ImportStatus behind in copied.Where(one => one.Lag > 0))
+                session.PrintNote($"{behind.Topic.Name}: the copy still lacks {Words.Count(behind.Lag, "offset")}");
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. results.SelectMany(one => one.Differences, (one, text) => $"{one.Topic}: {text}")]);
         });

@@ -101,7 +101,8 @@ internal sealed record ImportStatus(ImportTopic Topic, IReadOnlyList<PartitionCo
             before = left;
             string names = Words.FirstFew(topics.Where(one => missing(one) > 0).Select(one => one.Topic.Name));
             patience.ThrowIfExpired(
-                $"{names}: the copy lacks {Words.Count(left, "offset")}, and does not advance (--timeout). Does `chronik import run` run?");
+                $"{names}: the copy lacks {Words.Count(left, "offset")}, and does not advance (--timeout). "
+                + "Start `chronik import run`, or read the cause in its output.");
             if (noteAt.HasPassed)
             {
                 note($"waiting for the copy of {names}: {Words.Count(left, "offset")} left");

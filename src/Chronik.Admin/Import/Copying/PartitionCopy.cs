@@ -6,7 +6,8 @@ namespace Chronik.Admin;
 /// <summary>A partition's offsets in both clusters, and its last failure. One task changes them; others may read them.</summary>
 internal sealed class PartitionCopy(ImportRoute route)
 {
-    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestBackoff = 16 * FirstBackoff;
 
     public ImportRoute Route => route;
 
@@ -35,6 +36,9 @@ internal sealed class PartitionCopy(ImportRoute route)
     /// <summary>Why the current attempt has failed; null if it has not. A later attempt may succeed.</summary>
     public string? Problem { get; private set; }
 
+    /// <summary>The pause after a failure. It grows, because each refused attempt fetches a whole batch from the source again.</summary>
+    public TimeSpan Backoff { get; private set; } = FirstBackoff;
+
     public Deadline RetryAt { get; private set; }
 
     /// <summary>Why the copy cannot go on; null if it can.</summary>
@@ -52,7 +56,12 @@ internal sealed class PartitionCopy(ImportRoute route)
         RetryAt = Deadline.In(Backoff);
     }
 
-    public void BeginAttempt() => Problem = null;
+    public void BeginAttempt()
+    {
+        if (Problem is null) Backoff = FirstBackoff;
+        else if (Backoff < LongestBackoff) Backoff *= 2;
+        Problem = null;
+    }
 
     public void Stop(string reason) => StopReason = $"partition {Name.Partition}: {reason}";
 }

@@ -84,6 +84,8 @@ internal sealed record NewCopy(ImportTopic Topic, short Replicas, Dictionary<str
     private static string? WhyNotCopied(SettingRow row)
     {
         if (AlwaysCopied.Contains(row.Name)) return null;
+        if (row is { Name: TopicConfigs.RemoteStorageEnable, Value: "true" })
+            return "tiered records come to the disks here, and are not in the plan's size. --config sets it here";
         if (NeverCopied.Contains(row.Name)) return "it refers to the source's brokers or object store. --config sets it here";
         return TopicConfigs.Find(row.Name) is null ? "Chronik has no such setting" : TopicConfigs.Refusal(row.Name, row.Value!);
     }

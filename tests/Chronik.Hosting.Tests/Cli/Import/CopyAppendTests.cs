@@ -43,6 +43,18 @@ public sealed class CopyAppendTests
     }
 
     [Fact]
+    public void The_pause_after_failures_grows_to_a_limit_and_a_success_ends_that()
+    {
+        double[] pauses = [.. "xxxxxx.x".Select(outcome =>
+        {
+            _copy.BeginAttempt();
+            if (outcome == 'x') _copy.Fail("the disk is full");
+            return _copy.IsHealthy ? 0 : _copy.Backoff.TotalMilliseconds;
+        })];
+        Assert.Equal([200, 400, 800, 1600, 3200, 3200, 0, 200], pauses);
+    }
+
+    [Fact]
     public void Lanes_share_one_rate()
     {
         CopyRate rate = new(limit: 1);

@@ -139,6 +139,16 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
     }
 
     [Fact]
+    public async Task Verify_says_that_an_equal_copy_is_not_complete()
+    {
+        await import.PlantSourceAsync("half", [Batch("0 a 1"), Batch("1 b 2")]);
+        await import.PlantCopyAsync("half", [Batch("0 a 1")]);
+        Answer answer = await import.Target.RunAsync($"import verify half --from {import.Source.Broker.BootstrapServers}");
+        Assert.Equal((0, "half\t1\tequal\n"), (answer.Code, answer.Output));
+        Assert.Matches("half: the copy still lacks 1 offset", answer.Errors);
+    }
+
+    [Fact]
     public async Task The_broker_takes_batches_only_from_the_topics_source_and_at_its_end()
     {
         await import.Target.OutputAsync("topic create guarded -p 1 -c chronik.import.source=x -c retention.ms=-1");

@@ -31,7 +31,8 @@ public sealed class ImportSetupTests(ImportFixture import) : IClassFixture<Impor
     [InlineData("message.format.version", "3.0-IV1", "default", false, null)]
     [InlineData("message.format.version", "2.8", "topic", false, "no such setting")]
     [InlineData("unclean.leader.election.enable", "true", "broker", false, "false")]
-    [InlineData("remote.storage.enable", "true", "topic", false, "--config")]
+    [InlineData("remote.storage.enable", "true", "topic", false, "not in the plan's size. --config")]
+    [InlineData("local.retention.ms", "5", "topic", false, "--config")]
     public void A_setting_is_copied_or_named(string name, string value, string origin, bool isCopied, string? note)
     {
         MetadataResponse.MetadataResponseTopic metadata = new() { Partitions = [new() { ReplicaNodes = [1, 2] }] };
