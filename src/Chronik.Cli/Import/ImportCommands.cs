@@ -90,6 +90,8 @@ internal sealed class ImportCommands(Runner run, CommonOptions common)
             session.PrintResult(results, ImportJson.Default.IReadOnlyListVerifiedTopic, ImportText.TableOf);
             foreach (ImportStatus behind in copied.Where(one => one.Lag > 0))
                 session.PrintNote($"{behind.Topic.Name}: the copy still lacks {Words.Count(behind.Lag, "offset")}");
+            foreach (ImportStatus smaller in copied.Where(one => one.LacksPartitions))
+                session.PrintNote($"{smaller.Topic.Name}: the copy still lacks the partitions from {smaller.Partitions.Count} on");
             await session.Terminal.Text.FlushAsync(session.Stop);
             CommandException.ThrowIfAny([.. results.SelectMany(one => one.Differences, (one, text) => $"{one.Topic}: {text}")]);
         });

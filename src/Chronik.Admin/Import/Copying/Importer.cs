@@ -17,7 +17,7 @@ internal interface IImportObserver
 
     void Stopped(string topic, string reason);
 
-    /// <summary>Only its records tell a finished topic from one that a client has created in place of the copy.</summary>
+    /// <summary>Reports an ordinary topic as finished if it has the source's last records. A client may have created it.</summary>
     sealed void FoundOrdinary(ImportStatus status)
     {
         if (status.Problem is { } problem) Stopped(status.Topic.Name, $"it exists here, and is not being imported: {problem}");
@@ -33,6 +33,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
     private static readonly TimeSpan MetadataDelay = TimeSpan.FromSeconds(10); // A broker may learn of a change later than the others.
 
     private readonly HashSet<string> _active = [];
+    private readonly HashSet<Guid> _copyIds = [];
     private readonly Dictionary<string, Deadline> _missingUntil = [];
     private bool _hasAllRoutes;
 
@@ -81,6 +82,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
             IReadOnlyList<ImportTopic> topics = await clusters.DescribeAsync(_active);
             foreach (ImportTopic topic in topics.Where(one => !one.IsOrdinary)) StopIfDue(topic, stops[topic.Name].FirstOrDefault());
             ImportTopic[] active = [.. topics.Where(topic => !topic.IsOrdinary && _active.Contains(topic.Name))];
+            _copyIds.UnionWith(active.Where(topic => topic.IsImporting).Select(topic => topic.Copy!.Id));
             lanes.Assign(active.SelectMany(topic => topic.Routes));
             _hasAllRoutes = active.All(topic => topic.Original?.Partitions <= topic.Copy?.Partitions);
             string? refusal = await GrowAllAsync(active.Where(one => one.Original?.Partitions > one.Copy?.Partitions));
@@ -108,10 +110,20 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
         _active.Remove(topic.Name);
     }
 
-    private async Task EndOrdinaryAsync(string[] topics)
+    /// <summary>A topic with the id of a known copy is finished. Any other is compared with the source.</summary>
+    private async Task EndOrdinaryAsync(string[] names)
     {
-        if (topics.Length == 0) return;
-        foreach (ImportStatus status in (await ImportStatus.ReadAsync(clusters, topics)).Where(one => one.Topic.IsOrdinary))
+        if (names.Length == 0) return;
+
+        // The ids are read again, because a topic may have been replaced between the requests for its id and for its settings.
+        foreach (ImportTopic topic in (await clusters.DescribeAsync(names)).Where(one => one.IsOrdinary && _copyIds.Contains(one.Copy!.Id)))
+        {
+            observer.Finished(topic.Name);
+            _active.Remove(topic.Name);
+        }
+
+        IReadOnlyList<ImportStatus> others = await ImportStatus.ReadAsync(clusters, names.Where(_active.Contains));
+        foreach (ImportStatus status in others.Where(one => one.Topic.IsOrdinary))
         {
             observer.FoundOrdinary(status);
             _active.Remove(status.Topic.Name);

@@ -11,7 +11,7 @@ internal sealed record AclImport(IReadOnlyList<AclRule> Missing, IReadOnlyList<s
 {
     public const string WhyExposed =
         $"no ACL covers the topic, and {AclSettings.UnprotectedKey} may open its copy to people whom the source refuses. "
-        + "Give the topic an ACL here, or run again with --no-acls.";
+        + "Give the topic an ACL here, or import it alone with --no-acls.";
 
     public static readonly AclImport None = new([], []);
 
@@ -19,7 +19,7 @@ internal sealed record AclImport(IReadOnlyList<AclRule> Missing, IReadOnlyList<s
     public static AclRule Fence(string topic) =>
         new(AclResourceType.Topic, topic, AclPatternType.Literal, AclRule.AnyUser, AclRule.AnyName, AclOperation.Write, AclPermission.Deny);
 
-    /// <exception cref="ClientException">Only the source checks ACLs, or a cluster does not list them.</exception>
+    /// <exception cref="ClientException">No ACL could protect the copies, or a cluster does not list its ACLs.</exception>
     public static async Task<AclImport> PlanAsync(ImportClusters clusters, IEnumerable<string> newTopics)
     {
         if (await ListAsync(clusters.Source, "the source") is not { } originals) return None;
@@ -32,6 +32,13 @@ internal sealed record AclImport(IReadOnlyList<AclRule> Missing, IReadOnlyList<s
         AclRule[] missing = [.. originals.Except(present).Except(fences)];
         if (!await MayBeMoreOpenAsync(clusters)) return new AclImport(missing, []);
         AclTable all = present.Concat(missing).Aggregate(AclTable.Empty, (table, rule) => table.Add(rule));
+        if (!all.Covers(AclResourceType.Cluster, AclRule.ClusterName))
+        {
+            throw new ClientException(
+                $"no ACL covers this cluster, so {AclSettings.UnprotectedKey} lets everyone grant themselves the copies. "
+                + "Turn it off, give the cluster an ACL, or add --no-acls.");
+        }
+
         return new AclImport(missing, [.. newTopics.Where(topic => !all.Covers(AclResourceType.Topic, topic))]);
     }
 

@@ -32,7 +32,8 @@ internal static class ImportSetup
         IReadOnlyList<NewCopy> missing = await NewCopy.PlanAsync(clusters, topics, options);
         bool copiesAcls = missing.Count > 0 && options.CopiesAcls;
         AclImport acls = copiesAcls ? await AclImport.PlanAsync(clusters, missing.Select(copy => copy.Topic.Name)) : AclImport.None;
-        if (acls.Missing.Count > 0)
+        NewCopy[] allowed = [.. missing.ExceptBy(acls.Exposed, copy => copy.Topic.Name)];
+        if (allowed.Length > 0 && acls.Missing.Count > 0)
         {
             await AclChanges.CreateAsync(clusters.Target, acls.Missing);
             note($"copied {Words.Count(acls.Missing.Count, "ACL")}");
@@ -40,7 +41,7 @@ internal static class ImportSetup
 
         foreach (string topic in acls.Exposed) observer.Stopped(topic, AclImport.WhyExposed);
         List<string> copied = [.. topics.Where(topic => topic.IsImporting).Select(topic => topic.Name)];
-        foreach (NewCopy copy in missing.ExceptBy(acls.Exposed, one => one.Topic.Name).OrderBy(one => one.Topic.Name != TopicNames.Schemas))
+        foreach (NewCopy copy in allowed.OrderBy(copy => copy.Topic.Name != TopicNames.Schemas))
         {
             string name = copy.Topic.Name;
             try

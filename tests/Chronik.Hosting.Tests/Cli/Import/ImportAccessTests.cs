@@ -16,7 +16,7 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
 
     public async Task InitializeAsync()
     {
-        _target = await StartAsync(superUser: "ANONYMOUS");
+        _target = await StartAsync(superUser: "ANONYMOUS", users: []);
         _source = await StartAsync(superUser: "admin", users: ["admin", "mover"]);
         await cli.OutputAsync($"profile create {_profile} -b {_source.BootstrapServers} --user mover --password-file -", Password);
     }
@@ -58,8 +58,20 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
 
         Assert.Matches("bare is stopped: no ACL covers.*--no-acls", (await running.EndAsync()).Errors);
         Assert.DoesNotMatch("bare", await HereAsync("topic list"));
+        await HereAsync("acl delete mover --topic listed");
+        await RefusedAsync($"bare listed {From}", "bare is stopped");
+        Assert.DoesNotMatch("listed", await HereAsync("acl list"));
         await using RunningImport again = Import("bare --no-acls");
         await AppearsAsync("bare");
+    }
+
+    [Fact]
+    public async Task A_cluster_in_which_everyone_may_change_acls_gets_no_copy_from_a_closed_source()
+    {
+        await using ChronikBroker closed = await StartAsync(superUser: "ANONYMOUS", users: [], isOpen: false);
+        await closed.CreateTopicAsync("secret");
+        await cli.OutputAsync($"acl allow mover --operation Read --topic secret -b {closed.BootstrapServers}");
+        await RefusedAsync($"--from {closed.BootstrapServers}", "no ACL covers this cluster");
     }
 
     [Fact]
@@ -78,13 +90,14 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         Assert.Equal("later", Assert.Single(await _target.ReadAsync("steady")).Value);
     }
 
-    private static Task<ChronikBroker> StartAsync(string superUser, params string[] users) => ChronikBroker.StartAsync(options =>
-    {
-        foreach (string user in users) options.Users[user] = Password;
-        options.Settings["chronik.kafka.acls"] = "on";
-        options.Settings["chronik.broker.allow.everyone.if.no.acl.found"] = "true";
-        options.Settings["chronik.broker.super.users"] = $"User:{superUser}";
-    });
+    private static Task<ChronikBroker> StartAsync(string superUser, string[] users, bool isOpen = true) =>
+        ChronikBroker.StartAsync(options =>
+        {
+            foreach (string user in users) options.Users[user] = Password;
+            options.Settings["chronik.kafka.acls"] = "on";
+            options.Settings["chronik.broker.allow.everyone.if.no.acl.found"] = isOpen ? "true" : "false";
+            options.Settings["chronik.broker.super.users"] = $"User:{superUser}";
+        });
 
     private Task<string> HereAsync(string command) => cli.OutputAsync($"{command} -b {_target.BootstrapServers}");
 
@@ -92,6 +105,9 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
 
     private RunningImport Import(string arguments) =>
         new(stop => cli.RunAsync($"import run {arguments} {From} -b {_target.BootstrapServers}", stop: stop));
+
+    private Task RefusedAsync(string arguments, string cause) =>
+        cli.RefusedAsync($"import run {arguments} -b {_target.BootstrapServers}", cause).WaitAsync(Eventually.Timeout);
 
     private Task AppearsAsync(string topic) =>
         Eventually.TrueAsync(async () => (await HereAsync("topic list")).Contains($"{topic}\t", StringComparison.Ordinal));

@@ -102,6 +102,17 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
     }
 
     [Fact]
+    public async Task A_copy_that_was_opened_during_the_run_is_finished_although_the_source_grows()
+    {
+        await import.PlantSourceAsync("opened", [Batch("0 a 1")]);
+        await using RunningImport running = import.Start("opened");
+        await import.CaughtUpAsync("opened");
+        await import.OutputAsync("finish opened --quiet-for 0s");
+        await import.Source.OutputAsync("produce opened", "late");
+        Assert.Matches("opened is finished", (await running.EndAsync()).Errors);
+    }
+
+    [Fact]
     public async Task A_topic_that_gets_no_more_partitions_does_not_hold_up_the_others()
     {
         await using ChronikBroker small = await ChronikBroker.StartAsync(one => one.Settings["chronik.limits.partitions-per-broker"] = "9");
@@ -143,9 +154,10 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
     {
         await import.PlantSourceAsync("half", [Batch("0 a 1"), Batch("1 b 2")]);
         await import.PlantCopyAsync("half", [Batch("0 a 1")]);
+        await import.Source.OutputAsync("topic partitions half 2");
         Answer answer = await import.Target.RunAsync($"import verify half --from {import.Source.Broker.BootstrapServers}");
         Assert.Equal((0, "half\t1\tequal\n"), (answer.Code, answer.Output));
-        Assert.Matches("half: the copy still lacks 1 offset", answer.Errors);
+        Assert.Matches("(?s)half: the copy still lacks 1 offset.*lacks the partitions from 1 on", answer.Errors);
     }
 
     [Fact]
