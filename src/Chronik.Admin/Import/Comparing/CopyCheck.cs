@@ -68,10 +68,11 @@ internal static class CopyCheck
     }
 
     /// <summary>A copy that has only the holes before its first batch has not begun, and so has lost nothing.</summary>
-    private static async Task StopOvertakenAsync(LeaderRequests target, PartitionCopy[] behindStart)
+    public static async Task StopOvertakenAsync(LeaderRequests target, PartitionCopy[] behindStart)
     {
+        // A record beyond the known end does not count: an importer has appended it since.
         IReadOnlyDictionary<PartitionCopy, FoundRecord> first =
-            await FindRecordsAsync(target, behindStart.Where(copy => copy.Start == 0), _ => (0, UsualBatchBytes), _ => long.MaxValue);
+            await FindRecordsAsync(target, behindStart.Where(one => one.Start == 0), _ => (0, UsualBatchBytes), one => one.End - 1);
         foreach (PartitionCopy copy in behindStart.Where(copy => copy.IsHealthy && (copy.Start > 0 || first.ContainsKey(copy))))
             copy.Stop($"the source has deleted the offsets {copy.End} to {copy.SourceStart - 1} before they were copied. {Remedy}");
     }

@@ -1,3 +1,4 @@
+using Chronik.Admin;
 using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -53,6 +54,23 @@ public sealed class ImportCopyTests(ImportFixture import) : IClassFixture<Import
         await import.PlantCopyAsync("begun", [hole]);
         await import.CopyAsync("begun");
         await import.AssertEqualAsync("begun", records: 1);
+    }
+
+    [Fact]
+    public async Task A_first_record_that_arrives_during_a_check_is_not_taken_for_a_loss()
+    {
+        await import.PlantSourceAsync("racing", [Batch("9 a 1")], start: 9);
+        await import.PlantCopyAsync("racing", [Batch("9 a 1")]);
+        PartitionCopy result = await UseAsync(import.Source, source => UseAsync(import.Target, async target =>
+        {
+            ImportClusters clusters = new(source, target);
+            ImportRoute route = (await ImportStatus.ReadAsync(clusters, ["racing"]))[0].Partitions[0].Route;
+            PartitionCopy seenEarlier = new(route) { SourceStart = 9, End = 5 };
+            using LeaderRequests leaders = LeaderRequests.ToTarget(clusters);
+            await CopyCheck.StopOvertakenAsync(leaders, [seenEarlier]);
+            return seenEarlier;
+        }));
+        Assert.True(result.IsHealthy, result.StopReason ?? result.Problem);
     }
 
     [Theory]
