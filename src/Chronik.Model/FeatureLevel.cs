@@ -51,7 +51,10 @@ public static class FeatureLevel
     /// </summary>
     public const int Verifiable = 7;
 
-    public const int Newest = Verifiable;
+    /// <summary>Level 8: an operator can demote a broker, so that others lead its partitions.</summary>
+    public const int Demotable = 8;
+
+    public const int Newest = Demotable;
 
     // Aliases for features that the name of their level does not suggest.
     internal const int ResumableSnapshots = Operable;

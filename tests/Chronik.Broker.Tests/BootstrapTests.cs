@@ -160,11 +160,11 @@ public sealed class BootstrapTests : IAsyncLifetime
     public async Task A_node_with_an_incompatible_version_is_refused_and_told_both_versions()
     {
         BootstrapNode[] nodes = await ThreeAsync();
-        BootstrapNode newer = _world.Start(4, protocol: new ProtocolVersions(8, 9));
+        BootstrapNode newer = _world.Start(4, protocol: new ProtocolVersions(98, 99));
         _world.Introduce(nodes[0], newer);
         string reason = await newer.Refused.Task.WaitAsync(Eventually.Timeout);
-        Assert.Contains("8 to 9", reason, StringComparison.Ordinal);
-        Assert.Contains($"node 4 speaks chronik.level 8 to 9, node 1 {FeatureLevel.Newest}", reason, StringComparison.Ordinal);
+        Assert.Contains("98 to 99", reason, StringComparison.Ordinal);
+        Assert.Contains($"node 4 speaks chronik.level 98 to 99, node 1 {FeatureLevel.Newest}", reason, StringComparison.Ordinal);
         Assert.False(newer.Storage.Identity.IsFormed);
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Chronik.Model;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
@@ -39,7 +40,7 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         Assert.Equal("step 1\nstep 2\nstep 3\n", await ChronikAsync("get accounts a-1 --history"));
         await AssertRecordsAsync("2a0b163e05ffb21a", "3769dc170535077b", "large", "accounts", "due", "later", "dlq.jobs");
         await AssertUsersAndGroupsAsync();
-        await ChronikAsync("cluster level 7");
+        await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         Assert.Contains("schedule.id.scope\tpartition", await ChronikAsync("topic config later"), StringComparison.Ordinal);
     }
 
