@@ -25,6 +25,7 @@ internal sealed class CommandConverter : JsonConverter<MetadataCommand>
         ["change-liveness"] = typeof(ChangeLiveness),
         ["change-level"] = typeof(ChangeLevel),
         ["drain-broker"] = typeof(DrainBroker),
+        ["demote-broker"] = typeof(DemoteBroker),
         ["change-isr"] = typeof(ChangeIsr),
         ["alter-reassignments"] = typeof(AlterReassignments),
         ["change-replication-factor"] = typeof(ChangeReplicationFactor),

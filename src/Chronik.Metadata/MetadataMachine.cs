@@ -68,6 +68,10 @@ public static class MetadataMachine
                 results.Add(BrokerCommands.Drain(draft, drain));
                 dropsRecords = results[0].Error != KafkaError.None;
                 break;
+            case DemoteBroker demote:
+                dropsRecords = demote.ValidateOnly;
+                results.Add(BrokerCommands.Demote(draft, demote));
+                break;
             case AlterReassignments alter:
                 results.AddRange(ReassignmentCommands.Alter(draft, alter));
                 break;

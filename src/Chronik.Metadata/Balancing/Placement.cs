@@ -8,7 +8,10 @@ namespace Chronik.Metadata;
 /// replica goes to another data centre if possible, then to another rack, then to the broker with the fewest replicas. The preferred leader
 /// is the broker that leads the fewest partitions. At each of these choices, brokers in the topic's leader data centre come first.
 /// </summary>
-/// <remarks>A broker without a rack or data centre counts as being alone in one.</remarks>
+/// <remarks>
+/// A broker without a rack or data centre counts as being alone in one. A demoted broker is the preferred leader only if all others are
+/// unreachable.
+/// </remarks>
 internal static class Placement
 {
     /// <summary>Places partitions. The caller makes sure that enough brokers do not drain. The same image gives the same result.</summary>
@@ -43,6 +46,7 @@ internal static class Placement
                 // Tuples compare item by item, and false comes before true.
                 Candidate best = nodes.Where(node => !chosen.Contains(node)).MinBy(node => (
                     node.IsAway,
+                    WouldLeadDemoted: j == 0 && node.IsDemoted, // The other replicas may be on demoted brokers.
                     ChosenInSameCenter: centers.GetValueOrDefault(node.DataCenter),
                     node.IsOutsideLeaderCenter,
                     ChosenInSameRack: racks.GetValueOrDefault(node.Rack),
@@ -55,7 +59,8 @@ internal static class Placement
 
             foreach (Candidate node in chosen) node.Replicas++;
             chosen.Sort((a, b) => a.Id.Value.CompareTo(b.Id.Value));
-            Candidate leader = chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.LeaderCount, node.Id.Value))!;
+            Candidate leader = chosen.MinBy(
+                node => (node.IsAway, node.IsDemoted, node.IsOutsideLeaderCenter, node.LeaderCount, node.Id.Value))!;
             leader.LeaderCount++;
             IEnumerable<NodeId> followers = RotatedFollowers(chosen, chosen.IndexOf(leader), i)
                 .OrderBy(node => node.IsOutsideLeaderCenter)
@@ -123,6 +128,8 @@ internal static class Placement
         public string Rack { get; } = RackOf(broker.Id, broker);
 
         public bool IsAway { get; } = isAway;
+
+        public bool IsDemoted { get; } = broker.IsDemoted;
 
         /// <summary>True if the broker is not in the topic's leader data centre; true for all if the topic has none.</summary>
         public bool IsOutsideLeaderCenter { get; } = isOutsideLeaderCenter;

@@ -3,7 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Decides on the commands that register, drain and remove brokers, or mark them as live or down.</summary>
+/// <summary>Decides on the commands that register, demote, drain and remove brokers, or mark them as live or down.</summary>
 /// <remarks>
 /// A draining broker gives its replicas to others. A leaving broker drains and is then removed. A standby also counts as draining. An open
 /// broker is live and does not drain. The draft collects the command's metadata records, and its image includes them.
@@ -70,6 +70,27 @@ internal static class BrokerCommands
         draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = isStandby });
         return new ItemResult(KafkaError.None, null);
     }
+
+    public static ItemResult Demote(Draft draft, DemoteBroker demote)
+    {
+        if (RefuseDemotionAt(draft.Image.Level) is { } refusal) return refusal;
+        if (!draft.Image.Brokers.TryGetValue(demote.Id, out BrokerImage? broker))
+            return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {demote.Id}.");
+        if (broker.IsDemoted == demote.IsDemoted) return new ItemResult(KafkaError.None, null);
+        if (demote.IsDemoted && !draft.Image.Brokers.Values.Any(other => other.Id != demote.Id && other.IsOpen && !other.IsDemoted))
+        {
+            string message = $"No other broker can lead in place of broker {demote.Id}: it must be live, and neither drain nor be demoted.";
+            return new ItemResult(KafkaError.PolicyViolation, message);
+        }
+
+        draft.Add(new BrokerDemotionChanged(demote.Id, demote.IsDemoted));
+        return new ItemResult(KafkaError.None, null);
+    }
+
+    /// <summary>Null if a cluster at this level can demote brokers.</summary>
+    public static ItemResult? RefuseDemotionAt(int level) => level >= FeatureLevel.Demotable
+        ? null
+        : new(KafkaError.UnsupportedVersion, $"Demoting a broker needs {FeatureLevel.HowToReach(FeatureLevel.Demotable, level)}");
 
     public static ItemResult Unregister(Draft draft, UnregisterBroker unregister)
     {

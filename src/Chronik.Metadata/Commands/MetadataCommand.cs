@@ -265,3 +265,12 @@ public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
     /// <summary>True to make the broker a standby: it gets a replica of every partition, but never votes.</summary>
     public bool AsStandby { get; init; }
 }
+
+/// <summary>
+/// Lets other brokers lead a broker's partitions, or ends that. Returns one <see cref="ItemResult"/>. Repeating the command changes
+/// nothing.
+/// </summary>
+internal sealed record DemoteBroker(NodeId Id, bool IsDemoted, bool ValidateOnly = false) : MetadataCommand
+{
+    public override int Since => FeatureLevel.Demotable;
+}

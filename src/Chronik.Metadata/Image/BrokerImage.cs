@@ -60,6 +60,12 @@ public sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpo
     /// <summary>True if a draining broker is a standby. It has a replica of every partition as a learner, which never votes.</summary>
     public bool IsStandby { get; init; }
 
+    /// <summary>
+    /// True if an operator wants other brokers to lead the broker's partitions. It keeps its replicas. A new registration does not change
+    /// that.
+    /// </summary>
+    internal bool IsDemoted { get; init; }
+
     /// <summary>True if the broker is open for new replicas.</summary>
     public bool IsOpen => IsLive && !IsDraining;
 

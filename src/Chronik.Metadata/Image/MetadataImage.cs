@@ -138,6 +138,7 @@ public sealed class MetadataImage : ITopicCatalogue
                 IsDraining = Brokers.GetValueOrDefault(registered.Id)?.IsDraining ?? false,
                 IsLeaving = Brokers.GetValueOrDefault(registered.Id)?.IsLeaving ?? false,
                 IsStandby = Brokers.GetValueOrDefault(registered.Id)?.IsStandby ?? false,
+                IsDemoted = Brokers.GetValueOrDefault(registered.Id)?.IsDemoted ?? false,
             }),
             Unregistered = Unregistered.Remove(registered.Id),
         },
@@ -151,6 +152,7 @@ public sealed class MetadataImage : ITopicCatalogue
         FactorWanted wanted => With(TopicOf(wanted.Id) with { WantedFactor = wanted.Factor }),
         BrokerLivenessChanged changed => ChangeLiveness(changed),
         BrokerDrainingChanged changed => ChangeDraining(changed),
+        BrokerDemotionChanged changed => ChangeDemotion(changed),
         SecurityRecord security => new MetadataImage(this) { Security = Security.Apply(security) },
         MetadataRestated => new MetadataImage { Version = Version + 1 },
         _ => throw new ArgumentException($"no rule for {record.GetType().Name}", nameof(record)),
@@ -348,6 +350,12 @@ public sealed class MetadataImage : ITopicCatalogue
             }),
             Standbys = changed.IsStandby ? [.. Standbys.Union([changed.Id])] : Standbys.Remove(changed.Id),
         };
+    }
+
+    private MetadataImage ChangeDemotion(BrokerDemotionChanged changed)
+    {
+        Invariant.Require(Brokers.TryGetValue(changed.Id, out BrokerImage? broker));
+        return new MetadataImage(this) { Brokers = Brokers.SetItem(changed.Id, broker with { IsDemoted = changed.IsDemoted }) };
     }
 
     private MetadataImage With(TopicImage topic) => new(this)

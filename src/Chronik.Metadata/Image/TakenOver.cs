@@ -31,6 +31,7 @@ public static class TakenOver
 
         if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true })
             records.Add(new BrokerDrainingChanged(self, IsDraining: false, IsLeaving: false));
+        if (image.Brokers.GetValueOrDefault(self) is { IsDemoted: true }) records.Add(new BrokerDemotionChanged(self, IsDemoted: false));
         records.AddRange(image.Brokers.Keys.Where(id => id != self).OrderBy(id => id.Value).Select(id => new BrokerUnregistered(id)));
         return records;
     }

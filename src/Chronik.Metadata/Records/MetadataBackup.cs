@@ -18,7 +18,7 @@ internal static class MetadataBackup
     public static bool Includes(MetadataRecord record) => record switch
     {
         MetadataRestated or LevelChanged or ClusterFormed or ProducerIdsAllocated => false,
-        BrokerRegistered or BrokerUnregistered or BrokerLivenessChanged or BrokerDrainingChanged => false,
+        BrokerRegistered or BrokerUnregistered or BrokerLivenessChanged or BrokerDrainingChanged or BrokerDemotionChanged => false,
         TopicCreated or TopicRestored or ReassignmentChanged or IsrChanged or FactorWanted => false,
         ConfigChanged { Resource: { Kind: ConfigResourceKind.Broker } brokers } => brokers == ConfigResource.AllBrokers,
         _ => true,

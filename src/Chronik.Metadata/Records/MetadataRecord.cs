@@ -142,6 +142,12 @@ public sealed record BrokerDrainingChanged(NodeId Id, bool IsDraining, bool IsLe
     public override int Since => IsStandby ? FeatureLevel.DataCenters : FeatureLevel.Operable;
 }
 
+/// <summary>Sets <see cref="BrokerImage.IsDemoted"/>.</summary>
+internal sealed record BrokerDemotionChanged(NodeId Id, bool IsDemoted) : MetadataRecord
+{
+    public override int Since => FeatureLevel.Demotable;
+}
+
 /// <summary>A partition's move has started, changed or ended. The values replace those of the <see cref="PartitionImage"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReassignmentChanged(

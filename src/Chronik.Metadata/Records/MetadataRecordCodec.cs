@@ -45,6 +45,7 @@ public static class MetadataRecordCodec
         QuotaChanged = 19,
         TokenChanged = 20,
         FactorWanted = 21,
+        BrokerDemotionChanged = 22,
     }
 
     /// <summary>
@@ -154,6 +155,11 @@ public static class MetadataRecordCodec
                 writer.Number(changed.IsLeaving ? 1 : 0);
                 if (changed.IsStandby) writer.Number(1); // The field IsStandby, which only version 1 has.
                 break;
+            case BrokerDemotionChanged changed:
+                writer.Header(RecordType.BrokerDemotionChanged);
+                writer.Number(changed.Id.Value);
+                writer.Number(changed.IsDemoted ? 1 : 0);
+                break;
             case ReassignmentChanged changed:
                 writer.Header(RecordType.ReassignmentChanged);
                 writer.Guid(changed.Id.Value);
@@ -249,6 +255,7 @@ public static class MetadataRecordCodec
             {
                 IsStandby = version >= 1 && reader.Number() != 0,
             },
+            RecordType.BrokerDemotionChanged => new BrokerDemotionChanged(new NodeId(reader.Int()), reader.Number() != 0),
             RecordType.ReassignmentChanged => reader.Reassignment(),
             RecordType.FactorWanted => new FactorWanted(new TopicId(reader.Guid()), reader.Int()),
             RecordType.BrokerUnregistered => new BrokerUnregistered(new NodeId(reader.Int())),

@@ -21,6 +21,7 @@ public static class MetadataSnapshot
             if (!broker.IsLive) records.Add(new BrokerLivenessChanged(broker.Id, IsLive: false));
             if (broker.IsDraining)
                 records.Add(new BrokerDrainingChanged(broker.Id, IsDraining: true, broker.IsLeaving) { IsStandby = broker.IsStandby });
+            if (broker.IsDemoted) records.Add(new BrokerDemotionChanged(broker.Id, IsDemoted: true));
         }
 
         foreach (NodeId gone in image.Unregistered.OrderBy(id => id.Value)) records.Add(new BrokerUnregistered(gone));

@@ -51,6 +51,8 @@ public sealed class RecordTests
         new TokenChanged("id", new DelegationToken("User:alice", "User:bob", ["User:carol", "User:dave"], 1, long.MaxValue, 3)),
         new TokenChanged("id", null),
         new FactorWanted(TopicId.ClusterMetadata, 3),
+        new BrokerDemotionChanged(new NodeId(3), IsDemoted: true),
+        new BrokerDemotionChanged(new NodeId(3), IsDemoted: false),
     ];
 
     public static TheoryData<int> All() => [.. Enumerable.Range(0, Records.Length)];
