@@ -7,6 +7,7 @@ using Akka.Event;
 using Chronik.Broker.Backup;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
@@ -167,7 +168,18 @@ public sealed class ChronikNode : IBrokerNode
     public StorageStatus Storage => _parts.Storage;
 
     /// <summary>A warning while this node's disk is far slower than those of the other nodes; otherwise null.</summary>
-    public string? DiskProblem => _parts.Node.Disks[Id]?.Problem;
+    public string? DiskProblem => Fitness.Disk?.Problem;
+
+    /// <summary>This node's verdict on itself.</summary>
+    internal FitnessReport Fitness => _parts.Node.Fitness.Of(Id);
+
+    internal RunningSteps Steps => _parts.Node.Steps;
+
+    FitnessReport IBrokerNode.Fitness => Fitness;
+
+    bool IBrokerNode.IsStale => Fitness.Reason == UnfitReason.CutOff || (Fitness.IsStalled && _parts.Node.Peers.HasPeerAhead);
+
+    StrandedRequests IBrokerNode.StrandedRequests => _parts.StrandedRequests;
 
     /// <summary>How far this machine's clock is ahead of the other nodes.</summary>
     internal TimeSpan ClockOffset => _parts.Node.Peers.Clock?.Offset ?? TimeSpan.Zero;
@@ -188,7 +200,8 @@ public sealed class ChronikNode : IBrokerNode
     public bool IsReachable(NodeId node) => _parts.Node.Peers.IsAlive(node);
 
     public bool CanServeReads(NodeId node) =>
-        IsReachable(node) && !_parts.Node.Peers.IsStopping(node) && _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Operable;
+        _parts.Node.Peers.IsFit(node) && !_parts.Node.Peers.IsStopping(node)
+        && _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Operable;
 
     public Task<QuorumState> DescribeMetadataQuorumAsync() => _parts.Router.DescribeQuorumAsync();
 

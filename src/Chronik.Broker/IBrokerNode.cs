@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
@@ -32,6 +33,15 @@ public interface IBrokerNode
     /// <summary>The data directory, and the space on its disk.</summary>
     StorageStatus Storage { get; }
 
+    /// <summary>This node's verdict on itself.</summary>
+    internal FitnessReport Fitness => FitnessReport.Fit;
+
+    /// <summary>True while the cluster may have topics or leaders that this node cannot learn of.</summary>
+    internal bool IsStale => false;
+
+    /// <summary>Null for a node that never stalls.</summary>
+    internal StrandedRequests? StrandedRequests => null;
+
     /// <summary>This node's replica of a partition; null when it has none.</summary>
     Partition? Find(TopicPartition name);
 
@@ -49,8 +59,8 @@ public interface IBrokerNode
     bool IsReachable(NodeId node);
 
     /// <summary>
-    /// True when consumers may read from another node's replicas: this node is in contact with it, it is not stopping, and it supports
-    /// <see cref="FeatureLevel.Operable"/>. Other nodes would send the consumers back at once.
+    /// True when consumers may read from another node's replicas: this node is in contact with it, it is fit and not stopping, and it
+    /// supports <see cref="FeatureLevel.Operable"/>. Other nodes would send the consumers back at once.
     /// </summary>
     bool CanServeReads(NodeId node);
 

@@ -5,6 +5,7 @@ using Chronik.Broker.Backup;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.ObjectStore;
@@ -38,6 +39,7 @@ internal sealed class NodeParts : IDisposable
     private readonly TopicSource _topics;
     private readonly SchemaLog _schemaLog;
     private readonly SyncCheck _sync;
+    private readonly FitnessMonitor _fitness;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -134,6 +136,9 @@ internal sealed class NodeParts : IDisposable
         _sync = new SyncCheck(restarts);
         CatchUp = new CatchUpProbe(_sync, time);
         StopCheck = new StopCheck(restarts, _sync);
+        StrandedRequests = new StrandedRequests(peers);
+        _fitness = new FitnessMonitor(
+            Node, Locator, FitnessLimits.For(options.ElectionTimeout), Logging.GetLogger(system, typeof(FitnessMonitor)));
         Published.Changed += Readiness.OnMetadataChanged;
         peers.Leaders.Changed += Readiness.OnReplicaSettled;
     }
@@ -189,6 +194,8 @@ internal sealed class NodeParts : IDisposable
 
     public StopCheck StopCheck { get; }
 
+    public StrandedRequests StrandedRequests { get; }
+
     public Task<NodeActors> Actors => _actors.Task;
 
     /// <summary>Completes with the reason when this node may not be in the cluster.</summary>
@@ -228,6 +235,7 @@ internal sealed class NodeParts : IDisposable
     /// <summary>Disposes of the parts that are not actors, but not of the storage.</summary>
     public void Dispose()
     {
+        _fitness.Dispose();
         Node.Workers.Dispose();
         Node.Ticker.Dispose();
         Node.Peers.Dispose();

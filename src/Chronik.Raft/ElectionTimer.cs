@@ -19,16 +19,21 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     /// <summary>True for the first heartbeat interval of a wait that lasts an election timeout or more.</summary>
     public bool HasJustBegun => !_usesShortWait && Waited < state.Options.HeartbeatTicks;
 
-    public bool IsOver => Waited >= _waitTicks;
+    public bool IsOver => Waited >= _waitTicks + YieldTicks;
 
     /// <summary>True if even a busy leader has been silent for too long: an election would add to its node's work.</summary>
-    public bool IsOverForBusyLeader => Waited >= RaftOptions.BusyFactor * _waitTicks;
+    public bool IsOverForBusyLeader => Waited >= RaftOptions.BusyFactor * (_waitTicks + YieldTicks);
 
     /// <summary>True if the leader is gone, and no other voter is preferred to this member.</summary>
-    public bool IsFirstInTurn => _usesShortWait && _failedRounds == 0 && Rank() == 0;
+    public bool IsFirstInTurn => HasTurn && Rank() == 0;
 
     /// <summary>True if the leader is gone, and this member waits for only one other voter to try first.</summary>
-    public bool IsSecondInTurn => _usesShortWait && _failedRounds == 0 && Rank() == 1;
+    public bool IsSecondInTurn => HasTurn && Rank() == 1;
+
+    private bool HasTurn => _usesShortWait && _failedRounds == 0 && !state.Yields;
+
+    /// <summary>A member that yields lets all others try first. It must still stand, because it may have the longest log.</summary>
+    private int YieldTicks => state.Yields ? 2 * state.Options.ElectionTimeoutTicks : 0;
 
     /// <summary>Begins the first wait. The preferred first leader of a new group does not wait for others.</summary>
     public void Start(bool isNewGroup)

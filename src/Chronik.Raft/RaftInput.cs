@@ -54,6 +54,9 @@ public readonly struct RaftInput
 
     internal bool LeaderNodeAnswers { get; private init; }
 
+    /// <summary>With a tick or the end of a peer: true while another voter would be a better leader than this member.</summary>
+    internal bool Yields { get; init; }
+
     internal bool IsInstalled { get; private init; }
 
     /// <summary>Has no effect. It stays because programs may set it.</summary>

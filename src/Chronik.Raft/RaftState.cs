@@ -58,6 +58,9 @@ internal sealed class RaftState
 
     public bool IsAsleep { get; set; }
 
+    /// <inheritdoc cref="RaftInput.Yields"/>
+    public bool Yields { get; set; }
+
     /// <summary>When this leader last had work.</summary>
     public long WorkedAt { get; set; }
 

@@ -24,7 +24,10 @@ internal interface INodes
     /// <summary>True if a node and this one hear each other; always true for this one.</summary>
     bool IsAlive(NodeId node);
 
-    /// <summary>True if the node has sent something within the last half election timeout.</summary>
+    /// <summary>True if a node is alive, and has not reported that it should not lead.</summary>
+    bool IsFit(NodeId node);
+
+    /// <summary>True if the node has sent something within the last half election timeout, and is not stalled.</summary>
     bool Answers(NodeId node);
 
     /// <summary>When contact with a node was lost, as a timestamp of <see cref="Now"/>; null if there is contact.</summary>

@@ -43,7 +43,7 @@ public sealed class NodeStorage : IDisposable
         ElectionTimeout = new ElectionTimeoutFile(disk, options.DataDirectory);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
-        _space = new DiskSpace(options, disk, context.Time, context.Ballast, () => _maintenance!.Wake());
+        _space = new DiskSpace(options, disk, context.Time, context.Ballast, _latch, () => _maintenance!.Wake());
         StuckEntries = new StuckEntries(options, Wal, _space, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(context, _meters, walFiles, _writeback, _space, Wal, StuckEntries);
         foreach (RecoveringGroup group in recovery.GroupsById.Values)
@@ -144,6 +144,9 @@ public sealed class NodeStorage : IDisposable
 
     public DurationCounts SyncTimes => _meters.SyncTimes;
 
+    /// <summary>How long the WAL's writes took, each with its sync if it had one.</summary>
+    internal DurationCounts WriteTimes => Wal.Writer.WriteTimes;
+
     /// <summary>The partitions that were found at start, without those that <see cref="TakeRecovered"/> has returned.</summary>
     public IReadOnlyDictionary<PartitionId, RecoveredGroup> Recovered => _recovered;
 
@@ -168,7 +171,13 @@ public sealed class NodeStorage : IDisposable
     /// <inheritdoc cref="Writeback.AwaitDisk"/>
     public void AwaitDisk() => _writeback.AwaitDisk();
 
-    public long TotalBytes => _disk.TotalBytes(_options.DataDirectory);
+    public long TotalBytes => _space.TotalBytes;
+
+    /// <inheritdoc cref="DiskSpace.LastFreeBytes"/>
+    internal long LastFreeBytes => _space.LastFreeBytes;
+
+    /// <summary>See <see cref="StorageOptions.ReserveBytes"/>.</summary>
+    internal long ReserveBytes => _options.ReserveBytes;
 
     /// <summary>
     /// True if more space is free than the reserve. If false, the node should refuse new records from clients. Accepted records still fit.
@@ -350,6 +359,12 @@ public sealed class NodeStorage : IDisposable
         if (!Wal.IsPurging) return;
         foreach (PartitionId group in Wal.ContinuePurge()) CheckpointWanted?.Invoke(group);
         _maintenance.Wake();
+    }
+
+    /// <inheritdoc cref="DiskSpace.InspectFolder"/>
+    internal void InspectFolder()
+    {
+        if (!_disposed) _space.InspectFolder();
     }
 
     /// <summary>For storage without its own threads: does all queued work on this thread. Returns false if there was none.</summary>

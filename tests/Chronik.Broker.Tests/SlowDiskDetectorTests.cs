@@ -1,5 +1,4 @@
-using Chronik.Broker.Leadership;
-using Chronik.Broker.Transport;
+using Chronik.Broker.Fitness;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

@@ -49,7 +49,7 @@ public sealed class SlowDiskTests
         Assert.Matches(@"\nchronik_disk_slow\S* 1\b", (await Scrape.OfAsync(slow)).Text);
         Assert.Matches(@"\nchronik_disk_slow\S* 0\b", (await Scrape.OfAsync(other)).Text);
         ItemResult refused = Assert.Single(await other.Node.MoveLeadersAsync([new LeaderMove(topic, 0, node)], Eventually.Timeout));
-        Assert.Equal($"node {node} has a slow disk", refused.Message);
+        Assert.StartsWith($"node {node} is not fit to lead: work ", refused.Message);
 
         disks[node.Value - 1].SyncTime = TimeSpan.Zero;
         await Eventually.TrueAsync(() => other.Node.Locate(topic, 0)!.Leader == node);

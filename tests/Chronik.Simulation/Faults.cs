@@ -181,7 +181,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void SlowDiskDown()
     {
-        SlowDisk disk = random.Pick(sim.Nodes).SlowDisk;
+        NodeWrites disk = random.Pick(sim.Nodes).Writes;
         disk.DelayMicros = random.Logarithmic(100_000, 3_000_000);
         sim.After(random.Between(1_000_000, 8_000_000), () => disk.DelayMicros = 0);
     }

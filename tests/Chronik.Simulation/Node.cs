@@ -41,7 +41,7 @@ internal sealed class Node
         Id = id;
         if (sim.Parameters.Speed is { } speed) Processors = shared ?? new Processors(sim, speed);
         Disk = new NodeDisk(sim, this, random);
-        SlowDisk = new SlowDisk(sim, this);
+        Fitness = new NodeFitness(sim, this);
         _slowness = 1 + ((random.Unit() - 0.5) * 2 * sim.Parameters.Skew);
         _tickMicros = (long)(sim.Parameters.TickMicros * _slowness);
         Replicas = new ReplicaHost?[sim.Topics.GroupsMax];
@@ -59,7 +59,7 @@ internal sealed class Node
 
     public NodeDisk Disk { get; }
 
-    public SlowDisk SlowDisk { get; }
+    public NodeFitness Fitness { get; }
 
     /// <summary>Writes on their way to the disk.</summary>
     public NodeWrites Writes { get; }
@@ -112,7 +112,7 @@ internal sealed class Node
         if (_sim.Growth?.IsAdded(this) == false) return;
         Incarnation++;
         Disk.Start();
-        SlowDisk.Start();
+        Fitness.Start();
         try
         {
             Storage = Open();

@@ -10,11 +10,29 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     // For each group, the end of the committed records that have reached the disk.
     private readonly KafkaOffset[] _onDisk = new KafkaOffset[sim.Topics.GroupsMax];
     private bool _isPlanned;
+    private bool _waitsForDisk; // A run is due, but the disk hangs.
+
+    /// <summary>The extra time for each write; 0 for a healthy disk.</summary>
+    public long DelayMicros { get; set; }
+
+    /// <summary>While true, no write ends.</summary>
+    public bool Hangs
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value || !_waitsForDisk) return;
+            _waitsForDisk = false;
+            sim.Queue.Plan(sim.Now, new Event(EventKind.Disk, node.Id, node.Incarnation, null));
+        }
+    }
 
     public void Clear()
     {
         _completions.Clear();
         _isPlanned = false;
+        _waitsForDisk = false;
     }
 
     /// <summary>The highest offset of a group that this node's disk has ever had.</summary>
@@ -31,8 +49,8 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     {
         if (_isPlanned) return;
         _isPlanned = true;
-        node.SlowDisk.WriteBegins();
-        long delay = random.Between(sim.Parameters.DiskMin, sim.Parameters.DiskMax) + node.SlowDisk.DelayMicros;
+        node.Fitness.WriteBegins();
+        long delay = random.Between(sim.Parameters.DiskMin, sim.Parameters.DiskMax) + DelayMicros;
         sim.Queue.Plan(sim.Now + delay, new Event(EventKind.Disk, node.Id, node.Incarnation, null));
     }
 
@@ -43,8 +61,10 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     /// <summary>Runs the disk, then the actions that follow.</summary>
     public void Run()
     {
+        _waitsForDisk = Hangs;
+        if (Hangs) return;
         _isPlanned = false;
-        node.SlowDisk.WriteEnds();
+        node.Fitness.WriteEnds();
         node.Disk.RunStorage();
         if (node.IsPaused) return; // The kernel still writes; the process learns of it later.
         // On a power failure in between, the node may or may not have acted on its durable writes.

@@ -1,5 +1,6 @@
 using Chronik.Broker.Liveness;
 using Chronik.Model;
+using Chronik.Simulation.Checks;
 using Chronik.Simulation.Store;
 
 namespace Chronik.Simulation;
@@ -271,6 +272,12 @@ internal sealed record Parameters
 
     /// <summary>Mean time between disks that become slow for a while. With 0, the nodes do not measure their disks.</summary>
     public long SlowDiskEvery { get; init; }
+
+    /// <summary>False: all nodes count as fit until the end of the faults, like those of an older version. Raft must cope alone.</summary>
+    public bool JudgesFitness { get; init; }
+
+    /// <summary>Whether a minority of the nodes stays ill when the faults end (<see cref="LivenessChecker"/>).</summary>
+    public bool HasLastingIllness { get; init; }
 
     /// <summary>Mean time between connections that are closed and refused while the process runs on, as when a proxy ends.</summary>
     public long FalseEndEvery { get; init; }

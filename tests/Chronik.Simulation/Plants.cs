@@ -110,6 +110,12 @@ internal enum ShellFault
 
     /// <summary>Such a node does not say which nodes it cannot reach.</summary>
     HideUnreachable,
+
+    /// <summary>A node takes a peer's pings as proof that its leaders work, although they say that it is stalled.</summary>
+    TrustPings,
+
+    /// <summary>An unfit node does not transfer its leaderships.</summary>
+    KeepLeading,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -148,6 +154,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
         : Store is BackupFault.DeleteBeforeCopy or BackupFault.DropTopicBeforeCopy ? RunKind.Undo
         : Shell is ShellFault.ClaimInSync or ShellFault.HideUnreachable ? RunKind.Growing
+        : Shell is ShellFault.TrustPings or ShellFault.KeepLeading ? RunKind.Ill
         : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
         : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
         : Store != BackupFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions

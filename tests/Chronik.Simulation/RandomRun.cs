@@ -89,7 +89,8 @@ internal static class RandomRun
         if (random.Chance(0.25)) drawn = drawn.WithTransactions();
         if (random.Chance(0.5)) drawn = drawn.WithDirectWrites();
         if (random.Chance(0.15)) drawn = drawn.WithIdleGroups();
-        return drawn with { SlowDiskEvery = Maybe(0.2, 3_000_000, 15_000_000) };
+        drawn = drawn with { SlowDiskEvery = Maybe(0.2, 3_000_000, 15_000_000) };
+        return drawn with { JudgesFitness = random.Chance(0.6) || drawn.SlowDiskEvery > 0 };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
     }

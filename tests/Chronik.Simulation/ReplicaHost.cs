@@ -116,6 +116,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     public bool IsHanging => _mailbox is not null;
 
+    public long? HangsSince { get; private set; }
+
     /// <summary>True after the replica has left this node, or its process has ended.</summary>
     public bool HasEnded { get; private set; }
 
@@ -140,6 +142,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     {
         if (_sim.Trace.IsOn) Line("hangs");
         _mailbox ??= new Queue<Action>();
+        HangsSince ??= _sim.Now;
     }
 
     public void Resume()
@@ -147,6 +150,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         if (_mailbox is not { } waiting || HasEnded) return;
         if (_sim.Trace.IsOn) Line("hangs no longer");
         _mailbox = null;
+        HangsSince = null;
         foreach (Action input in waiting) Take(input);
     }
 

@@ -35,6 +35,7 @@ internal sealed class Simulation
     {
         Former = former;
         Parameters = parameters;
+        JudgesFitness = parameters.JudgesFitness;
         Plant = plant ?? Plant.None;
         Trace = new Trace(trace);
         Random = new SimRandom(parameters.Seed ^ 0x5EED);
@@ -88,6 +89,9 @@ internal sealed class Simulation
     public Parameters Parameters { get; }
 
     public Plant Plant { get; }
+
+    /// <inheritdoc cref="Parameters.JudgesFitness"/>
+    public bool JudgesFitness { get; set; }
 
     /// <summary>The lost cluster that this one restores, or null.</summary>
     public LostCluster? Former { get; }
@@ -222,6 +226,7 @@ internal sealed class Simulation
 
         RunFor(Parameters.Duration);
         Faults.Stop();
+        if (Parameters.HasLastingIllness) new LivenessChecker(this, new SimRandom(Parameters.Seed ^ 0x111)).Run();
 
         // The checks follow either a restore or a take-over. So the standby of a restored cluster only follows.
         if (Former is null && Standby?.TryTakeOver() == false) return;
@@ -276,20 +281,25 @@ internal sealed class Simulation
         Network.RestoreAll();
         Network.Loss = 0;
         Network.Duplication = 0;
-        foreach (Node node in Nodes)
-        {
-            node.Resume();
-            node.Do(() => Array.ForEach(node.Replicas, replica => replica?.Resume()));
-            node.Metadata.Lag(0);
-            Clocks.Set(node, errorMicros: 0);
-            node.Disk.Spare();
-            node.SlowDisk.DelayMicros = 0;
-            node.Disk.Space.Free();
-            if (node.IsUp && node.Disk.IsSuspect) node.Crash(CrashKind.Kill); // A restart checks its files again.
-            node.Start();
-            if (node.Disk.IsSuspect) node.Do(node.Scrub);
-            node.Start(); // The disk may have to be replaced first.
-        }
+        foreach (Node node in Nodes) Heal(node);
+    }
+
+    /// <summary>Ends a node's own faults, and starts it.</summary>
+    public void Heal(Node node)
+    {
+        node.Resume();
+        node.Do(() => Array.ForEach(node.Replicas, replica => replica?.Resume()));
+        node.Metadata.Lag(0);
+        Clocks.Set(node, errorMicros: 0);
+        node.Disk.Spare();
+        node.Writes.DelayMicros = 0;
+        node.Writes.Hangs = false;
+        node.Fitness.IsDemoted = false;
+        node.Disk.Space.Free();
+        if (node.IsUp && node.Disk.IsSuspect) node.Crash(CrashKind.Kill); // A restart checks its files again.
+        node.Start();
+        if (node.Disk.IsSuspect) node.Do(node.Scrub);
+        node.Start(); // The disk may have to be replaced first.
     }
 
     /// <summary>The group's latest leader that any node knows; null without one.</summary>

@@ -107,6 +107,13 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
             if (end > sim.Groups[LogGroup].Check.CommittedEnd) _told.Remove(transaction);
     }
 
+    public (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn)
+    {
+        if (!Partitions().Append(LogGroup).All(group => goesOn(sim.Groups[group]))) return null;
+        int before = _transaction;
+        return ("commit of a new transaction", () => _told.Any(told => told.Key > before && told.Value));
+    }
+
     /// <summary>At the end: no transaction is open or divided, and readers with read_committed get exactly the committed records.</summary>
     public void Check()
     {

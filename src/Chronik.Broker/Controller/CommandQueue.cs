@@ -25,7 +25,7 @@ internal sealed class CommandQueue(
         Self = setup.Node.Self,
         Settings = setup.Settings,
         NewTopicId = () => new TopicId(Guid.NewGuid()),
-        IsAway = id => !setup.Node.Peers.IsAlive(id) || setup.Node.Peers.IsStopping(id),
+        IsAway = id => !setup.Node.Peers.IsAlive(id) || setup.Node.Peers.IsStopping(id) || !setup.Node.Fitness.Of(id).FollowsWell,
     };
 
     private LeaderEpoch _lastLedEpoch = LeaderEpoch.Unknown; // The last epoch in which this node was the controller.

@@ -85,8 +85,8 @@ internal sealed class LeaderTransferClient(
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} cannot be reached");
         if (transfer.To.IsSome && peers.IsStopping(transfer.To))
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} is stopping");
-        if (transfer.To.IsSome && peers.Options.Disks.IsSlow(transfer.To))
-            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} has a slow disk");
+        if (transfer.To.IsSome && peers.Fitness.Of(transfer.To).Problem is { } problem)
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} is not fit to lead: {problem}");
         if (transfer.To.IsSome && published.Image.Brokers.TryGetValue(transfer.To, out BrokerImage? broker) && broker.IsDraining)
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {transfer.To} is being drained");
         return location.Leader.IsSome ? null : new ItemResult(KafkaError.LeaderNotAvailable, "it has no leader at the moment");

@@ -61,11 +61,11 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
         foreach (PendingTransfer transfer in _inFlight.Values.ToArray()) EndFinishedTransfers(transfer);
     }
 
-    /// <summary>The nodes that would soon pass a leadership on.</summary>
+    /// <summary>The nodes that would soon pass a leadership on. The replica itself knows which are unfit.</summary>
     private ImmutableArray<NodeId> NodesToAvoid() =>
     [
         .. from broker in setup.Published.Image.Brokers.Values
-           where broker.IsDraining || setup.Node.Disks.IsSlow(broker.Id)
+           where broker.IsDraining
            select broker.Id,
     ];
 

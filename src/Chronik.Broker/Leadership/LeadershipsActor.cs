@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -9,7 +10,7 @@ namespace Chronik.Broker.Leadership;
 
 /// <summary>
 /// /user/chronik/leaderships: transfers this node's leaderships when the node stops, on request, when a preferred leader is back, and
-/// while its disk is slow.
+/// while the node is unfit.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -17,6 +18,7 @@ namespace Chronik.Broker.Leadership;
 ///   the gateway, rpc -- TransferLeaders ---->| leaderships |-- NodeStopping --------> rpc of every other node
 ///   replicas ---------- TransferAnswer ----->|             |-- TransferReport, LeadersTransferred --> the asker
 ///   hub --------------- PeerSeen ----------->|
+///   fitness ----------- Check -------------->|
 ///   own timers -------- Check, Poll -------->|
 /// </code>
 /// A transfer ends when the new leader is known here, so that this node can send clients to it. Nothing is kept on disk.
@@ -34,7 +36,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private readonly LeaderTransfers _transfers;
     private readonly ShutdownTransfer _shutdown;
     private readonly PreferredLeaders _preferred;
-    private readonly SlowDiskTransfer _slowDisk;
+    private readonly UnfitTransfer _unfit;
     private readonly List<PendingRequest> _pendingRequests = [];
 
     public LeadershipsActor(LeadershipsSetup setup)
@@ -44,7 +46,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         _transfers = new LeaderTransfers(setup, _self);
         _shutdown = new ShutdownTransfer(setup, _transfers);
         _preferred = new PreferredLeaders(setup, _transfers, Context.GetLogger());
-        _slowDisk = new SlowDiskTransfer(setup, _transfers, Context.GetLogger());
+        _unfit = new UnfitTransfer(setup, _transfers, Context.GetLogger());
         Receive<TransferAll>(Begin);
         Receive<TransferLeaders>(Begin);
         Receive<TransferAnswer>(_transfers.OnTransferAnswer);
@@ -58,23 +60,27 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         _node.Peers.LivenessChanged += OnLivenessChanged;
+        _node.Fitness.Changed += OnFitnessChanged;
         Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
     }
 
     protected override void PostStop()
     {
         _node.Peers.LivenessChanged -= OnLivenessChanged;
+        _node.Fitness.Changed -= OnFitnessChanged;
         foreach (PendingRequest pending in _pendingRequests) pending.Expire();
     }
 
     private void OnLivenessChanged(NodeId node, bool isAlive) => _self.Tell(new PeerSeen(node, isAlive), ActorRefs.NoSender);
 
+    private void OnFitnessChanged(NodeId node, FitnessReport report) => _self.Tell(Check.Instance, ActorRefs.NoSender);
+
     private void RunChecks()
     {
         if (_shutdown.HasBegun) return;
-        bool leavesSlowDisk = _slowDisk.TryQueueTransfers();
+        bool stepsAside = _unfit.TryQueueTransfers();
         bool returnsToPreferred = _preferred.TryQueueTransfers();
-        if (!leavesSlowDisk && !returnsToPreferred) return;
+        if (!stepsAside && !returnsToPreferred) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         Continue();
     }
@@ -83,7 +89,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     {
         if (!_shutdown.HasBegun) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         _preferred.Stop();
-        _slowDisk.Stop();
+        _unfit.Stop();
         _shutdown.Begin(request, Sender);
         Continue();
     }
@@ -131,7 +137,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
         _shutdown.Continue();
         _preferred.StartNextTransfers();
-        _slowDisk.StartNextTransfers();
+        _unfit.StartNextTransfers();
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 
@@ -204,9 +210,7 @@ internal sealed record LeadershipsSetup(
     /// <summary>The election timeout. It decides when a transfer has failed.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    public SlowDiskLimits SlowDisk { get; init; } = new();
-
-    /// <summary>How often this node checks its disk, and for preferred leaders.</summary>
+    /// <summary>How often this node looks for partitions that another node should lead.</summary>
     public TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How often this node checks transfers.</summary>

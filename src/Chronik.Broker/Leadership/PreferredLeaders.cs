@@ -18,7 +18,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     // Partitions that this node leads, with the time since when the preferred leader could lead them.
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
-    private readonly HashSet<NodeId> _slowNodes = []; // The nodes whose disks were slow at the last check.
+    private readonly HashSet<NodeId> _unfitNodes = []; // The nodes that were unfit at the last check.
     private int _runningTransfers;
 
     // The versions of the metadata and of the leaders' announcements at which this node led no partition in place of a reachable preferred
@@ -38,7 +38,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     public bool TryQueueTransfers()
     {
         _toReturn.Clear();
-        NoteSlowDisks();
+        NoteUnfitNodes();
         Dictionary<PartitionId, NodeId> wanted = FindMisplacedLeaders();
         long now = setup.Node.Time.GetTimestamp();
         foreach (PartitionId partitionId in _readySince.Keys.ToArray())
@@ -72,14 +72,14 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
         }
     }
 
-    /// <summary>A slow disk counts like a loss of its node: if it is slow again and again, the node waits longer each time.</summary>
-    private void NoteSlowDisks()
+    /// <summary>An unfit node counts like a lost one: if that happens again and again, the node waits longer each time.</summary>
+    private void NoteUnfitNodes()
     {
         foreach (PeerEntry peer in setup.Others.All)
         {
-            bool isSlow = setup.Node.Disks.IsSlow(peer.Id);
-            bool hasChanged = isSlow ? _slowNodes.Add(peer.Id) : _slowNodes.Remove(peer.Id);
-            if (hasChanged) _backoff.OnLivenessChanged(peer.Id, isAlive: !isSlow);
+            bool isUnfit = !setup.Node.Fitness.Of(peer.Id).IsFit;
+            bool hasChanged = isUnfit ? _unfitNodes.Add(peer.Id) : _unfitNodes.Remove(peer.Id);
+            if (hasChanged) _backoff.OnLivenessChanged(peer.Id, isAlive: !isUnfit);
         }
     }
 
@@ -108,6 +108,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     }
 
     private bool MayLead(NodeId node) =>
-        !setup.Node.Peers.IsStopping(node) && !_slowNodes.Contains(node)
+        !setup.Node.Peers.IsStopping(node) && !_unfitNodes.Contains(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
 }

@@ -14,6 +14,12 @@ internal interface IFailureDetectorEffects
 
     /// <summary>The nodes hear each other: for the first time, again, or after a break that only the peer noticed.</summary>
     void PeerBack(NodeId peer);
+
+    /// <summary>A peer that is alive says that its replicas may not answer, or that they do again. Meanwhile they count as lost.</summary>
+    void PeerStalled(NodeId peer, bool isStalled);
+
+    /// <summary>The peer is still stalled. Its leaders may have answered once and be blocked now, so their followers must ask them.</summary>
+    void DoubtLeaders(NodeId peer);
 }
 
 /// <summary>
@@ -24,7 +30,7 @@ internal interface IFailureDetectorEffects
 /// <code>
 ///   RunPingRound, every PingInterval ----------------->|          |-- Ping ------------------> the peer
 ///   OnHeard, OnPing, OnRaftMessage: from a peer ------>| detector |-- PeerLost, PeerBack ----> the replicas with a member there
-///   Add, Close, Remove: connections ------------------>|          |
+///   Add, Close, Remove: connections ------------------>|          |-- PeerStalled, DoubtLeaders --> the same
 /// </code>
 /// It has no clock, timer or socket: each input brings the time, as a timestamp of the node's clock. The hub and the simulator step it.
 /// A contact is the state of one peer. Pings carry a contact number, which changes whenever their sender gives up the contact.
@@ -68,6 +74,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
             if (hasPaused) contact.ExcuseSilence(now);
             else Report(contact, contact.EndIfSilent(now), now);
             effects.Ping(contact.Peer);
+            if (contact.TakeDoubt(now, Timestamps(options.DoubtInterval))) effects.DoubtLeaders(contact.Peer);
         }
     }
 
@@ -78,7 +85,12 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
         if (wasSilent) effects.Ping(contact.Peer); // The peer waits to learn that this node hears it.
     }
 
-    public void OnPing(PeerContact contact, PingTimes ping, long now) => Report(contact, contact.OnPing(ping, now), now);
+    /// <param name="isStalled">True if the peer says that its replicas may not answer. A ping alone proves nothing about them.</param>
+    public void OnPing(PeerContact contact, PingTimes ping, long now, bool isStalled = false)
+    {
+        Report(contact, contact.OnPing(ping, now), now);
+        if (contact.TryChangeStall(ping, isStalled, now)) effects.PeerStalled(contact.Peer, isStalled);
+    }
 
     /// <summary>A Raft message has arrived. A peer sends those only to nodes that it hears.</summary>
     public void OnRaftMessage(PeerContact contact, long now) => Report(contact, contact.OnRaftMessage(), now);
@@ -89,7 +101,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
     /// <summary>True when both nodes hear each other.</summary>
     public bool IsAlive(NodeId peer) => Find(peer) is { IsAlive: true };
 
-    /// <summary>True if the peer is alive, and has not been silent for longer than in its recent pauses.</summary>
+    /// <summary>True if the peer is alive, not stalled, and has not been silent for longer than in its recent pauses.</summary>
     public bool IsResponsive(NodeId peer, long now) => Find(peer)?.IsResponsive(now) ?? false;
 
     /// <summary>When the peer was lost; <paramref name="now"/> if it was never alive, and null while it is.</summary>
@@ -126,7 +138,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
                 effects.Ping(contact.Peer);
                 effects.PeerBack(contact.Peer);
                 break;
-            case ContactChange.Renewed:
+            case ContactChange.Renewed when !contact.IsStalled: // The replicas hear of a stalled peer when its stall ends.
                 effects.PeerBack(contact.Peer);
                 break;
             case ContactChange.Lost:

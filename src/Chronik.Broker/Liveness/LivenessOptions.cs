@@ -35,6 +35,7 @@ namespace Chronik.Broker.Liveness;
 /// <b>Election timeouts may differ.</b> Pings name them (<see cref="ElectionTimeouts"/>). A voter whose leader has a longer one counts only
 /// every second or n-th tick, so that its promise lasts as long as the leader assumes.
 /// </item>
+/// <item><b>A peer that says it is stalled</b> counts as lost for the replicas, so the contact's number changes first, too.</item>
 /// <item><b>A voter that restarts</b> has forgotten its last leader, so it refuses all votes for the longest timeout that it knew.</item>
 /// <item><b>In a transfer of leadership</b>, the successor may be elected at once. The leader ends its lease before it says so.</item>
 /// <item>
@@ -87,6 +88,9 @@ internal sealed record LivenessOptions(TimeSpan ElectionTimeout)
 
     /// <summary>If a round of pings is so long after the last, this node has paused, and blames no peer for the silence: 500 ms.</summary>
     public TimeSpan OwnPause => SilenceTimeout / 2;
+
+    /// <summary>While a peer is stalled, followers check this often that its leaders still answer: 2 s.</summary>
+    public TimeSpan DoubtInterval => 4 * ElectionTimeout;
 
     /// <summary>While more groups are awake, the node is crowded: their votes and heartbeats wait 5 ms to share a frame.</summary>
     public int CrowdedGroups { get; init; } = 200;

@@ -37,6 +37,8 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     private bool _hearsPeer;
     private bool _isHeardByPeer;
     private bool _isAlive;
+    private bool _isStalled;
+    private long _doubtedAt; // When the followers of a stalled peer's leaders last heard of the stall.
     private long _ownNumber = number;
     private long _theirNumber;
     private long _theirNumberSince; // When that number first arrived.
@@ -47,6 +49,9 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     public NodeId Peer => peer;
 
     public bool IsAlive => Volatile.Read(ref _isAlive);
+
+    /// <summary>True while the peer is alive, and says that its replicas may not answer.</summary>
+    public bool IsStalled => Volatile.Read(ref _isStalled);
 
     /// <inheritdoc cref="FailureDetector.ConfirmedAt"/>
     public long ConfirmedAt(long since)
@@ -103,9 +108,37 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         }
     }
 
+    /// <summary>Call after <see cref="OnPing"/>. True if that ping begins or ends a stall.</summary>
+    public bool TryChangeStall(PingTimes ping, bool isStalled, long now)
+    {
+        lock (_lock)
+        {
+            if (!_isAlive || ping.SentAt != _latestPingSentAt || isStalled == _isStalled) return false;
+            Volatile.Write(ref _isStalled, isStalled);
+            _doubtedAt = now;
+
+            // Followers are about to leave the peer's sleeping leaders, so pings must first stop renewing their leases.
+            if (isStalled) _ownNumber++;
+            return true;
+        }
+    }
+
+    /// <summary>True once in each interval while the peer is stalled.</summary>
+    public bool TakeDoubt(long now, long interval)
+    {
+        if (!IsStalled) return false;
+        lock (_lock)
+        {
+            if (now - _doubtedAt < interval) return false;
+            _doubtedAt = now;
+            return true;
+        }
+    }
+
     /// <inheritdoc cref="FailureDetector.IsResponsive"/>
     /// <remarks>The limit is PauseFactor times the peer's recent pause, so the division gives the length of that pause.</remarks>
-    public bool IsResponsive(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
+    public bool IsResponsive(long now) =>
+        IsAlive && !IsStalled && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
 
     /// <summary>Ends the contact if the peer has been silent for too long.</summary>
     public ContactChange EndIfSilent(long now)
@@ -156,6 +189,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         bool isAlive = _hearsPeer && _isHeardByPeer;
         if (isAlive == _isAlive) return ContactChange.None;
         Volatile.Write(ref _isAlive, isAlive);
+        Volatile.Write(ref _isStalled, false);
         if (!isAlive) _ownNumber++;
         return isAlive ? ContactChange.Found : ContactChange.Lost;
     }

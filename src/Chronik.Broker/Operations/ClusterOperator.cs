@@ -225,7 +225,7 @@ public sealed class ClusterOperator
             Replicas = image.ReplicaCounts.GetValueOrDefault(broker.Id),
             Stuck = stuck,
             Disk = facts?.Disk,
-            DiskProblem = isReachable ? _setup.Node.Disks[broker.Id]?.Problem : null,
+            DiskProblem = isReachable ? _setup.Node.Fitness.Of(broker.Id).Disk?.Problem : null,
             Standby = facts?.Standby,
         };
     }

@@ -1,3 +1,4 @@
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Threads;
@@ -29,8 +30,11 @@ internal sealed record NodeContext(
     /// </summary>
     public int Level => Storage.Identity.Level;
 
-    /// <summary>Which nodes have a slow disk.</summary>
-    public DiskReports Disks => Peers.Options.Disks;
+    /// <summary>Which nodes are fit to lead.</summary>
+    public FitnessTable Fitness => Peers.Fitness;
+
+    /// <summary>Evidence for this node's fitness.</summary>
+    public RunningSteps Steps { get; } = new();
 
     public SnapshotTransfers Snapshots { get; init; } = new(Storage.Meters, Limits, Time);
 

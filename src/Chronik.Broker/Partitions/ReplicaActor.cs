@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Transport;
 using Chronik.Model;
@@ -40,7 +41,7 @@ namespace Chronik.Broker.Partitions;
 /// </code>
 /// The hub is the node's <see cref="PeerHub"/>. An exception stops this replica only; its view shows the reason.
 /// </remarks>
-internal sealed class ReplicaActor : UntypedActor, IWithTimers
+internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
 {
     private readonly NodeContext _node;
     private readonly ReplicaSpec _spec;
@@ -69,6 +70,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    public string Work => $"the replica of {_spec.Name}";
+
     protected override void PreStart()
     {
         _replica.Start();
@@ -80,6 +83,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        using RunningSteps.Step step = _node.Steps.Begin(this);
         try
         {
             Handle(message);

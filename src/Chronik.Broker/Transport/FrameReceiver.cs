@@ -7,6 +7,8 @@ namespace Chronik.Broker.Transport;
 /// <summary>Decodes frames of other nodes. Messages for a replica go to its actor, the rest to the hub.</summary>
 internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
 {
+    private const int BlockedMailboxMessages = 64;
+
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
     public void Receive(ReceivedFrame received)
     {
@@ -52,13 +54,13 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
                     return false;
                 hub.Detector.OnRaftMessage(link.Contact, hub.Now); // A Raft message proves that the peer hears this node.
                 PeerMessage received = new(message);
-                if (message.From == link.Node && hosted.Find(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
+                if (message.From == link.Node && FindReceiver(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();
                 return true;
             case FrameRecord.Snapshot or FrameRecord.SnapshotStep:
                 int level = kind == FrameRecord.Snapshot ? FeatureLevel.Oldest : FeatureLevel.Operable;
                 if (PeerSnapshot.Read(ref record, level, link.Node, frame, recordAt) is not { } part) return false;
-                if (hosted.Find(part.Message.Group) is { } replica) replica.Tell(part, ActorRefs.NoSender);
+                if (FindReceiver(part.Message.Group) is { } replica) replica.Tell(part, ActorRefs.NoSender);
                 else part.Release();
                 return true;
             case FrameRecord.Ping:
@@ -72,6 +74,15 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
             default:
                 return false;
         }
+    }
+
+    /// <summary>The mailbox of a blocked replica would fill the memory with heartbeats. Senders repeat what is dropped.</summary>
+    private IActorRef? FindReceiver(PartitionId partitionId)
+    {
+        IActorRef? replica = hosted.Find(partitionId);
+        bool isBlocked = hub.Fitness.Of(hub.Self).IsStalled
+            && replica is ActorRefWithCell { Underlying.NumberOfMessages: > BlockedMailboxMessages };
+        return isBlocked ? null : replica;
     }
 
     private void Apply(LeaderChanges changes, PeerLink link)

@@ -54,11 +54,12 @@ internal sealed class LeaderTable
         }
     }
 
+    public IEnumerable<PartitionId> LedBy(NodeId leader) =>
+        _leaders.Where(known => known.Value.Leader == leader).Select(known => known.Key);
+
     public void RemoveAll(NodeId leader)
     {
-        foreach ((PartitionId partitionId, LeaderLocation known) in _leaders)
-            if (known.Leader == leader)
-                Remove(partitionId, leader);
+        foreach (PartitionId partitionId in LedBy(leader)) Remove(partitionId, leader);
     }
 
     private static bool Same(LeaderLocation a, LeaderLocation b) =>

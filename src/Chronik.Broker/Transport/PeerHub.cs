@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 using Chronik.Raft;
@@ -30,6 +31,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     private readonly HostedGroups _hosted = new();
     private readonly FrameReceiver _receiver;
     private readonly ConcurrentDictionary<NodeId, bool> _stopping = new();
+    private readonly ConcurrentDictionary<NodeId, bool> _ended = new();
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly Lock _timerLock = new();
@@ -57,7 +59,16 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>Raised on any thread when a peer is heard (true) or lost (false). Handlers must not block.</summary>
     public event Action<NodeId, bool>? LivenessChanged;
 
+    /// <summary>Raised on the pings' thread before each round of pings. Handlers must not block.</summary>
+    public event Action? RoundBegins;
+
     public NodeId Self { get; }
+
+    /// <summary>Pings send this node's report, and bring those of the peers.</summary>
+    public FitnessTable Fitness { get; } = new();
+
+    /// <summary>True while the hub has a link to another node, alive or not. Only then are there rounds of pings.</summary>
+    public bool HasPeers => !_links.IsEmpty;
 
     public Guid Directory { get; }
 
@@ -142,7 +153,28 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>Call when the process of a lost node has certainly ended. The replicas that share groups with it are told.</summary>
     public void OnProcessEnded(NodeId node)
     {
-        if (!IsAlive(node)) _hosted.Tell(new PeerStatus(node, IsLost: true) { HasEnded = true });
+        if (IsAlive(node)) return;
+        _ended[node] = true;
+        _hosted.Tell(new PeerStatus(node, IsLost: true) { HasEnded = true });
+    }
+
+    /// <summary>True if a lost node's process has ended. A node that is only silent may still serve clients.</summary>
+    public bool HasEnded(NodeId node) => _ended.ContainsKey(node);
+
+    /// <inheritdoc/>
+    public bool IsFit(NodeId node) => IsAlive(node) && Fitness.Of(node).IsFit;
+
+    public bool HasFitPeer => _links.Keys.Any(IsFit);
+
+    /// <summary>True if a node that is alive has applied more of the metadata than this one.</summary>
+    public bool HasPeerAhead => _links.Values.Any(link => link.IsAlive && link.Followed > Followed);
+
+    /// <summary>Replaces the list's content with the reports of the other nodes that are alive.</summary>
+    public void ListReportsOfPeers(List<FitnessReport> reports)
+    {
+        reports.Clear();
+        foreach ((NodeId node, PeerLink link) in _links)
+            if (link.IsAlive) reports.Add(Fitness.Of(node));
     }
 
     /// <summary>
@@ -159,7 +191,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>True when both nodes hear each other, and for this node itself.</summary>
     public bool IsAlive(NodeId node) => node == Self || Detector.IsAlive(node);
 
-    /// <summary>True if the node is alive, and has not been silent for longer than in its recent pauses.</summary>
+    /// <summary>True if the node is alive, not stalled, and has not been silent for longer than in its recent pauses.</summary>
     public bool Answers(NodeId node) => Detector.IsResponsive(node, Now);
 
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
@@ -262,13 +294,25 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     void IFailureDetectorEffects.Ping(NodeId peer) => LinkTo(peer)?.Ping();
 
-    void IFailureDetectorEffects.PeerBack(NodeId peer) => ReportLiveness(peer, isLost: false);
+    void IFailureDetectorEffects.PeerBack(NodeId peer)
+    {
+        _ended.TryRemove(peer, out _);
+        ReportLiveness(peer, isLost: false);
+    }
+
+    void IFailureDetectorEffects.PeerStalled(NodeId peer, bool isStalled) => _hosted.Tell(new PeerStatus(peer, IsLost: isStalled));
+
+    void IFailureDetectorEffects.DoubtLeaders(NodeId peer)
+    {
+        foreach (PartitionId led in Leaders.LedBy(peer)) _hosted.Find(led)?.Tell(new LeaderGone(peer), ActorRefs.NoSender);
+    }
 
     void IFailureDetectorEffects.PeerLost(NodeId peer)
     {
         Meters.Lost();
         Clock?.OnPeerLost(peer);
         _stopping.TryRemove(peer, out _);
+        Fitness.Forget(peer);
         Leaders.RemoveAll(peer);
         LinkTo(peer)?.ForgetLeaders(); // Last: announcements that arrive after this are valid.
         ReportLiveness(peer, isLost: true);
@@ -302,6 +346,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     private void Round()
     {
+        RoundBegins?.Invoke();
         Detector.RunPingRound(Now);
         long heardByAll = long.MaxValue;
         foreach ((_, PeerLink link) in _links)

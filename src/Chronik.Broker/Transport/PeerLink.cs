@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 
@@ -128,9 +129,12 @@ internal sealed class PeerLink
     public void Ping()
     {
         bool readsTimes = _hub.LevelWith(Node) >= FeatureLevel.Recoverable;
+        bool readsFitness = _hub.LevelWith(Node) >= FeatureLevel.Demotable;
+        FitnessReport fitness = _hub.Fitness.Of(_hub.Self);
         Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
         {
-            Disk = _hub.Options.Disks[_hub.Self],
+            Disk = readsFitness ? fitness.Disk : fitness.DiskForOlderNodes,
+            Fitness = readsFitness ? fitness : null,
             ClockMs = readsTimes ? _hub.Clock?.MachineMs : null,
             ElectionTimeoutMs = readsTimes ? _hub.Options.Timeouts?.OwnMs : null,
         };
@@ -171,10 +175,10 @@ internal sealed class PeerLink
     {
         // This records the peer's election timeout. If it is shorter than ours, our regular pings are too rare for the peer's leases.
         bool needsAnswerNow = _hub.Options.Timeouts?.OnPing(Node, ping.ElectionTimeoutMs) == true;
-        _hub.Detector.OnPing(Contact, ping.Times, _hub.Now);
+        _hub.Detector.OnPing(Contact, ping.Times, _hub.Now, isStalled: ping.Fitness is { IsStalled: true });
         if (needsAnswerNow) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
-        _hub.Options.Disks[Node] = ping.Disk;
+        if (IsAlive) _hub.Fitness.Set(Node, ping.Fitness ?? FitnessReport.OfOlderNode(ping.Disk));
         _hub.Clock?.OnPing(Contact, ping.Times, ping.ClockMs);
         lock (_announcing)
         {

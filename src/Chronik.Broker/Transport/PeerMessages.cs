@@ -10,12 +10,12 @@ internal sealed record PeerMessage(RaftMessage Message) : IDeadLetterSuppression
     public void Release() => new Outgoing(default, Message, null).Release();
 }
 
-/// <summary>To a replica: the node of another member is lost, or heard again.</summary>
+/// <summary>To a replica: the node of another member is lost or stalled, or is back.</summary>
 internal sealed record PeerStatus(NodeId Node, bool IsLost)
 {
     /// <summary>True when the node's process has certainly ended.</summary>
     public bool HasEnded { get; init; }
 }
 
-/// <summary>To a replica: the node no longer leads the group.</summary>
+/// <summary>To a replica: the node no longer leads the group, or is stalled.</summary>
 internal sealed record LeaderGone(NodeId Node);

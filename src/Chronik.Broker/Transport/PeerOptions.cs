@@ -25,9 +25,6 @@ internal sealed record PeerOptions
     /// </summary>
     public Func<bool> IsCrowded { get; init; } = () => false;
 
-    /// <summary>Pings send this node's report, and bring those of the peers.</summary>
-    public DiskReports Disks { get; } = new();
-
     public NodeMeters Meters { get; init; } = new();
 
     public int NewestLevel { get; init; } = FeatureLevel.Newest;

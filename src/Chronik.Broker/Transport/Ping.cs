@@ -1,3 +1,5 @@
+using System.Text;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 
@@ -35,6 +37,9 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
     /// Bytes that are always 0. By them, nodes of level 4 know that the sender takes no <see cref="FrameRecord.RelayedPings"/>.
     private const int ReservedBytes = 2 * sizeof(long);
 
+    private const int DiskBytes = 2 * sizeof(long);
+    private const long NoTime = -1;
+
     /// <summary>The sender's disk. Null from old nodes, which do not measure it.</summary>
     public DiskReport? Disk { get; init; }
 
@@ -44,12 +49,17 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
     /// <summary>The sender's chronik.raft.election-timeout. Null below level 6.</summary>
     public long? ElectionTimeoutMs { get; init; }
 
+    /// <summary>The sender's verdict on itself, whose disk is <see cref="Disk"/>. Null below level 8.</summary>
+    public FitnessReport? Fitness { get; init; }
+
     public FrameRecord Kind => FrameRecord.Ping;
 
     /// <summary>The size of the fields, in the order of <see cref="Write"/>.</summary>
-    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (HasClockOrTimeout ? 2 * sizeof(long) : 0);
+    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskBytes + (HasLevel6Fields ? 2 * sizeof(long) : 0) + FitnessBytes;
 
-    private bool HasClockOrTimeout => ClockMs is not null || ElectionTimeoutMs is not null;
+    private bool HasLevel6Fields => ClockMs is not null || ElectionTimeoutMs is not null || Fitness is not null;
+
+    private int FitnessBytes => Fitness is null ? 0 : 2 + sizeof(long) + sizeof(int) + Encoding.UTF8.GetByteCount(Fitness.Problem ?? "");
 
     public void Write(ref FrameWriter writer)
     {
@@ -59,10 +69,12 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         writer.Long(Followed.Value);
         writer.Long(Times.Number);
         writer.Zeros(ReservedBytes);
-        Disk.GetValueOrDefault().Write(ref writer);
-        if (!HasClockOrTimeout) return;
+        writer.Long(Disk?.SyncTime?.Ticks ?? NoTime);
+        writer.Long(Disk?.SlowerThan?.Ticks ?? NoTime);
+        if (!HasLevel6Fields) return;
         writer.Long(ClockMs ?? -1); // Read turns -1 back into null.
         writer.Long(ElectionTimeoutMs ?? -1);
+        if (Fitness is not null) Write(Fitness, ref writer);
     }
 
     public static Ping? Read(ref FrameReader reader)
@@ -74,12 +86,41 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : FollowedOfOldNode;
         long number = reader.Left > 0 ? reader.Long() : NumberOfOldNode;
         if (reader.Left > 0) reader.Take(ReservedBytes);
-        DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
+        DiskReport? disk = reader.Left > 0 ? new DiskReport(TimeOf(reader.Long()), TimeOf(reader.Long())) : null;
         long? clockMs = reader.Left > 0 ? reader.Long() : null;
         if (clockMs < 0 || clockMs > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) clockMs = null;
         long? timeoutMs = reader.Left > 0 ? reader.Long() : null;
         if (timeoutMs is <= 0 or > int.MaxValue) timeoutMs = null;
+        FitnessReport? fitness = reader.Left > 0 ? ReadFitness(ref reader, disk) : null;
+        if (reader.Failed) return null;
         PingTimes times = new(sentAt, echo, number);
-        return reader.Failed ? null : new Ping(times, heard, followed) { Disk = disk, ClockMs = clockMs, ElectionTimeoutMs = timeoutMs };
+        return new Ping(times, heard, followed) { Disk = disk, ClockMs = clockMs, ElectionTimeoutMs = timeoutMs, Fitness = fitness };
     }
+
+    private static void Write(FitnessReport fitness, ref FrameWriter writer)
+    {
+        writer.Byte((byte)fitness.Reason);
+        writer.Byte(fitness.IsStalled ? (byte)1 : (byte)0);
+        writer.Long(fitness.LongestWait.Ticks);
+        byte[] problem = fitness.Problem is null ? [] : Encoding.UTF8.GetBytes(fitness.Problem);
+        writer.Int(problem.Length);
+        writer.Bytes(problem);
+    }
+
+    /// <summary>A reason that a later version has added counts as unfit, too.</summary>
+    private static FitnessReport ReadFitness(ref FrameReader reader, DiskReport? disk)
+    {
+        UnfitReason reason = (UnfitReason)reader.Byte();
+        bool isStalled = reader.Byte() != 0;
+        TimeSpan longestWait = TimeOf(reader.Long()) ?? TimeSpan.Zero;
+        ReadOnlySpan<byte> problem = reader.Take(reader.Int());
+        return new FitnessReport(reason, problem.IsEmpty ? null : Encoding.UTF8.GetString(problem))
+        {
+            IsStalled = isStalled,
+            LongestWait = longestWait,
+            Disk = disk,
+        };
+    }
+
+    private static TimeSpan? TimeOf(long ticks) => ticks < 0 ? null : new TimeSpan(ticks);
 }

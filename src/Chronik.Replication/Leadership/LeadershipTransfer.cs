@@ -40,15 +40,15 @@ internal sealed class LeadershipTransfer(
         return raft.Step(RaftInput.TransferTo(successor));
     }
 
-    /// <summary>The longest log wins, then the first voter. Voters to avoid are chosen only if there is no other.</summary>
+    /// <summary>The longest log wins, then the first voter. Unfit nodes come last, and voters to avoid before them.</summary>
     private NodeId Successor(ImmutableArray<NodeId> avoid)
     {
         NodeId best = NodeId.None;
-        (bool IsPreferred, LogIndex Match) bestRank = default;
+        (bool IsFit, bool IsPreferred, LogIndex Match) bestRank = default;
         foreach (NodeId voter in _core.Membership.Voters)
         {
             if (!CanLead(voter, out LogIndex match)) continue;
-            (bool IsPreferred, LogIndex Match) rank = (!avoid.Contains(voter), match);
+            (bool IsFit, bool IsPreferred, LogIndex Match) rank = (group.Node.Nodes.IsFit(voter), !avoid.Contains(voter), match);
             if (best.IsSome && rank.CompareTo(bestRank) <= 0) continue;
             best = voter;
             bestRank = rank;

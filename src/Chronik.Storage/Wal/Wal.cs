@@ -58,6 +58,12 @@ public sealed class Wal
     /// <summary>How long the present write and its sync have taken so far; zero without one.</summary>
     public TimeSpan RunningWrite => Writer.RunningWrite;
 
+    /// <inheritdoc cref="WalWriter.EndedRounds"/>
+    internal long EndedRounds => Writer.EndedRounds;
+
+    /// <inheritdoc cref="WalWriter.Shortage"/>
+    internal string? Shortage => Writer.Shortage;
+
     /// <summary>The code of the WAL's thread.</summary>
     internal WalWriter Writer { get; }
 

@@ -37,7 +37,8 @@ internal sealed class WalWriter
     private WalPosition _durable;
     private int _stalledSegments;
     private bool _unsynced;
-    private bool _isShort; // The last write lacked space or a file handle.
+    private long _endedRounds;
+    private volatile string? _shortage;
 
     public WalWriter(StorageContext context, WalFiles folder, WalQueue queue, WalIndex index, StorageMeters meters, WalRecovery recovered)
     {
@@ -68,6 +69,15 @@ internal sealed class WalWriter
     public event Action? MaintenanceWanted;
 
     public WalThrottle Throttle { get; }
+
+    /// <inheritdoc cref="NodeStorage.WriteTimes"/>
+    public DurationCounts WriteTimes { get; } = new();
+
+    /// <summary>Grows whenever writes end. While it stands still and writes wait, the WAL makes no progress.</summary>
+    public long EndedRounds => Volatile.Read(ref _endedRounds);
+
+    /// <summary>Why the last write lacked space or a file handle; null if it did not.</summary>
+    public string? Shortage => _shortage;
 
     /// <summary>
     /// How long the present write has taken so far. A segment's sync may be large, so it counts only once it is reported as stalled.
@@ -183,6 +193,7 @@ internal sealed class WalWriter
         foreach (PartitionId wanted in _checkpointsWanted) CheckpointWanted?.Invoke(wanted);
         _checkpointsWanted.Clear();
         _round.Clear();
+        Volatile.Write(ref _endedRounds, _endedRounds + 1);
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
         if (written && _options.OwnThreads) Throttle.PauseIfNeeded();
         return true;
@@ -218,8 +229,8 @@ internal sealed class WalWriter
                 _stalls?.End();
             }
 
-            if (!_isShort) return true;
-            _isShort = false;
+            if (_shortage is null) return true;
+            _shortage = null;
             ShortageChanged?.Invoke(null);
             return true;
         }
@@ -227,8 +238,8 @@ internal sealed class WalWriter
         {
             _encoder.Reset();
             if (_ballast.Release()) return TryWriteAndSync(); // Deleting the ballast file has freed space.
-            if (!_isShort) ShortageChanged?.Invoke(shortage.Message);
-            _isShort = true;
+            if (_shortage is null) ShortageChanged?.Invoke(shortage.Message);
+            _shortage = shortage.Message;
             if (!_queue.Pause(_options.OwnThreads ? ShortagePause : TimeSpan.Zero)) throw; // The waiting appends fail.
             return false;
         }
@@ -260,6 +271,7 @@ internal sealed class WalWriter
         _index.SetEnd(file, end, referenced);
         _unsynced = true;
         if (sync) SyncIfNeeded();
+        WriteTimes.Add(Stopwatch.GetElapsedTime(started));
     }
 
     private void SyncIfNeeded()

@@ -3,6 +3,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Chronik.Broker.Backup;
+using Chronik.Broker.Fitness;
+using Chronik.Broker.Leadership;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
@@ -30,6 +32,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     private readonly PartitionMeters _meters;
     private readonly LocalPartitions _local = new();
     private readonly ObjectStoreWorker? _worker;
+    private FitnessMonitor? _fitness;
 
     public ClusterNode(NodeId id, Guid directory, MemoryDisk disk, ClusterOptions options)
     {
@@ -109,6 +112,10 @@ internal sealed class ClusterNode : IAsyncDisposable
         return Find(replica.Group)!;
     }
 
+    /// <summary>From now on the node judges itself. Otherwise it always counts as fit.</summary>
+    public void JudgeFitness(FitnessLimits limits) => _fitness = new FitnessMonitor(
+        Context, new PartitionLocator(Id, _local, Hub.Leaders), limits, Logging.GetLogger(_system, typeof(FitnessMonitor)));
+
     /// <summary>Stops the time for the node's groups.</summary>
     public void StopTicking() => _ticker.Dispose();
 
@@ -124,6 +131,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     /// <summary>Stops everything, and releases every buffer.</summary>
     public async ValueTask DisposeAsync()
     {
+        _fitness?.Dispose();
         Hub.Dispose();
         _worker?.Dispose();
         // This actor ends after all replicas and their children, and releases the messages in their mailboxes.

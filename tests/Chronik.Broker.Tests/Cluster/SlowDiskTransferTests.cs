@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
@@ -34,7 +35,7 @@ public sealed class SlowDiskTransferTests
         Assert.Equal((false, epoch), (cluster.At(One).PublishedView.IsLeader, cluster.At(One).PublishedView.Epoch));
 
         cluster[One].Disk.SyncTime = TimeSpan.Zero;
-        await Eventually.TrueAsync(() => cluster.At(One).PublishedView.IsLeader && !cluster[Two].Context.Disks.IsSlow(One));
+        await Eventually.TrueAsync(() => cluster.At(One).PublishedView.IsLeader && cluster[Two].Hub.IsFit(One));
 
         // The blocks of the probes do not end the log.
         await cluster.ProduceAsync("last");
@@ -85,12 +86,17 @@ public sealed class SlowDiskTransferTests
                 InSyncTime = TimeSpan.FromMilliseconds(50),
                 SteadyTime = TimeSpan.FromMilliseconds(50),
                 CheckInterval = TimeSpan.FromMilliseconds(50),
-                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, HealthyAfter = SyncTime },
             };
             setup.Published.Set(ReplicaCluster.Saying(cluster.Group, new PartitionImage([.. cluster.Ids])), new KafkaOffset(1));
             foreach (ClusterNode other in cluster.Nodes.Where(other => other != node))
                 setup.Others.Set(new PeerEntry(other.Id, other.Directory, new Address("akka", "test"), ActorRefs.Nobody));
             node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
+            node.JudgeFitness(new FitnessLimits
+            {
+                InspectionInterval = TimeSpan.FromMilliseconds(50),
+                StalledAfter = Eventually.Timeout,
+                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, HealthyAfter = SyncTime },
+            });
         }
 
         await cluster.ProduceAsync("first");
@@ -104,7 +110,7 @@ public sealed class SlowDiskTransferTests
         return Eventually.TrueAsync(async () =>
         {
             await cluster.ProduceAsync("slowly");
-            return cluster.Nodes.All(node => node.Context.Disks.IsSlow(One));
+            return cluster.Nodes.All(node => node.Context.Fitness.Of(One).Reason == UnfitReason.SlowDisk);
         });
     }
 

@@ -154,6 +154,10 @@ public sealed class FailureDetectorTests : IFailureDetectorEffects
 
     void IFailureDetectorEffects.PeerBack(NodeId peer) => _reports.Add("back");
 
+    void IFailureDetectorEffects.PeerStalled(NodeId peer, bool isStalled) => _reports.Add(isStalled ? "stalled" : "resumed");
+
+    void IFailureDetectorEffects.DoubtLeaders(NodeId peer) => _reports.Add("doubt");
+
     private void Ping() => Receive(new PingTimes(SentAt: _now, Echo: _now - 1, Number: 5));
 
     private void Receive(PingTimes ping)

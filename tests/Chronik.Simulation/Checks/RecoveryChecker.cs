@@ -135,7 +135,7 @@ internal sealed class RecoveryChecker(Simulation sim)
             && sim.Nodes.All(node => node.Hosted.Hosts(group) == image.Replicas.Contains(node.Self));
     }
 
-    private string Describe(int group) => string.Join("; ", sim.Nodes.Select(node => node.Replicas[group] is { } replica
+    public string Describe(int group) => string.Join("; ", sim.Nodes.Select(node => node.Replicas[group] is { } replica
         ? $"node {node.Id}: {replica.Core.Role} of term {replica.Core.Term}, last {replica.Core.LastIndex}, commit "
             + $"{replica.Core.CommitIndex}, applied to {replica.AppliedNext}, members {replica.Core.Membership}"
             + (node.Hosted.IsRecovering(group) ? ", not repaired" : "") + (replica.Core.IsAsleep ? ", asleep" : "")

@@ -38,6 +38,7 @@ internal sealed class GroupClients : IWorkload
     private readonly int _logGroup;
     private int _ids;
     private long _offsets;
+    private long _lastCommitted;
 
     public GroupClients(Simulation sim, SimRandom random)
     {
@@ -98,6 +99,13 @@ internal sealed class GroupClients : IWorkload
 
     public void Stop() => IsCalm = true;
 
+    public (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn)
+    {
+        if (!_sim.Topics.Living.All(goesOn)) return null; // Members need the metadata, and the share group its partitions.
+        long before = _lastCommitted;
+        return ("stable groups with a new offset", () => _lastCommitted > before && FindUnstable() is null);
+    }
+
     /// <summary>At the end: the members share all work, also after one of each group has left, and the offsets are there.</summary>
     public void Check()
     {
@@ -148,8 +156,15 @@ internal sealed class GroupClients : IWorkload
         After(Random.Between(0, 2_000_000), () => OnCoordinator(host =>
         {
             _sim.Used.Add(Feature.Groups);
-            request.Topics[0].Partitions[0].CommittedOffset = ++_offsets;
-            host.Ask(request, 9, Checker.Asks(host, request, 9));
+            long offset = ++_offsets;
+            request.Topics[0].Partitions[0].CommittedOffset = offset;
+            Action<IResponseMessage> check = Checker.Asks(host, request, 9);
+            host.Ask(request, 9, answer =>
+            {
+                check(answer);
+                bool isCommitted = answer is OffsetCommitResponse { Topics: [{ Partitions: [{ ErrorCode: 0 }] }] };
+                if (isCommitted) _lastCommitted = Math.Max(_lastCommitted, offset);
+            });
         }));
     }
 

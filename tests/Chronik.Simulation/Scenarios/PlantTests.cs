@@ -124,6 +124,8 @@ public sealed class PlantTests
         { "FinishDeadApart", 49, 200 },
         { "SkipPause", 1, 200 },
         { "ClaimInSync", 1, 100 },
+        { "TrustPings", 1, 100 },
+        { "KeepLeading", 1, 100 },
     };
 
     [Theory]

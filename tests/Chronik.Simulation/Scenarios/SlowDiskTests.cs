@@ -1,3 +1,4 @@
+using Chronik.Broker.Fitness;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -11,13 +12,13 @@ public sealed class SlowDiskTests
     {
         using Scenario scenario = Begin(seed);
         Node slow = scenario.AwaitLeader().Node;
-        slow.SlowDisk.DelayMicros = SlowSync;
+        slow.Writes.DelayMicros = SlowSync;
         scenario.Produce(1);
         scenario.AwaitLeader(Scenario.Partition, slow.Id);
-        Assert.True(slow.SlowDisk.Report.IsSlow);
+        Assert.Equal(UnfitReason.SlowDisk, slow.Fitness.Report.Reason);
 
-        slow.SlowDisk.DelayMicros = 0;
-        scenario.Until(() => !slow.SlowDisk.Report.IsSlow, "end of the report, without clients");
+        slow.Writes.DelayMicros = 0;
+        scenario.Until(() => slow.Fitness.Report.IsFit, "end of the report, without clients");
         scenario.Finish();
     });
 
@@ -27,7 +28,7 @@ public sealed class SlowDiskTests
         using Scenario scenario = Begin(seed);
         ReplicaHost leader = scenario.AwaitLeader();
         long term = leader.Core.Term.Value;
-        foreach (Node node in scenario.Nodes) node.SlowDisk.DelayMicros = SlowSync;
+        foreach (Node node in scenario.Nodes) node.Writes.DelayMicros = SlowSync;
         scenario.Produce(30);
         Assert.Equal(term, scenario.AwaitLeader().Core.Term.Value);
         scenario.Finish();
@@ -36,7 +37,7 @@ public sealed class SlowDiskTests
     /// <summary>The nodes measure their disks, and only the test slows them down.</summary>
     private static Scenario Begin(ulong seed)
     {
-        Scenario scenario = new(Parameters.Calm(seed) with { SlowDiskEvery = 1 });
+        Scenario scenario = new(Parameters.Calm(seed) with { JudgesFitness = true });
         scenario.Produce(3);
         return scenario;
     }

@@ -26,6 +26,9 @@ internal enum Feature
     ClockSteps,
     LateMetadata,
     Imports,
+    Stalls,
+    SteppingAside,
+    LastingIllness,
 
     // Events in runs with a store. They are too rare to meet every feature.
     Rewrites,

@@ -14,6 +14,10 @@ internal interface IWorkload
     {
     }
 
+    /// <summary>Begins to watch for new work that gets done. Null if the clients have no such measure.</summary>
+    /// <param name="goesOn">True for a group that must make progress. Work that needs another group is not watched.</param>
+    (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn) => null;
+
     /// <summary>Called without faults: all work must get done, and all promises must hold.</summary>
     void Check();
 }

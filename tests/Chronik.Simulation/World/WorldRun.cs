@@ -25,6 +25,7 @@ internal static class WorldRun
         run => run with { HasVersions = true, Erases = true },
         run => run is { HasStandby: false, Store: null, OperatorEvery: 0 } ? run.WithGrowth() : run,
         run => run with { HasImport = true },
+        run => run with { HasLastingIllness = true },
     ];
 
     public static Parameters Draw(ulong seed)

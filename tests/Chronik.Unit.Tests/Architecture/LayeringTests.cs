@@ -85,8 +85,8 @@ public sealed partial class LayeringTests
     /// <summary>The folders of Chronik.Broker: each may refer to those before it. The files outside all folders may refer to all.</summary>
     private static readonly string[] BrokerFolders =
     [
-        "Threads", "Tls", "Liveness", "Transport", "ObjectStore", "Partitions", "Leadership", "Controller", "Coordinators", "Schemas",
-        "Schedules", "Backup", "Operations", "Restarts", "Bootstrap",
+        "Threads", "Tls", "Liveness", "Fitness", "Transport", "ObjectStore", "Partitions", "Leadership", "Controller", "Coordinators",
+        "Schemas", "Schedules", "Backup", "Operations", "Restarts", "Bootstrap",
     ];
 
     /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>

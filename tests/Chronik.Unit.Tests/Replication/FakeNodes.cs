@@ -15,6 +15,8 @@ internal sealed class FakeNodes(NodeId self) : INodes
 
     public bool IsAlive(NodeId node) => true;
 
+    public bool IsFit(NodeId node) => true;
+
     public bool Answers(NodeId node) => true;
 
     public long? LostSince(NodeId node) => null;

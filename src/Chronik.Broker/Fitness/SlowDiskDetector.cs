@@ -1,6 +1,4 @@
-using Chronik.Broker.Transport;
-
-namespace Chronik.Broker.Leadership;
+namespace Chronik.Broker.Fitness;
 
 /// <summary>The limits for a slow disk. It is healthy again below half of <see cref="SyncTime"/> or of <see cref="Factor"/>.</summary>
 internal sealed record SlowDiskLimits

@@ -1,0 +1,59 @@
+namespace Chronik.Broker.Fitness;
+
+/// <summary>Why a node should not lead. Pings carry the numbers. If several reasons hold, the highest one counts.</summary>
+internal enum UnfitReason : byte
+{
+    None = 0,
+
+    /// <summary>An operator has said so.</summary>
+    Demoted = 1,
+
+    SlowDisk = 2,
+
+    FullDisk = 3,
+
+    /// <summary>The node reaches no controller, and no majority of the brokers.</summary>
+    CutOff = 4,
+
+    /// <summary>Some of the node's work makes no progress, or made none a moment ago.</summary>
+    Stalled = 5,
+
+    /// <summary>A write has failed, or the data folder is gone. Only a restart ends this.</summary>
+    FailedStorage = 6,
+}
+
+/// <summary>A node's verdict on itself, and the figures by which the others judge themselves. Every ping carries it.</summary>
+/// <param name="Problem">The reason in words; null for a fit node.</param>
+internal sealed record FitnessReport(UnfitReason Reason, string? Problem)
+{
+    /// <summary>Stands for a node that has reported nothing.</summary>
+    public static readonly FitnessReport Fit = new(UnfitReason.None, null);
+
+    public bool IsFit => Reason == UnfitReason.None;
+
+    /// <summary>True if a majority that includes this node commits as well as any other.</summary>
+    public bool FollowsWell => Reason is UnfitReason.None or UnfitReason.Demoted;
+
+    /// <summary>
+    /// True while the node's replicas may not answer at all. They cannot transfer their leaderships then, so the other nodes take them.
+    /// </summary>
+    public bool IsStalled { get; init; }
+
+    /// <summary>Null from versions that do not measure their disks.</summary>
+    public DiskReport? Disk { get; init; }
+
+    /// <summary>The longest time for which any of the node's work has lately made no progress.</summary>
+    public TimeSpan LongestWait { get; init; }
+
+    /// <summary>Below level 8, a slow disk is the only reason for which a node keeps a peer's leaderships.</summary>
+    public DiskReport? DiskForOlderNodes =>
+        IsFit || Disk is { IsSlow: true } ? Disk : new DiskReport(LongestWait, SlowerThan: TimeSpan.Zero);
+
+    /// <summary>The report of a node below level 8, which judges only its disk.</summary>
+    public static FitnessReport OfOlderNode(DiskReport? disk) =>
+        new(disk is { IsSlow: true } ? UnfitReason.SlowDisk : UnfitReason.None, disk?.Problem)
+        {
+            Disk = disk,
+            LongestWait = disk?.SyncTime ?? TimeSpan.Zero,
+        };
+}

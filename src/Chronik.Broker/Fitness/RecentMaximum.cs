@@ -1,0 +1,23 @@
+namespace Chronik.Broker.Fitness;
+
+/// <summary>The longest of the times that were added in the present period and the one before it. Pure, and not thread-safe.</summary>
+internal sealed class RecentMaximum(TimeSpan period, TimeProvider time)
+{
+    private long _periodBeganAt = time.GetTimestamp();
+    private TimeSpan _present;
+    private TimeSpan _previous;
+
+    /// <returns>The maximum, including this time.</returns>
+    public TimeSpan Add(TimeSpan value)
+    {
+        if (time.GetElapsedTime(_periodBeganAt) >= period)
+        {
+            _periodBeganAt = time.GetTimestamp();
+            _previous = _present;
+            _present = TimeSpan.Zero;
+        }
+
+        if (value > _present) _present = value;
+        return _present > _previous ? _present : _previous;
+    }
+}
