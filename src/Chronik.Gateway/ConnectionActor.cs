@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Fitness;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
@@ -20,7 +21,7 @@ namespace Chronik.Gateway;
 /// in memory when a client does not read. One timer serves all deadlines. It is set when there is none, and finds the next deadline when it
 /// fires, so a busy connection does not pay for it.
 /// </remarks>
-internal sealed class ConnectionActor : UntypedActor
+internal sealed class ConnectionActor : UntypedActor, IWatchedActor
 {
     private readonly KafkaConnection _connection;
     private readonly ApiTable _apis;
@@ -42,6 +43,8 @@ internal sealed class ConnectionActor : UntypedActor
         _sender = ResponseSender.For(connection, () => connection.Post(SendProgress.Instance));
     }
 
+    public string Work => "a client's request";
+
     protected override void PreStart() => _connection.Attach(Self);
 
     protected override void PostStop()
@@ -55,6 +58,7 @@ internal sealed class ConnectionActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
         _connection.Quota.BeginWork(); // The time until EndWork counts for the client's request quota.
         try
         {

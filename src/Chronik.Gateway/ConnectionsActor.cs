@@ -7,13 +7,17 @@ namespace Chronik.Gateway;
 
 /// <summary>
 /// Parent of all connection actors, <c>/user/chronik/connections</c>. Creates one for each connection. Closes connections that are idle for
-/// too long, and those that hold memory that other connections need.
+/// too long, those that hold memory that other connections need, and those that wait for a stalled node.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConnectionsActor : UntypedActor, IWithTimers
 {
     private const double LongestSweepSeconds = 15;
 
+    // Thousands of leaders change within a second or two. Their clients should not lose a connection for each.
+    private static readonly TimeSpan StrandedDelay = TimeSpan.FromMilliseconds(200);
+
+    private readonly IActorRef _self = Context.Self;
     private readonly GatewayServices _services;
     private readonly Dictionary<IActorRef, KafkaConnection> _open = [];
 
@@ -30,7 +34,10 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
 
         // Checks at least twice within the shorter of the two timeouts.
         Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, TimeSpan.FromSeconds(Math.Min(LongestSweepSeconds, timeout / 2)));
+        _services.Node.StrandedRequests?.Found += OnStrandedRequests;
     }
+
+    protected override void PostStop() => _services.Node.StrandedRequests?.Found -= OnStrandedRequests;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
@@ -49,11 +56,20 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
             case Sweep:
                 CloseIdleAndSlow();
                 break;
+            case RequestsStranded:
+                if (!Timers.IsTimerActive(CloseWaiting.Instance))
+                    Timers.StartSingleTimer(CloseWaiting.Instance, CloseWaiting.Instance, StrandedDelay);
+                break;
+            case CloseWaiting:
+                foreach (KafkaConnection open in _open.Values) open.CloseIfWaiting();
+                break;
             default:
                 Unhandled(message);
                 break;
         }
     }
+
+    private void OnStrandedRequests() => _self.Tell(RequestsStranded.Instance, ActorRefs.NoSender);
 
     private void CloseIdleAndSlow()
     {
@@ -74,6 +90,16 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
 
     /// <summary>A new connection needs its actor.</summary>
     internal sealed record Accepted(KafkaConnection Connection, ApiTable Apis);
+
+    private sealed class RequestsStranded
+    {
+        public static readonly RequestsStranded Instance = new();
+    }
+
+    private sealed class CloseWaiting
+    {
+        public static readonly CloseWaiting Instance = new();
+    }
 
     private sealed class Sweep
     {

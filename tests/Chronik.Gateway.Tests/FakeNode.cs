@@ -3,6 +3,7 @@ using System.Net;
 using Akka.Actor;
 using Chronik.Broker;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
@@ -58,6 +59,14 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     public IReadOnlyList<SnapshotTransferStatus> SnapshotTransfers => [];
 
     public StorageStatus Storage => new("/fake", 1000, 400, null);
+
+    public FitnessReport Fitness { get; set; } = FitnessReport.Fit;
+
+    public bool IsStale { get; set; }
+
+    FitnessReport IBrokerNode.Fitness => Fitness;
+
+    bool IBrokerNode.IsStale => IsStale;
 
     /// <summary>Appends that the replicas have received.</summary>
     public int Appends;

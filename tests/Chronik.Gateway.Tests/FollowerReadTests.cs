@@ -1,3 +1,4 @@
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -35,13 +36,15 @@ public sealed class FollowerReadTests
     }
 
     [Fact]
-    public async Task An_unconfirmed_read_returns_an_empty_answer()
+    public async Task A_read_that_no_leader_confirms_is_sent_to_the_leader()
     {
         await using GatewayHost host = await StartAsync();
         host.Node.Confirms = false;
         using KafkaClient client = await host.ConnectAsync();
         FetchResponse.PartitionData data = (await client.CallAsync(Fetch(host, 0), 12)).Responses[0].Partitions[0];
-        Assert.Equal((0, -1L, -1L, 0), (data.ErrorCode, data.HighWatermark, data.LastStableOffset, data.Records!.Length));
+        Assert.Equal(
+            (KafkaError.NotLeaderOrFollower, Leader.Value, 0),
+            ((KafkaError)data.ErrorCode, data.CurrentLeader.LeaderId, data.Records!.Length));
     }
 
     [Fact]
@@ -54,7 +57,7 @@ public sealed class FollowerReadTests
         host.Node.Confirms = null;
         using KafkaClient client = await host.ConnectAsync();
         FetchResponse.PartitionData data = (await client.CallAsync(Fetch(host, 0, maxWaitMs: 600_000), 12)).Responses[0].Partitions[0];
-        Assert.Equal((0, 0), (data.ErrorCode, data.Records!.Length));
+        Assert.Equal((KafkaError.OffsetNotAvailable, 0), ((KafkaError)data.ErrorCode, data.Records!.Length));
 
         // On a busy machine, this answer may be late, too. Then another fetch must succeed.
         host.Node.Confirms = true;
@@ -82,18 +85,22 @@ public sealed class FollowerReadTests
         Assert.Equal(1, host.Node.Confirmations);
     }
 
-    [Fact]
-    public async Task An_unconfirmed_partition_does_not_delay_others_for_long()
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(0)]
+    public async Task An_unconfirmed_partition_does_not_delay_others_for_long(int sessionEpoch)
     {
-        await using GatewayHost host = await StartAsync();
+        await using GatewayHost host = await StartAsync(LongWaits);
         using KafkaClient client = await host.ConnectAsync();
         await client.CallAsync(KafkaClient.Produce("led", KafkaClient.Batch("x")), 9);
         host.Node.Confirms = null;
         FetchRequest both = Fetch(host, 0, maxWaitMs: 600_000);
         both.Topics.Add(new() { Topic = "led", Partitions = [new() { PartitionMaxBytes = 1 << 20 }] });
+        both.SessionEpoch = sessionEpoch;
         FetchResponse response = await client.CallAsync(both, 12);
+        (string, int, long, bool)[] unconfirmed = sessionEpoch == 0 ? [("t", (int)KafkaError.OffsetNotAvailable, -1L, false)] : [];
         Assert.Equal(
-            [("t", 0, -1L, false), ("led", 0, 1L, true)],
+            [.. unconfirmed, ("led", 0, 1L, true)],
             response.Responses.Select(topic => (topic.Topic, topic.Partitions[0]))
                 .Select(one => (one.Topic, (int)one.Item2.ErrorCode, one.Item2.HighWatermark, one.Item2.Records!.Length > 0)));
     }
@@ -110,7 +117,7 @@ public sealed class FollowerReadTests
         host.Node.Confirms = null;
         FetchRequest both = Fetch(host, 0, maxWaitMs: 0);
         both.Topics.Add(new() { Topic = "led", Partitions = [new() { PartitionMaxBytes = 1 << 20 }] });
-        Assert.Equal([false, true], HaveRecords(await client.CallAsync(both, 12)));
+        Assert.Equal([true], HaveRecords(await client.CallAsync(both, 12)));
         await Eventually.TrueAsync(() => !host.Node.Unconfirmed.IsEmpty, "the first read has arrived");
         host.Node.Unconfirmed.Clear();
         await client.SendAsync(both, 12);
@@ -198,7 +205,7 @@ public sealed class FollowerReadTests
     }
 
     [Fact]
-    public async Task A_session_omits_an_unconfirmed_partition()
+    public async Task A_session_shows_that_a_confirmation_was_refused()
     {
         await using GatewayHost host = await StartAsync();
         using KafkaClient client = await host.ConnectAsync();
@@ -208,10 +215,29 @@ public sealed class FollowerReadTests
         Assert.Equal(2L, opened.Responses[0].Partitions[0].HighWatermark);
         host.Node.Confirms = false;
         FetchRequest goesOn = new() { MaxWaitMs = 0, MinBytes = 1, SessionId = opened.SessionId, SessionEpoch = 1 };
-        Assert.Empty((await client.CallAsync(goesOn, 12)).Responses);
+        FetchResponse.PartitionData refused = (await client.CallAsync(goesOn, 12)).Responses[0].Partitions[0];
+        Assert.Equal(KafkaError.NotLeaderOrFollower, (KafkaError)refused.ErrorCode);
         host.Node.Confirms = true;
         goesOn.SessionEpoch = 2;
         Assert.Empty((await client.CallAsync(goesOn, 12)).Responses);
+    }
+
+    [Theory]
+    [InlineData(FollowerReadPolicy.Safe)]
+    [InlineData(FollowerReadPolicy.Unsafe)]
+    public async Task An_unfit_follower_sends_its_readers_to_the_leader(FollowerReadPolicy policy)
+    {
+        await using GatewayHost host = await StartAsync(new GatewaySettings { FollowerReads = policy });
+        using KafkaClient client = await host.ConnectAsync();
+        foreach (UnfitReason reason in Enum.GetValues<UnfitReason>().Where(reason => reason != UnfitReason.None))
+        {
+            host.Node.Fitness = new FitnessReport(reason, "ill");
+            bool servesOldRecords = policy == FollowerReadPolicy.Unsafe && reason == UnfitReason.CutOff;
+            Assert.Equal(servesOldRecords ? KafkaError.None : KafkaError.NotLeaderOrFollower, (await AskAsync(host, client, 12)).Error);
+            Assert.Equal((KafkaError.NotLeaderOrFollower, -1L, 8), await AskAsync(host, client, 12, offset: 2));
+        }
+
+        Assert.Equal(0, host.Node.Confirmations);
     }
 
     // A partition with two records. This node has a replica, and another node leads.

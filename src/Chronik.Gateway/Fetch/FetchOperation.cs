@@ -97,6 +97,10 @@ internal sealed class FetchOperation(
         // waited for the full time, the next one must not: such a partition may have no leader.
         bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
         request.Connection.UnconfirmedPartitions = hasWaitedFully ? null : Reader.Unconfirmed;
+
+        // An error would send the client back to the leader, so it comes only after the full wait, or where Java's client needs an
+        // entry for each partition: in the response that opens a session.
+        if (!hasWaitedFully && body.SessionEpoch != 0) _results.RemoveAll(result => result.IsPending);
         End();
         request.Complete(request.Connection.Quota.TryChargeFetch(request, Reader.Bytes) ? Respond() : RespondThrottled());
         return true;
@@ -194,7 +198,6 @@ internal sealed class FetchOperation(
     // records moves to the end of the session's order, so that the next fetch serves the others first.
     private bool UpdateSession(FetchResult result)
     {
-        if (result.IsPending) return false;
         FetchItem item = result.Item;
         FetchResponse.PartitionData data = result.Data;
         bool hasRecords = data.Records is { Length: > 0 };

@@ -1,3 +1,4 @@
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Lookups;
@@ -128,6 +129,7 @@ internal sealed class FetchReader(FetchOperation operation)
         }
         else
         {
+            if (!IsFitToFollow(item, view)) return Refuse(index, item, data, KafkaError.NotLeaderOrFollower);
             HasOtherLeader = true;
             if (Services.Settings.FollowerReads == FollowerReadPolicy.Safe && isConfirmed != true)
                 return RequestConfirmation(index, item, data, partition, isConfirmed);
@@ -146,6 +148,14 @@ internal sealed class FetchReader(FetchOperation operation)
             FollowerPolicy = view.IsLeader ? null : Services.Settings.FollowerReads,
         };
     }
+
+    // The policy unsafe exists for readers that cannot reach the leader either. They get the records that a cut-off node has.
+    private bool IsFitToFollow(FetchItem item, PartitionView view) => Services.Node.Fitness.Reason switch
+    {
+        UnfitReason.None => true,
+        UnfitReason.CutOff => Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset,
+        _ => false,
+    };
 
     // The client Chronik.Journal must see the real high watermark: it learns that offset from a read by key, and fetches until it is there.
     // Its fetches are recognised by a topic with a key index, by their version, and by the lack of a session.
@@ -246,27 +256,21 @@ internal sealed class FetchReader(FetchOperation operation)
     private bool? IsConfirmed(int index, Partition partition) =>
         _confirmations?[index] is { } confirmation && ReferenceEquals(confirmation.Partition, partition) ? confirmation.IsCurrent : null;
 
-    // A result without records, because the local high watermark may be outdated. Requests the confirmation, once. If it was refused, the
-    // fetch stops waiting.
+    // A result without records and offsets, because the local high watermark may be outdated. Requests the confirmation, once. If it was
+    // refused, the client is sent to the leader.
     private FetchResult RequestConfirmation(
         int index, FetchItem item, FetchResponse.PartitionData data, Partition partition, bool? isConfirmed)
     {
-        if (isConfirmed is null)
+        if (isConfirmed == false) return Refuse(index, item, data, KafkaError.NotLeaderOrFollower);
+        _confirmations ??= new Confirmation?[Items.Count];
+        if (_confirmations[index] is not { } asked || !ReferenceEquals(asked.Partition, partition))
         {
-            _confirmations ??= new Confirmation?[Items.Count];
-            if (_confirmations[index] is not { } asked || !ReferenceEquals(asked.Partition, partition))
-            {
-                _confirmations[index] = new Confirmation(operation, partition);
-                partition.ConfirmRead(_confirmations[index]!);
-            }
-
-            (Unconfirmed ??= []).Add(item.Key);
-        }
-        else
-        {
-            MustAnswer = true;
+            _confirmations[index] = new Confirmation(operation, partition);
+            partition.ConfirmRead(_confirmations[index]!);
         }
 
+        (Unconfirmed ??= []).Add(item.Key);
+        data.ErrorCode = (short)KafkaError.OffsetNotAvailable; // For a response that cannot leave the partition out.
         return new FetchResult(item, data, null, KafkaOffset.Unknown) { IsPending = true };
     }
 

@@ -13,7 +13,7 @@ internal readonly record struct FetchResult(
     /// <summary>True when the client's log has diverged from this one.</summary>
     public bool Diverges { get; init; }
 
-    /// <summary>True when the read is not confirmed yet, or was forwarded: the response then leaves the partition out.</summary>
+    /// <summary>True when the read is not confirmed yet, or was forwarded: an early response then leaves the partition out.</summary>
     public bool IsPending { get; init; }
 
     /// <summary>The policy of a read from a follower; null for a read from the leader.</summary>

@@ -35,8 +35,8 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
         {
             if (!image.Topics.TryGetValue(name, out TopicImage? topic))
             {
-                response.Topics.Add(Refused(
-                    name, TopicNames.Refusal(name) is null ? KafkaError.UnknownTopicOrPartition : KafkaError.InvalidTopicException));
+                KafkaError unknown = Services.Node.IsStale ? KafkaError.LeaderNotAvailable : KafkaError.UnknownTopicOrPartition;
+                response.Topics.Add(Refused(name, TopicNames.Refusal(name) is null ? unknown : KafkaError.InvalidTopicException));
                 continue;
             }
 
@@ -50,6 +50,8 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
             if (response.NextCursor is not null) break;
         }
 
+        int self = Services.Node.Id.Value;
+        request.Connection.StaleAnswers.OnAnswer(response.Topics.Exists(topic => topic.Partitions.Exists(one => one.LeaderId == self)));
         return new(response);
     }
 

@@ -87,6 +87,7 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
         (KafkaError error, NodeId node) = type == Group
             ? await Services.Node.FindGroupCoordinatorAsync(key).ConfigureAwait(false)
             : await Services.Node.FindTransactionCoordinatorAsync(key).ConfigureAwait(false);
+        if (node != Services.Node.Id) request.Connection.StaleAnswers.OnAnswer(namesThisNode: false);
         if (error != KafkaError.None) return Refused(key, error, null);
         if (request.Connection.Brokers.Find(node) is not { } broker) return Refused(key, KafkaError.CoordinatorNotAvailable, null);
         return new() { Key = key, NodeId = node.Value, Host = broker.Host, Port = broker.Port };

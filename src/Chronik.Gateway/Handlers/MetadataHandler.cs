@@ -35,7 +35,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     {
         MetadataImage image = Services.Node.Metadata;
         if (body.Topics is not null && body.AllowAutoTopicCreation && TopicsToCreate(body, image) is { Count: > 0 } missing
-            && AutoCreates(image))
+            && AutoCreates(image) && !Services.Node.IsStale)
             return CreateAndAnswerAsync(body, request, missing);
         return new ValueTask<MetadataResponse>(Answer(body, request, refused: null));
     }
@@ -73,6 +73,26 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     }
 
     private MetadataResponse Answer(MetadataRequest body, Request request, IReadOnlyDictionary<string, ItemResult>? refused)
+    {
+        MetadataResponse response = Describe(body, request, refused);
+        if (Services.Node.IsStale && response.Topics.Count > 0) MarkAsStale(response, request);
+        return response;
+    }
+
+    /// <summary>A topic that is unknown here may exist.</summary>
+    private void MarkAsStale(MetadataResponse response, Request request)
+    {
+        foreach (MetadataResponse.MetadataResponseTopic topic in response.Topics)
+        {
+            bool isUnknown = (KafkaError)topic.ErrorCode is KafkaError.UnknownTopicOrPartition or KafkaError.UnknownTopicId;
+            if (isUnknown) topic.ErrorCode = (short)KafkaError.LeaderNotAvailable;
+        }
+
+        int self = Services.Node.Id.Value;
+        request.Connection.StaleAnswers.OnAnswer(response.Topics.Exists(topic => topic.Partitions.Exists(one => one.LeaderId == self)));
+    }
+
+    private MetadataResponse Describe(MetadataRequest body, Request request, IReadOnlyDictionary<string, ItemResult>? refused)
     {
         MetadataImage image = Services.Node.Metadata;
         MetadataResponse response = ResponseWithBrokers(body, request);

@@ -13,7 +13,7 @@ internal static class PartitionLookup
     {
         // This node has the metadata log as a partition, but clients must not see it.
         if (topic == TopicNames.ClusterMetadata) return (null, KafkaError.UnknownTopicOrPartition);
-        if (node.Find(new TopicPartition(topic, index)) is { } partition) return Check(partition);
+        if (node.Find(new TopicPartition(topic, index)) is { } partition) return Check(node, partition);
         bool exists = Exists(node.Metadata.Topics.GetValueOrDefault(topic), index);
         return (null, exists ? KafkaError.NotLeaderOrFollower : KafkaError.UnknownTopicOrPartition);
     }
@@ -22,7 +22,7 @@ internal static class PartitionLookup
     {
         if (topic == TopicId.ClusterMetadata || !node.Metadata.TopicsById.TryGetValue(topic, out TopicImage? image))
             return (null, KafkaError.UnknownTopicId);
-        if (node.Find(topic, index) is { } partition) return Check(partition);
+        if (node.Find(topic, index) is { } partition) return Check(node, partition);
         return (null, Exists(image, index) ? KafkaError.NotLeaderOrFollower : KafkaError.UnknownTopicOrPartition);
     }
 
@@ -51,6 +51,13 @@ internal static class PartitionLookup
 
     private static bool Exists(TopicImage? topic, int index) => topic is not null && (uint)index < (uint)topic.Partitions.Length;
 
-    private static (Partition?, KafkaError) Check(Partition partition) =>
-        partition.View.Failure is null ? (partition, KafkaError.None) : (null, KafkaError.KafkaStorageError);
+    private static (Partition?, KafkaError) Check(IBrokerNode node, Partition partition)
+    {
+        // The replica may be blocked, and would refuse the request only when it runs again.
+        if (node.Fitness.IsStalled && IsLedElsewhere(node, partition.Id)) return (null, KafkaError.NotLeaderOrFollower);
+        return partition.View.Failure is null ? (partition, KafkaError.None) : (null, KafkaError.KafkaStorageError);
+    }
+
+    private static bool IsLedElsewhere(IBrokerNode node, PartitionId id) =>
+        node.Locate(id.Topic, id.Partition) is { Leader: { IsSome: true } leader } && leader != node.Id;
 }

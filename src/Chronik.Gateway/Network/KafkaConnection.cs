@@ -68,6 +68,7 @@ internal sealed class KafkaConnection
         if (context.Features.Get<ITlsConnectionFeature>() is null) Socket = context.Features.Get<IConnectionSocketFeature>()?.Socket;
         Gate = new InFlightGate(services.Limits.MaxInFlightRequestsPerConnection, services.Limits.MaxInFlightBytesPerConnection);
         Quota = new ConnectionQuota(this);
+        StaleAnswers = new StaleAnswers(this);
     }
 
     /// <summary>Unique on this node.</summary>
@@ -126,6 +127,8 @@ internal sealed class KafkaConnection
 
     /// <summary>For the connection actor's thread.</summary>
     public ConnectionQuota Quota { get; }
+
+    public StaleAnswers StaleAnswers { get; }
 
     /// <summary>Created on first use. For the connection actor's thread.</summary>
     public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
@@ -212,10 +215,35 @@ internal sealed class KafkaConnection
     /// <summary>Stops reading. Responses that were sent still reach the client, then the connection ends.</summary>
     public void StopReading() => _closing.Cancel();
 
+    /// <summary>Reads no more requests. The client sees a normal end of stream after the answers that are ready.</summary>
+    public void CloseAfterAnswers() => _context.Transport.Input.CancelPendingRead();
+
+    /// <summary>Ends a connection with unanswered requests, even if its actor is blocked. The client asks for the leaders again.</summary>
+    public void CloseIfWaiting()
+    {
+        if (Gate.IsEmpty) return;
+        if (Socket is null)
+        {
+            Abort("this node is stalled");
+            return;
+        }
+
+        try
+        {
+            Socket.Shutdown(SocketShutdown.Both); // Closing the socket would wait for a sendfile that hangs.
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
+        }
+
+        StopReading();
+    }
+
     /// <summary>Ends an idle connection. The client sees a normal end of stream, unless a request is stuck.</summary>
     public void CloseIdle()
     {
-        if (Gate.IsEmpty) _context.Transport.Input.CancelPendingRead();
+        if (Gate.IsEmpty) CloseAfterAnswers();
         else Abort($"idle for longer than {GatewayLimits.MaxIdleKey}");
     }
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Gateway.Access;
@@ -29,6 +30,7 @@ public sealed class GatewayServices
     {
         Node = node;
         Settings = settings;
+        Steps = (node as ChronikNode)?.Steps ?? new RunningSteps();
         Buffers = buffers;
         Scheduler = scheduler;
         Metrics = metrics;
@@ -86,6 +88,9 @@ public sealed class GatewayServices
     internal Lazy<NodeSchemas>? Schemas => (Node as ChronikNode)?.Schemas;
 
     internal ScheduleIds? Schedules => (Node as ChronikNode)?.Schedules;
+
+    /// <summary>Shows the node a connection that is blocked, such as by a read that hangs.</summary>
+    internal RunningSteps Steps { get; }
 
     /// <summary>Gets who logged in, and who could not.</summary>
     internal LoginLog LoginLog { get; }
