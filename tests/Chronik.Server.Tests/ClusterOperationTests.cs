@@ -55,6 +55,10 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/7/drain", HttpStatusCode.NotFound, "No broker has the id 7");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/x/drain", HttpStatusCode.BadRequest, "x is not the id");
         await RefusedAsync(host, HttpMethod.Get, "/cluster/nodes/1/drain", HttpStatusCode.MethodNotAllowed, "POST, DELETE");
+        await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/demote", HttpStatusCode.Conflict, "No other broker can lead");
+        await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/7/demote?dry-run=true", HttpStatusCode.NotFound, "No broker has the id");
+        await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/demote?dry-run", HttpStatusCode.BadRequest, "true or false");
+        await RefusedAsync(host, HttpMethod.Delete, "/cluster/nodes/1/demote?dryrun=true", HttpStatusCode.BadRequest, "dryrun is not");
         await RefusedAsync(host, HttpMethod.Get, "/cluster/balance", HttpStatusCode.MethodNotAllowed, "POST");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/balance?dry-run=perhaps", HttpStatusCode.BadRequest, "true or false");
         await RefusedAsync(host, HttpMethod.Post, "/cluster/level?level=high", HttpStatusCode.BadRequest, "level=high");

@@ -8,8 +8,8 @@ using Chronik.Replication;
 namespace Chronik.Broker.Operations;
 
 /// <summary>
-/// The operators' commands, on any node: show the status, and drain, remove and balance brokers. Thread-safe. The metadata records each
-/// change, so it continues when nodes fail. The commands are idempotent.
+/// The operators' commands, on any node: show the status, and demote, drain, remove and balance brokers. Thread-safe. The metadata records
+/// each change, so it continues when nodes fail. The commands are idempotent.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterOperator
@@ -34,7 +34,10 @@ public sealed class ClusterOperator
         _locator = locator;
         _controller = controller;
         _address = address;
+        Unfit = new UnfitNodes(setup, locator);
     }
+
+    internal UnfitNodes Unfit { get; }
 
     private MetadataImage Image => _setup.Published.Image;
 
@@ -139,6 +142,17 @@ public sealed class ClusterOperator
             $"Broker {node} may be used again, but {failed.Count} of its partitions still leave it: {string.Join("; ", why)}");
     }
 
+    /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
+    /// <exception cref="MetadataAppendException">The result is unknown.</exception>
+    internal Task<ItemResult> DemoteAsync(DemoteBroker demote)
+    {
+        // During an upgrade, the controller may be too old to say how to reach the level.
+        bool isControllerOld = Image.Brokers.GetValueOrDefault(_router.Controller)?.Protocol.Max < demote.Since;
+        return isControllerOld && BrokerCommands.RefuseDemotionAt(Image.Level) is { } refusal
+            ? Task.FromResult(refusal)
+            : SubmitOneAsync(demote);
+    }
+
     /// <summary>Raises the cluster's feature level.</summary>
     /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
     /// <exception cref="MetadataAppendException">The result is unknown.</exception>
@@ -227,6 +241,8 @@ public sealed class ClusterOperator
             Disk = facts?.Disk,
             DiskProblem = isReachable ? _setup.Node.Fitness.Of(broker.Id).Disk?.Problem : null,
             Standby = facts?.Standby,
+            IsDemoted = broker.IsDemoted,
+            Unfit = Unfit.Describe(image, broker),
         };
     }
 

@@ -95,6 +95,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             run => run.CanStopAsync(), _node),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
             run => run.AddAsync(), _newNode),
+        Verb("demote", "Lets other brokers lead the partitions of a broker; it keeps its replicas",
+            run => run.DemoteAsync(), _node, _dry, _cancel),
         Verb("drain", "Moves all leaders and replicas of a broker to others; it gets no new ones",
             run => run.DrainBrokerAsync(), _node, _cancel),
         Verb("remove", "Drains a broker, removes it from the cluster and stops it; also replaces a dead broker's replicas",

@@ -99,6 +99,14 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         return Cancels ? ExitCodes.Done : await Follow.EmptyAsync(Node!.Value, removes: Verb == "remove");
     }
 
+    /// <summary>Demotes a broker, or cancels that.</summary>
+    public async Task<int> DemoteAsync()
+    {
+        string path = $"/cluster/nodes/{Node}/demote{(IsDry ? "?dry-run=true" : "")}";
+        await SendAndPrintAsync(Cancels ? HttpMethod.Delete : HttpMethod.Post, path);
+        return Cancels || IsDry ? ExitCodes.Done : await Follow.DemoteAsync(Node!.Value);
+    }
+
     public async Task<int> BalanceAsync()
     {
         if (IsDry) await ShowAsync(await client.PlanAsync(stop), ClusterJson.Default.PlanAnswer, ClusterText.Of);

@@ -48,7 +48,7 @@ internal static class ClusterText
         text.AppendJoin('\n', nodes.Lines("  ")).AppendLine();
         foreach (NodeStatus node in status.Nodes)
         {
-            if (node.DiskProblem is { } problem) text.AppendLine(CultureInfo.InvariantCulture, $"node {node.Id}: {problem}");
+            foreach (string line in UnfitText.LinesOf(node)) text.AppendLine(line);
             if (node.Standby is { } standby) text.AppendLine($"standby {node.Id} {ProgressOf(standby)}");
         }
 
@@ -124,7 +124,8 @@ internal static class ClusterText
     private static string[] Row(NodeStatus node) =>
     [
         node.Id.ToString(),
-        node.State + (node.Stuck > 0 ? $" ({node.Stuck} stuck)" : string.Empty),
+        node.State + (node.Stuck > 0 ? $" ({node.Stuck} stuck)" : string.Empty)
+            + (node.Unfit is { } unfit ? $" ({unfit.Reason})" : string.Empty),
         LocationOf(node),
         Number(node.Leaders),
         Number(node.PreferredLeaders),

@@ -70,6 +70,29 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
             : null;
     }
 
+    /// <summary>Follows until a broker leads nothing that another one can lead.</summary>
+    public Task<int> DemoteAsync(int node)
+    {
+        bool wasUndemoted = false; // Behind a load balancer, the first node that answers may not know of the demotion yet.
+        return FollowAsync(StepOf);
+
+        Step StepOf(ClusterStatus status)
+        {
+            if (status.Nodes.FirstOrDefault(known => known.Id.Value == node) is not { } broker)
+                return new(ExitCodes.Done, $"broker {node} is no longer in the cluster");
+            if (broker is not { IsDemoted: true, Unfit: { } unfit })
+            {
+                if (wasUndemoted) return new(ExitCodes.NotDone, $"it was cancelled: broker {node} leads {broker.Leaders} partitions");
+                wasUndemoted = true;
+                return new(ExitCode: null, $"waiting until node {status.AnsweredBy} knows of it");
+            }
+
+            if (unfit.Leaving > 0) return new(ExitCode: null, $"broker {node}: {unfit.Leaving} leaders left to move");
+            if (unfit.IsControllerLeaving) return new(ExitCode: null, $"broker {node} is still the controller");
+            return new(ExitCodes.Done, unfit.Staying == 0 ? $"broker {node} leads nothing" : $"broker {node} {UnfitText.Staying(unfit)}");
+        }
+    }
+
     /// <summary>Follows until replicas and leaders are balanced.</summary>
     public Task<int> BalanceAsync() => FollowAsync(BalanceStep);
 

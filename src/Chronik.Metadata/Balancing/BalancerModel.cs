@@ -25,6 +25,7 @@ internal sealed class BalancerModel
             index, id, Array.IndexOf(racks, RackOf(id)), Array.IndexOf(centers, CenterOf(id)))
         {
             IsDraining = image.Brokers.GetValueOrDefault(id) is { IsDraining: true },
+            IsDemoted = image.Brokers.GetValueOrDefault(id) is { IsDemoted: true },
             IsDead = image.Brokers.GetValueOrDefault(id) is not { IsLive: true } || input.Down.ContainsKey(id),
         })];
         ReplicasMax = input.MaxReplicasPerBroker;

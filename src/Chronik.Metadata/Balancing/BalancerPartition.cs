@@ -47,6 +47,9 @@ internal sealed class BalancerBroker(int index, NodeId id, int rack, int center)
 
     public required bool IsDead { get; init; }
 
+    /// <summary>True if the broker should not become the preferred leader of more partitions.</summary>
+    public required bool IsDemoted { get; init; }
+
     /// <summary>True if the broker may get replicas, and give some to others.</summary>
     public bool AcceptsReplicas => !IsDraining && !IsDead;
 

@@ -117,6 +117,7 @@ internal sealed class BalancerSteps(BalancerModel model)
                 if (model.SpreadPenalty(partition, source.Index, target.Index) > model.SpreadPenalty(partition)) continue;
 
                 bool leads = partition.Replicas[0] == source.Index;
+                if (leads && target.IsDemoted) continue;
                 bool helpsLeaders = leads && source.Leaders - target.Leaders >= 2;
                 double topicImbalance = (double)difference / model.TopicTotals[partition.Topic];
                 bool harmsLeaders = leads && !helpsLeaders;
@@ -142,8 +143,8 @@ internal sealed class BalancerSteps(BalancerModel model)
             BalancerBroker leader = model.Brokers[partition.Replicas[0]];
             if (partition.IsFixed || !leader.IsDraining) continue;
             BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica]).Where(broker => broker.AcceptsReplicas)
-                .OrderBy(broker => broker.Center != partition.LeaderCenter).ThenBy(broker => broker.Leaders).ThenBy(broker => broker.Index)
-                .FirstOrDefault();
+                .OrderBy(broker => broker.IsDemoted).ThenBy(broker => broker.Center != partition.LeaderCenter)
+                .ThenBy(broker => broker.Leaders).ThenBy(broker => broker.Index).FirstOrDefault();
             if (other is not null) model.SetPreferredLeader(partition, other.Index, $"broker {leader.Id} drains");
         }
     }
@@ -157,7 +158,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             if (partition.IsFixed || partition.LeaderCenter < 0) continue;
             if (model.Brokers[partition.Replicas[0]].Center == partition.LeaderCenter) continue;
             BalancerBroker? other = partition.Replicas.Select(replica => model.Brokers[replica])
-                .Where(broker => broker.AcceptsReplicas && broker.Center == partition.LeaderCenter)
+                .Where(broker => broker.AcceptsReplicas && !broker.IsDemoted && broker.Center == partition.LeaderCenter)
                 .OrderBy(broker => broker.Leaders).ThenBy(broker => broker.Index).FirstOrDefault();
             if (other is null) continue;
             model.SetPreferredLeader(partition, other.Index, "data centre");
@@ -196,7 +197,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             int[] leaders = model.TopicLeaders[partition.Topic];
             foreach (int to in partition.Replicas)
             {
-                if (!model.Brokers[to].AcceptsReplicas || !model.MayPrefer(partition, to)) continue;
+                if (!model.Brokers[to].AcceptsReplicas || model.Brokers[to].IsDemoted || !model.MayPrefer(partition, to)) continue;
                 if (model.Brokers[from].Leaders <= model.Brokers[to].Leaders || leaders[from] - leaders[to] < 2) continue;
                 model.SetPreferredLeader(partition, to, "leaders");
                 return true;
@@ -220,6 +221,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             foreach (BalancerBroker next in model.Brokers)
             {
                 if (previous[next.Index] >= 0 || !next.AcceptsReplicas || model.TransferableLeaders[index][next.Index] == 0) continue;
+                if (next.IsDemoted) continue;
                 previous[next.Index] = index;
                 queue.Enqueue(next.Index);
                 if (source.Leaders - next.Leaders >= 2 && next.Leaders < (best?.Leaders ?? int.MaxValue)) best = next;
@@ -247,6 +249,7 @@ internal sealed class BalancerSteps(BalancerModel model)
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
     private BalancerBroker? BestTarget(BalancerPartition partition, int from) => PossibleTargets(partition)
         .OrderBy(broker => model.SpreadPenalty(partition, from, broker.Index))
+        .ThenBy(broker => broker.IsDemoted && partition.Replicas[0] == from)
         .ThenBy(broker => broker.Partitions.Count)
         .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.Index])
         .ThenBy(broker => broker.Index)

@@ -127,6 +127,14 @@ public sealed record NodeStatus
     /// <summary>A warning while the node's disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem { get; init; }
 
+    /// <summary>True while an operator wants others to lead its partitions. Always false from older versions.</summary>
+    [JsonInclude]
+    internal bool IsDemoted { get; init; }
+
+    /// <summary>Null for a node that may lead, and from older versions.</summary>
+    [JsonInclude]
+    internal UnfitStatus? Unfit { get; init; }
+
     /// <summary>How complete its replicas are; null when it is no standby, or did not answer.</summary>
     public StandbyStatus? Standby { get; init; }
 }

@@ -10,6 +10,7 @@ using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
+using Microsoft.Extensions.Primitives;
 
 namespace Chronik.WebConsole;
 
@@ -33,6 +34,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     [
         new("GET", "/cluster/status", Operators, StatusAsync),
         new("GET", "/cluster/nodes/{node}/can-stop", Operators, context => WithBrokerAsync(context, CanStopAsync)),
+        new("POST", "/cluster/nodes/{node}/demote", Operators, context => WithBrokerAsync(context, DemoteAsync)),
+        new("DELETE", "/cluster/nodes/{node}/demote", Operators, context => WithBrokerAsync(context, DemoteAsync)),
         new("POST", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, DrainAsync)),
         new("POST", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, RemoveAsync)),
         new("POST", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, MakeStandbyAsync)),
@@ -97,9 +100,9 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     public override Task NotFoundAsync(HttpContext context) => FailAsync(
         context, StatusCodes.Status404NotFound,
-        "There are /cluster/status, /cluster/nodes/N/can-stop, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-        + "/cluster/balance, /cluster/replicas, /cluster/topics/NAME/replicas, /cluster/moves, /cluster/level, /cluster/restore, "
-        + "/cluster/restore/trial, /cluster/backup, /cluster/backup/verify, /cluster/backup/topics and "
+        "There are /cluster/status, /cluster/nodes/N/can-stop, /cluster/nodes/N/demote, /cluster/nodes/N/drain, /cluster/nodes/N/remove, "
+        + "/cluster/nodes/N/standby, /cluster/balance, /cluster/replicas, /cluster/topics/NAME/replicas, /cluster/moves, /cluster/level, "
+        + "/cluster/restore, /cluster/restore/trial, /cluster/backup, /cluster/backup/verify, /cluster/backup/topics and "
         + "/cluster/backup/topics/NAME/restore.");
 
     private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
@@ -177,6 +180,29 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             return FailAsync(context, StatusCodes.Status400BadRequest, $"count={text} is not a number of replicas; such as ?count=3");
         ChangeReplicationFactor change = new(context.Request.RouteValues["topic"] as string, count, isDry);
         return AnswerAsync(context, Node.Operator.ChangeFactorAsync(change), granted: "");
+    }
+
+    /// <summary>POST demotes a broker, and DELETE ends that.</summary>
+    private Task DemoteAsync(HttpContext context, NodeId id)
+    {
+        if (context.Request.Query.Keys.FirstOrDefault(name => name != "dry-run") is { } unknown)
+            return FailAsync(context, StatusCodes.Status400BadRequest, $"{unknown} is not a parameter here; there is only dry-run");
+
+        // A bare ?dry-run must not count as false, and change the cluster.
+        if (context.Request.Query.TryGetValue("dry-run", out StringValues flag) && flag.ToString().Length == 0)
+            return FailAsync(context, StatusCodes.Status400BadRequest, "dry-run is true or false");
+        bool demotes = HttpMethods.IsPost(context.Request.Method);
+        return WithFlagAsync(context, "dry-run", isDry =>
+        {
+            string granted = (demotes, isDry) switch
+            {
+                (true, false) => $"Broker {id.Value} is demoted.",
+                (true, true) => $"Broker {id.Value} would be demoted.",
+                (false, false) => $"Broker {id.Value} may lead again.",
+                (false, true) => $"Broker {id.Value} would be allowed to lead again.",
+            };
+            return AnswerAsync(context, Node.Operator.DemoteAsync(new DemoteBroker(id, demotes, isDry)), granted);
+        });
     }
 
     private Task DrainAsync(HttpContext context, NodeId id) =>

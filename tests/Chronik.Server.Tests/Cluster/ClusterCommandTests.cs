@@ -92,6 +92,10 @@ public sealed class ClusterCommandTests : IAsyncLifetime
 
     [Theory]
     [InlineData("status", "GET /cluster/status", StatusText)]
+    [InlineData("demote 2 --no-wait", "POST /cluster/nodes/2/demote", "Told.\n")]
+    [InlineData("demote 2 --dry-run", "POST /cluster/nodes/2/demote?dry-run=true", "Told.\n")]
+    [InlineData("demote 2 --cancel", "DELETE /cluster/nodes/2/demote", "Told.\n")]
+    [InlineData("demote 2 --cancel --dry-run", "DELETE /cluster/nodes/2/demote?dry-run=true", "Told.\n")]
     [InlineData("drain 2 --no-wait", "POST /cluster/nodes/2/drain", "Told.\n")]
     [InlineData("remove 2 --no-wait", "POST /cluster/nodes/2/remove", "Told.\n")]
     [InlineData("standby 2 --wait --no-wait", "POST /cluster/nodes/2/standby", "Told.\n")]
