@@ -75,8 +75,10 @@ groups:
           summary: '{{ $value }} partitions refuse acks=all: too few replicas are in sync'
           runbook: docs/troubleshooting.md#too-few-replicas-are-in-sync-to-write
 
+      # Each node counts for the whole cluster, and one that is cut off counts too many. The second metric stands in while all nodes are
+      # starting, or are older than 0.6.
       - alert: ChronikPartitionWithoutLeader
-        expr: max(chronik_partitions_leaderless) > 0
+        expr: (min(chronik_cluster_partitions_offline) or max(chronik_partitions_leaderless)) > 0
         for: 1m
         labels: {severity: page}
         annotations:

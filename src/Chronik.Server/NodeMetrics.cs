@@ -60,6 +60,9 @@ internal sealed class NodeMetrics : IDisposable
             (int led, int all) = host.Progress;
             return all - led;
         });
+        _meter.CreateObservableGauge<long>(
+            "chronik.cluster.partitions.offline", () => node.Operator.Offline.Count() is { } count ? [new Measurement<long>(count)] : [],
+            "{partition}", "Partitions of the whole cluster without a leader. Query with min(): a node that is cut off counts too many.");
         Gauge("chronik.cluster.brokers", "{broker}", "Brokers registered in the cluster.", () => node.Metadata.Brokers.Count);
         Gauge("chronik.cluster.brokers.live", "{broker}",
             "Live brokers. While there is no controller: brokers that this node can reach, itself included.", () => node.LiveBrokers);

@@ -35,9 +35,12 @@ public sealed class ClusterOperator
         _controller = controller;
         _address = address;
         Unfit = new UnfitNodes(setup, locator);
+        Offline = new OfflinePartitions(setup.Published, setup.Node.Peers.Leaders, locator);
     }
 
     internal UnfitNodes Unfit { get; }
+
+    internal OfflinePartitions Offline { get; }
 
     private MetadataImage Image => _setup.Published.Image;
 

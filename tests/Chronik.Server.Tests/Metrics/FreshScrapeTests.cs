@@ -36,6 +36,7 @@ public sealed partial class FreshScrapeTests
         foreach (string name in (string[])["queue_length", "queue_length_total", "thread_count", "thread_count_total"])
             Assert.Contains($"\ndotnet_thread_pool_{name}{{otel_scope_name=\"System.Runtime\"}} ", text, StringComparison.Ordinal);
         Assert.Contains("\ndotnet_gc_pause_time_seconds_total{", text, StringComparison.Ordinal);
+        Assert.Contains("\ndotnet_process_cpu_time_seconds_total{", text, StringComparison.Ordinal);
         Assert.DoesNotContain("target_info", text, StringComparison.Ordinal);
     }
 

@@ -52,6 +52,8 @@ internal static class MetricTable
         ["chronik.clock.offset"] = ("tests/Chronik.Server.Tests/WrongClockTests.cs", "chronik_clock_offset_seconds"),
         ["chronik.key.indexes.blocked"] = ("tests/Chronik.EndToEnd.Tests/Standalone/TwoTeamsTests.cs", "chronik_key_indexes_blocked"),
         ["chronik.storage.aside"] = ("tests/Chronik.Server.Tests/OldFolderTests.cs", "chronik_storage_aside_bytes"),
+        ["chronik.cluster.partitions.offline"] =
+            ("tests/Chronik.Server.Tests/Metrics/OfflinePartitionsTests.cs", "chronik_cluster_partitions_offline"),
         ["chronik.disk.slow"] = ("tests/Chronik.Server.Tests/SlowDiskTests.cs", "chronik_disk_slow"),
         ["chronik.standby.lag"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag{"),
         ["chronik.standby.lag.time"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag_time_seconds{"),

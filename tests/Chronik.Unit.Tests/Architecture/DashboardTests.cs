@@ -37,6 +37,20 @@ public sealed partial class DashboardTests
         Repository.Empty(wrong, "Not as docs/metrics.md says:");
     }
 
+    /// <summary>With a query for the whole time range, a tile would keep its last value when all nodes are down.</summary>
+    [Fact]
+    public void A_tile_shows_only_the_present()
+    {
+        using JsonDocument document = JsonDocument.Parse(Repository.Read(Dashboard));
+        List<JsonElement> targets =
+        [
+            .. document.RootElement.GetProperty("panels").EnumerateArray().Where(panel => panel.GetProperty("type").GetString() == "stat")
+                .SelectMany(panel => panel.GetProperty("targets").EnumerateArray()),
+        ];
+        Assert.NotEmpty(targets);
+        Assert.All(targets, target => Assert.True(target.GetProperty("instant").GetBoolean()));
+    }
+
     [Fact]
     public void The_alerts_use_only_metrics_that_exist_and_say_what_to_do()
     {
