@@ -12,6 +12,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
 {
     private const string Level5 = "0.3-level5-with-store";
     private const string Level6 = "0.4-killed-with-store";
+    private const string Level7 = "0.5-killed-with-store";
 
     private readonly BrokerProcess _broker = new()
     {
@@ -27,6 +28,7 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     [Theory]
     [InlineData(Level5)]
     [InlineData(Level6)]
+    [InlineData(Level7)]
     public async Task A_store_is_restored_and_gets_the_later_records(string release)
     {
         await ReleasedFolder.UnpackAsync(_broker, release);
@@ -44,14 +46,15 @@ public sealed class ReleasedBackupTests : IAsyncLifetime
     [Theory]
     [InlineData(Level5)]
     [InlineData(Level6)]
-    public async Task An_upgraded_broker_goes_on_with_its_store_and_adds_checksums_only_at_the_new_level(string release)
+    [InlineData(Level7)]
+    public async Task An_upgraded_broker_goes_on_with_its_store_and_writes_checksums_only_from_level_7_on(string release)
     {
         await ReleasedFolder.StartAsync(_broker, release);
         await ChronikAsync("topic create added -c remote.storage.enable=true");
         await ChronikAsync("produce added", "described\n");
         await CopiedAsync("described");
         await WriteAsync("upgraded");
-        Assert.False(StoreHas("cluster", "checksum"));
+        Assert.Equal(release == Level7, StoreHas("cluster", "checksum"));
 
         await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         await WriteAsync("raised");

@@ -48,16 +48,19 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
     public async Task Level_6_keeps_its_copied_topics_and_erasures()
     {
         await ReleasedFolder.StartAsync(_broker, "0.4-killed-with-store");
-        Assert.Equal("a\nb\nc\n", await ChronikAsync("consume orders -p 0"));
-        Assert.Equal("new\n", await ChronikAsync("consume emptied"));
-        Assert.Matches("^anna:3-30\ncarl:3-30\n(bert:\n)?dora:4\n$", await ChronikAsync("consume keyed -K :"));
-        Assert.Equal("moved\n", await ChronikAsync("get people anna --history"));
-        Assert.Equal("{\"goods\": \"tea\"}\n", await ChronikAsync("consume typed --value-format json"));
-        Assert.Matches(@"^2090-01-01\S+\t0\t1\tid1\t-\n$", await ChronikAsync("schedule list later"));
-        Assert.Matches("orders\t0\t2\t", await ChronikAsync("group describe readers"));
-        Assert.Matches("jobs\t0\t2\t", await ChronikAsync("group describe workers"));
-        Assert.Matches("anna.*producer_byte_rate", await ChronikAsync("quota list"));
-        Assert.Matches("anna.*Write.*orders", await ChronikAsync("acl list"));
+        await AssertCopiedTopicsAsync();
+    }
+
+    [Fact]
+    public async Task Level_7_keeps_its_imports_and_dropped_records()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.5-killed-with-store");
+        await AssertCopiedTopicsAsync();
+        const string Imported = "0\t0\t1-a\n0\t1\t1-b\n0\t3\t2-a\n0\t4\t2-b\n";
+        Assert.Equal($"{Imported}0\t6\tafter\n", await ChronikAsync("consume moved --offsets"));
+        Assert.Equal(Imported, await ChronikAsync("consume moving --offsets"));
+        Assert.Matches(@"chronik\.import\.source\t\S+\ttopic", await ChronikAsync("topic config moving"));
+        Assert.Contains("\"dropped\":3,", await ChronikAsync("group describe dropping --json"), StringComparison.Ordinal);
     }
 
     /// <summary>The first 16 digits that `LC_ALL=C sort | sha256sum` prints.</summary>
@@ -73,6 +76,20 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         string[] keyed = await ReadAsync("keyed", "%k %p %o %T %s\n");
         Assert.Equal(lastOfEachKey, Digest(keyed.GroupBy(line => line.Split(' ')[0]).Select(key => key.Last())));
         Assert.Matches("plain\t2\t300\t", await ChronikAsync("group describe readers"));
+    }
+
+    private async Task AssertCopiedTopicsAsync()
+    {
+        Assert.Equal("a\nb\nc\n", await ChronikAsync("consume orders -p 0"));
+        Assert.Equal("new\n", await ChronikAsync("consume emptied"));
+        Assert.Matches("^anna:3-30\ncarl:3-30\n(bert:\n)?dora:4\n$", await ChronikAsync("consume keyed -K :"));
+        Assert.Equal("moved\n", await ChronikAsync("get people anna --history"));
+        Assert.Equal("{\"goods\": \"tea\"}\n", await ChronikAsync("consume typed --value-format json"));
+        Assert.Matches(@"^2090-01-01\S+\t0\t1\tid1\t-\n$", await ChronikAsync("schedule list later"));
+        Assert.Matches("orders\t0\t2\t", await ChronikAsync("group describe readers"));
+        Assert.Matches("jobs\t0\t2\t", await ChronikAsync("group describe workers"));
+        Assert.Matches("anna.*producer_byte_rate", await ChronikAsync("quota list"));
+        Assert.Matches("anna.*Write.*orders", await ChronikAsync("acl list"));
     }
 
     private async Task AssertUsersAndGroupsAsync()
