@@ -33,6 +33,9 @@ internal interface INodes
     /// <summary>When contact with a node was lost, as a timestamp of <see cref="Now"/>; null if there is contact.</summary>
     long? LostSince(NodeId node);
 
+    /// <summary>When a node that is alive said that its replicas may not answer, or now for this node; null if it works.</summary>
+    long? StalledSince(NodeId node);
+
     /// <summary>True if the node has announced that it is about to stop, and was not lost since.</summary>
     bool IsStopping(NodeId node);
 

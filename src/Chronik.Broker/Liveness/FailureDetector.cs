@@ -18,7 +18,7 @@ internal interface IFailureDetectorEffects
     /// <summary>A peer that is alive says that its replicas may not answer, or that they do again. Meanwhile they count as lost.</summary>
     void PeerStalled(NodeId peer, bool isStalled);
 
-    /// <summary>The peer is still stalled. Its leaders may have answered once and be blocked now, so their followers must ask them.</summary>
+    /// <summary>The peer is still stalled. Its leaders may have answered once and be blocked now, so followers must ask them.</summary>
     void DoubtLeaders(NodeId peer);
 }
 
@@ -110,6 +110,9 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
         if (IsAlive(peer)) return null;
         lock (_lock) return _lostAt.GetValueOrDefault(peer, now);
     }
+
+    /// <summary>When a peer that is alive said that it is stalled; null if it is not.</summary>
+    public long? StalledSince(NodeId peer) => Find(peer)?.StalledSince;
 
     /// <summary>
     /// When this node sent the latest ping that the peer has confirmed. 0 if the peer is lost, or if its contact number has changed after

@@ -38,6 +38,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
     private bool _isHeardByPeer;
     private bool _isAlive;
     private bool _isStalled;
+    private long _stalledAt;
     private long _doubtedAt; // When the followers of a stalled peer's leaders last heard of the stall.
     private long _ownNumber = number;
     private long _theirNumber;
@@ -52,6 +53,12 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 
     /// <summary>True while the peer is alive, and says that its replicas may not answer.</summary>
     public bool IsStalled => Volatile.Read(ref _isStalled);
+
+    /// <inheritdoc cref="FailureDetector.StalledSince"/>
+    public long? StalledSince
+    {
+        get { lock (_lock) return _isStalled ? _stalledAt : null; }
+    }
 
     /// <inheritdoc cref="FailureDetector.ConfirmedAt"/>
     public long ConfirmedAt(long since)
@@ -115,7 +122,7 @@ internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
         {
             if (!_isAlive || ping.SentAt != _latestPingSentAt || isStalled == _isStalled) return false;
             Volatile.Write(ref _isStalled, isStalled);
-            _doubtedAt = now;
+            _stalledAt = _doubtedAt = now;
 
             // Followers are about to leave the peer's sleeping leaders, so pings must first stop renewing their leases.
             if (isStalled) _ownNumber++;

@@ -129,7 +129,8 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         return suspect.Group == PartitionId.Metadata
             || (ImageOf(suspect.Group) is { IsMoving: false } image && image.Replicas.All(id => IsInSync(id, image.Isr)));
 
-        bool IsInSync(NodeId id, ImmutableArray<NodeId> isr) => id == node.Self || (isr.Contains(id) && node.Peers.IsAlive(id));
+        bool IsInSync(NodeId id, ImmutableArray<NodeId> isr) =>
+            id == node.Self || (isr.Contains(id) && node.Peers.IsAlive(id) && !node.Fitness.Of(id).IsStalled); // Its disk may be gone.
     }
 
     /// <summary>

@@ -78,8 +78,14 @@ internal sealed class SyncCheck(RestartSetup setup)
         return new SyncDescribed(Behind: [.. late[true]], Leaderless: [.. late[false]])
         {
             Unreachable = [.. Metadata.Image.Brokers.Keys.Where(node => !setup.Nodes.IsAlive(node))],
-            Problem = setup.Node.Storage.HasRoom ? null : "has a full disk",
+            Problem = FindProblem(),
         };
+    }
+
+    private string? FindProblem()
+    {
+        if (setup.Nodes.StalledSince(Self).HasValue) return "is stalled";
+        return setup.Node.Storage.HasRoom ? null : "has a full disk";
     }
 
     /// <summary>As <see cref="RunAsync"/>, but short enough for another node.</summary>

@@ -16,6 +16,9 @@ internal sealed class NodeRpcClient(PeerHub peers, PeerRegistry registry)
 
     private static readonly TimeSpan LossCheckInterval = TimeSpan.FromMilliseconds(50);
 
+    // A stalled node answers at once what needs no blocked replica, and the rest perhaps never.
+    private static readonly TimeSpan StalledTimeout = TimeSpan.FromMilliseconds(300);
+
     /// <summary>True once this node knows the other one's address. It never forgets an address.</summary>
     public bool IsKnown(NodeId node) => registry.Find(node) is not null;
 
@@ -44,14 +47,16 @@ internal sealed class NodeRpcClient(PeerHub peers, PeerRegistry registry)
         }
     }
 
-    /// <summary>Asks a known node. Returns null as soon as the node is lost; it may still have carried out the request.</summary>
+    /// <summary>Asks a known node. Returns null once the node is lost, or stalled and late; it may still carry out the request.</summary>
     /// <exception cref="AskTimeoutException">The node has not answered in time.</exception>
     public async Task<object?> AskUntilLostAsync(NodeId node, IRpcMessage request, TimeSpan timeout)
     {
+        long askedAt = TimeProvider.System.GetTimestamp();
         Task<object> answer = AskUntilTimeoutAsync<object>(node, request, timeout);
         while (await Task.WhenAny(answer, Task.Delay(LossCheckInterval)).ConfigureAwait(false) != answer)
         {
-            if (peers.IsAlive(node)) continue;
+            bool isStuck = peers.Fitness.Of(node).IsStalled && TimeProvider.System.GetElapsedTime(askedAt) > StalledTimeout;
+            if (peers.IsAlive(node) && !isStuck) continue;
             answer.Abandon();
             return null;
         }

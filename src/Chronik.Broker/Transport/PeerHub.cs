@@ -197,6 +197,13 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
     public long? LostSince(NodeId node) => node == Self ? null : Detector.LostSince(node, Now);
 
+    /// <inheritdoc/>
+    public long? StalledSince(NodeId node)
+    {
+        if (node != Self) return Detector.StalledSince(node);
+        return Fitness.Of(Self).IsStalled ? Now : null;
+    }
+
     /// <summary>How far a node has applied the metadata, by its latest ping.</summary>
     public KafkaOffset FollowedBy(NodeId node) => node == Self ? Followed : LinkTo(node)?.Followed ?? KafkaOffset.Unknown;
 

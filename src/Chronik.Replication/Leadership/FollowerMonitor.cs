@@ -31,7 +31,7 @@ internal sealed class FollowerMonitor
         get
         {
             foreach (NodeId node in InSync)
-                if (_group.Node.Nodes.LostSince(node).HasValue) return true;
+                if (LostSince(node).HasValue) return true;
             return false;
         }
     }
@@ -64,7 +64,7 @@ internal sealed class FollowerMonitor
         foreach (NodeId node in voters)
         {
             if (!_core.TryGetProgress(node, out PeerProgress progress)) continue;
-            matches.Add(new FollowerMatch(node, progress.Match, _group.Node.Nodes.LostSince(node), progress.IsRecovering));
+            matches.Add(new FollowerMatch(node, progress.Match, LostSince(node), progress.IsRecovering));
         }
 
         return _isr.Check(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches);
@@ -98,6 +98,14 @@ internal sealed class FollowerMonitor
         return new QuorumState(
             _core.Leader, _core.Term.ToLeaderEpoch(), highWatermark, [.. members.Voters.Select(node => Describe(node, isServing))],
             [.. members.Learners.Select(node => Describe(node, isServing))]);
+    }
+
+    /// <summary>A replica on a stalled node is lost, too, unless it has answered since. Its disk may be gone.</summary>
+    private long? LostSince(NodeId node)
+    {
+        INodes nodes = _group.Node.Nodes;
+        bool isSilent = _core.TryGetProgress(node, out PeerProgress progress) && progress.IsLost;
+        return nodes.LostSince(node) ?? (isSilent ? nodes.StalledSince(node) : null);
     }
 
     private QuorumReplica Describe(NodeId node, bool isServing)

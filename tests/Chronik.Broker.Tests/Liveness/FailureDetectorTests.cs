@@ -148,6 +148,46 @@ public sealed class FailureDetectorTests : IFailureDetectorEffects
         Assert.Equal(Silence, SilenceUntilLost());
     }
 
+    [Fact]
+    public void A_stall_ends_the_peers_leases_and_is_repeated_until_it_ends()
+    {
+        Ping();
+        long number = _contact.NextPing(_now).Number;
+        long since = _now + 2;
+        for (int i = 0; i < 25; i++)
+        {
+            Wait(2);
+            Receive(new PingTimes(_now, _now - 1, Number: 5), isStalled: true);
+        }
+
+        Assert.Equal(number + 1, _contact.NextPing(_now).Number);
+        Assert.Equal((true, false, since), (_detector.IsAlive(Peer), _detector.IsResponsive(Peer, _now), _detector.StalledSince(Peer)));
+        Wait(2);
+        Ping();
+        Assert.Equal(["back", "stalled", "doubt", "resumed"], _reports);
+        Assert.Equal((true, null), (_detector.IsResponsive(Peer, _now), _detector.StalledSince(Peer)));
+    }
+
+    [Fact]
+    public void Neither_a_late_ping_nor_a_new_contact_number_ends_a_stall()
+    {
+        Ping();
+        Wait(2);
+        Receive(new PingTimes(_now, _now - 1, Number: 5), isStalled: true);
+        Receive(new PingTimes(_now - 1, _now - 2, Number: 5));
+        Receive(new PingTimes(_now + 1, _now - 1, Number: 6), isStalled: true);
+        Assert.Equal(["back", "stalled"], _reports);
+    }
+
+    [Fact]
+    public void A_stalled_peer_that_was_lost_is_reported_as_stalled_again()
+    {
+        Receive(new PingTimes(_now, _now - 1, Number: 5), isStalled: true);
+        _detector.Close(_contact, _now);
+        Receive(new PingTimes(_now + 1, _now - 1, Number: 6), isStalled: true);
+        Assert.Equal(["back", "stalled", "lost", "back", "stalled"], _reports);
+    }
+
     void IFailureDetectorEffects.Ping(NodeId peer) => _pings++;
 
     void IFailureDetectorEffects.PeerLost(NodeId peer) => _reports.Add("lost");
@@ -160,10 +200,10 @@ public sealed class FailureDetectorTests : IFailureDetectorEffects
 
     private void Ping() => Receive(new PingTimes(SentAt: _now, Echo: _now - 1, Number: 5));
 
-    private void Receive(PingTimes ping)
+    private void Receive(PingTimes ping, bool isStalled = false)
     {
         _detector.OnHeard(_contact, _now);
-        _detector.OnPing(_contact, ping, _now);
+        _detector.OnPing(_contact, ping, _now, isStalled);
     }
 
     private void Wait(long time)

@@ -21,6 +21,8 @@ internal sealed class FakeNodes(NodeId self) : INodes
 
     public long? LostSince(NodeId node) => null;
 
+    public long? StalledSince(NodeId node) => null;
+
     public bool IsStopping(NodeId node) => false;
 
     public KafkaOffset FollowedBy(NodeId node) => KafkaOffset.Unknown;

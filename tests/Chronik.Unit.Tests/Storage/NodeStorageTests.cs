@@ -269,6 +269,31 @@ public class NodeStorageTests
     }
 
     [Fact]
+    public void A_folder_that_has_lost_its_content_fails_the_storage()
+    {
+        MemoryDisk disk = new();
+        using NodeStorage storage = Make.Open(disk);
+        storage.InspectFolder();
+        Assert.Null(storage.Failure);
+        foreach (DiskEntry file in disk.List("/data/wal")) disk.Delete($"/data/wal/{file.Name}");
+        disk.DeleteDirectory("/data/wal");
+        storage.InspectFolder();
+        Assert.StartsWith("the data folder /data is gone", storage.Failure?.Message);
+    }
+
+    [Fact]
+    public void A_measurement_of_space_that_fails_keeps_the_last_one()
+    {
+        FakeTimeProvider time = new();
+        HookedDisk disk = new(new MemoryDisk { Free = 12_345 });
+        using NodeStorage storage = NodeStorage.Open(Make.Small(), new NodeId(1), null, disk, _pool, time);
+        Assert.Equal(12_345, storage.FreeBytes);
+        disk.AskingForFreeBytes = () => throw new IOException("the server does not answer");
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal((12_345L, null), (storage.FreeBytes, storage.Failure));
+    }
+
+    [Fact]
     public void A_checkpoint_does_not_wait_until_all_zeros_are_written()
     {
         HookedDisk disk = new(new MemoryDisk());

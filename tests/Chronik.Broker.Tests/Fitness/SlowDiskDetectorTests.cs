@@ -2,7 +2,7 @@ using Chronik.Broker.Fitness;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace Chronik.Broker.Tests;
+namespace Chronik.Broker.Tests.Fitness;
 
 /// <summary>Nodes in virtual time. Each looks every 2 s, one after the other, and sees the latest reports of the others.</summary>
 public sealed class SlowDiskDetectorTests

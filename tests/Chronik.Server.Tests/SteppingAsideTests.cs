@@ -1,0 +1,126 @@
+using Chronik.Broker;
+using Chronik.Broker.Fitness;
+using Chronik.Gateway.Tests;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Storage.Testing;
+using Chronik.Storage.Tests;
+
+namespace Chronik.Server.Tests;
+
+/// <summary>Three whole nodes with the times of production. Node 3 is the preferred leader of "t", and alone has "single".</summary>
+[Trait("Tier", "2")]
+[Trait("Systems", "All")]
+public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
+{
+    private static readonly NodeId Ill = new(3);
+
+    private readonly ManualResetEventSlim _diskWorks = new(initialState: true);
+    private readonly MemoryDisk _disk = new();
+    private readonly HookedDisk _hooks;
+    private readonly TestCluster _cluster;
+
+    public SteppingAsideTests()
+    {
+        _hooks = new HookedDisk(_disk);
+        _cluster = new TestCluster { Disks = id => id == Ill.Value ? _hooks : new MemoryDisk() };
+    }
+
+    public async Task InitializeAsync()
+    {
+        for (int id = 1; id <= 3; id++) await _cluster.BeginAsync(id, expect: 3);
+        foreach (ChronikHost host in _cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => _cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 3));
+        NewTopic shared = new() { Name = "t", Assignments = [new PartitionAssignment(0, [Ill, new NodeId(1), new NodeId(2)])] };
+        NewTopic single = new() { Name = "single", Assignments = [new PartitionAssignment(0, [Ill])] };
+        await TestCluster.ApplyAsync(_cluster[1].Node!, new CreateTopics([shared, single]), KafkaError.TopicAlreadyExists);
+        await Eventually.TrueAsync(() => _cluster.Hosts.All(host => LeaderOf("t", host) == Ill && LeaderOf("single", host) == Ill));
+    }
+
+    public async Task DisposeAsync()
+    {
+        _diskWorks.Set();
+        await _cluster.DisposeAsync();
+    }
+
+    public void Dispose() => _diskWorks.Dispose();
+
+    [Fact]
+    public async Task A_producer_leaves_a_blocked_replica_and_no_other_node_may_stop()
+    {
+        TopicId topic = _cluster[1].Node!.Metadata.Topics["t"].Id;
+        _hooks.Writing = file =>
+        {
+            if (file.Path.Contains($"{new PartitionId(topic, 0)}", StringComparison.Ordinal)) _diskWorks.Wait();
+        };
+        _diskWorks.Reset();
+        using KafkaClient waiting = await ConnectAsync(Ill);
+        ProduceRequest request = KafkaClient.Produce("t", KafkaClient.Batch("a"));
+        request.TimeoutMs = int.MaxValue;
+        await waiting.SendAsync(request, 9);
+        await waiting.AssertClosedAsync();
+
+        await Eventually.TrueAsync(() => _cluster.Hosts.All(host => LeaderOf("t", host) is { IsSome: true } leader && leader != Ill));
+        Assert.StartsWith("work is stalled: the replica of t-0 has made no progress", _cluster[3].Node!.Fitness.Problem);
+        await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "t") == KafkaError.NotLeaderOrFollower);
+        await Eventually.TrueAsync(async () => await ProduceAsync(LeaderOf("t", _cluster[1]), "t") == KafkaError.None);
+        await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "single") == KafkaError.None);
+        foreach (ChronikHost asked in _cluster.Hosts)
+            Assert.False((await ((ChronikNode)asked.Node!).StopCheck.RunAsync(new NodeId(1)))!.Ok);
+    }
+
+    [Fact]
+    public async Task A_full_disk_leads_only_what_it_alone_has_until_it_has_room()
+    {
+        long plenty = _disk.Free;
+        _disk.Free = 1 << 20;
+        await Eventually.TrueAsync(() => LeaderOf("t", _cluster[1]) is { IsSome: true } leader && leader != Ill);
+        await Eventually.TrueAsync(() => _cluster[1].Node!.Controller is { IsSome: true } controller && controller != Ill);
+        Assert.Equal((UnfitReason.FullDisk, Ill), (_cluster[3].Node!.Fitness.Reason, LeaderOf("single", _cluster[3])));
+        Assert.False(_cluster[1].Node!.CanServeReads(Ill));
+
+        await TestCluster.CreateTopicAsync(_cluster[1].Node!, "new", partitions: 6, replicas: 2);
+        Assert.DoesNotContain(Ill, _cluster[1].Node!.Metadata.Topics["new"].Partitions.SelectMany(partition => partition.Replicas));
+
+        _disk.Free = plenty;
+        await Eventually.TrueAsync(() => LeaderOf("t", _cluster[1]) == Ill);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_cut_off_sends_its_consumers_away_and_serves_what_it_alone_has()
+    {
+        _cluster.CutOff(_cluster[3]);
+        await Eventually.TrueAsync(() => _cluster[3].Node!.Fitness.Reason == UnfitReason.CutOff);
+        using KafkaClient consumer = await ConnectAsync(Ill);
+        FetchResponse fetched = await consumer.CallAsync(KafkaClient.Fetch("t", 0), 12);
+        Assert.Equal(KafkaError.NotLeaderOrFollower, (KafkaError)fetched.Responses[0].Partitions[0].ErrorCode);
+        await consumer.CallAsync(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12);
+        await consumer.AssertClosedAsync();
+        Assert.Equal(KafkaError.None, await ProduceAsync(Ill, "single"));
+
+        _cluster.CutOff(_cluster[3], isBroken: false);
+        await Eventually.TrueAsync(() => _cluster[3].Node!.Fitness.IsFit);
+    }
+
+    private static NodeId LeaderOf(string topic, ChronikHost asked) =>
+        asked.Node!.Metadata.Topics.TryGetValue(topic, out TopicImage? image) ? asked.Node.Locate(image.Id, 0)!.Leader : NodeId.None;
+
+    private Task<KafkaClient> ConnectAsync(NodeId node) => KafkaClient.ConnectAsync(_cluster[node.Value].KafkaEndpoints[0]);
+
+    /// <summary>A stalled node may close the connection.</summary>
+    private async Task<KafkaError> ProduceAsync(NodeId node, string topic)
+    {
+        if (!node.IsSome) return KafkaError.LeaderNotAvailable;
+        using KafkaClient client = await ConnectAsync(node);
+        try
+        {
+            ProduceResponse response = await client.CallAsync(KafkaClient.Produce(topic, KafkaClient.Batch("b")), 9);
+            return (KafkaError)response.Responses[0].PartitionResponses[0].ErrorCode;
+        }
+        catch (IOException)
+        {
+            return KafkaError.NetworkException;
+        }
+    }
+}

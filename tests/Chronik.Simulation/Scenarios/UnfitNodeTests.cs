@@ -1,0 +1,88 @@
+using Chronik.Broker.Fitness;
+using Xunit;
+
+namespace Chronik.Simulation.Scenarios;
+
+/// <summary>One node of three is ill but alive, and no client wakes its groups.</summary>
+public sealed class UnfitNodeTests
+{
+    private const long Goal = 3_000_000;
+
+    [Fact]
+    public void The_sleeping_followers_of_a_blocked_leader_replace_it_and_sleep_again() => Scenario.Each(5, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed);
+        Node ill = scenario.AwaitLeader().Node;
+        Array.ForEach(ill.Replicas, replica => replica?.Hang());
+        scenario.Until(() => scenario.Sim.Leader(Scenario.Partition)!.Node != ill, "new leader", Goal);
+        scenario.Until(() => scenario.Sim.Leader(Scenario.Partition) is { Core.IsAsleep: true, View.Isr.Count: 2 }, "sleep without it");
+        scenario.Finish();
+    });
+
+    [Fact]
+    public void A_leader_that_is_blocked_long_after_its_nodes_stall_began_is_replaced_too() => Scenario.Each(5, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed, Plant.Find(nameof(ShellFault.KeepLeading)));
+        ReplicaHost leader = scenario.AwaitLeader();
+        leader.Node.Replicas[0]!.Hang();
+        scenario.Sim.RunFor(10_000_000);
+        scenario.Until(() => IsAsleep(scenario), "sleep");
+        Assert.Same(leader, scenario.AwaitLeader());
+        leader.Hang();
+        scenario.AwaitLeader(Scenario.Partition, leader.Node.Id);
+        scenario.Finish();
+    });
+
+    [Fact]
+    public void An_unfit_voter_lets_a_fit_one_be_elected() => Scenario.Each(10, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed, Plant.Find(nameof(ShellFault.KeepLeading)));
+        Node leader = scenario.AwaitLeader().Node;
+        Node preferred = scenario.Nodes[scenario.AwaitLeader().Core.Membership.Voters.First(voter => voter != leader.Self).Value];
+        preferred.Fitness.IsDemoted = true;
+        scenario.Sim.RunFor(1_000_000);
+        leader.Crash(CrashKind.Kill);
+        Assert.NotSame(preferred, scenario.AwaitLeader().Node);
+        scenario.Finish();
+    });
+
+    [Fact]
+    public void An_unfit_voter_with_the_longest_log_is_elected_all_the_same() => Scenario.Each(5, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed, Plant.Find(nameof(ShellFault.KeepLeading)));
+        Node leader = scenario.AwaitLeader().Node;
+        Node unfit = scenario.Nodes[scenario.Other(leader.Id)];
+        unfit.Fitness.IsDemoted = true;
+        scenario.Sim.Network.Cut(leader.Id, scenario.Other(leader.Id, unfit.Id));
+        scenario.Produce(1);
+        leader.Crash(CrashKind.Kill);
+        Assert.Same(unfit, scenario.AwaitLeader().Node);
+        scenario.Finish();
+    });
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Full_disks_of_a_majority_cause_no_transfer(int full) => Scenario.Each(3, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed);
+        ReplicaHost leader = scenario.AwaitLeader();
+        long term = leader.Core.Term.Value;
+        foreach (Node follower in scenario.Nodes.Where(node => node != leader.Node).Take(full - 1)) follower.Disk.Space.ReachReserve(1);
+        scenario.Sim.RunFor(1_000_000);
+        leader.Node.Disk.Space.ReachReserve(1);
+        scenario.Sim.RunFor(10_000_000);
+        Assert.Equal((UnfitReason.FullDisk, term), (leader.Node.Fitness.Report.Reason, scenario.AwaitLeader().Core.Term.Value));
+        scenario.Finish();
+    });
+
+    private static Scenario BeginAsleep(ulong seed, Plant? plant = null)
+    {
+        Scenario scenario = new(Parameters.Calm(seed) with { JudgesFitness = true, NoticesDeath = seed % 2 == 0 }, plant);
+        scenario.Produce(1);
+        scenario.Until(() => IsAsleep(scenario), "sleep");
+        return scenario;
+    }
+
+    private static bool IsAsleep(Scenario scenario) => scenario.Nodes.All(node => scenario.Replica(node.Id).Core.IsAsleep);
+}
