@@ -18,6 +18,9 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     public const short MetadataVersionWithIds = 10;
 
+    /// <summary>How long one broker may name no leader before another is asked. Most elections are shorter.</summary>
+    public static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<string, ClientConnection> _connections = new();
     private readonly ConcurrentDictionary<int, string> _addresses = new();
     private ClientConnection? _anyBroker;
@@ -147,6 +150,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt, Func<T, string?>? messageOf = null)
     {
         RetryTimeout retries = NewRetryTimeout();
+        RetryTimeout sameBroker = new(ElectionTime);
         while (true)
         {
             try
@@ -157,6 +161,11 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
                 if (!error.IsRetriable()) throw refusal;
                 retries.ThrowIfExpired(refusal.Message); // Throws once the time for retries is over.
+                if (error.MayComeFromOldMetadata() && !sameBroker.AllowsRetry())
+                {
+                    ChangeBroker();
+                    sameBroker.Reset();
+                }
             }
             catch (ConnectionLostException lost)
             {
@@ -185,10 +194,16 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <param name="suspect">If given, the connection is closed only if it goes to this address.</param>
     public void ChangeBroker(string? suspect = null)
     {
-        _lastFailedAddress = suspect ?? _anyBroker?.Address;
+        _lastFailedAddress = suspect ?? _anyBroker?.Address ?? _lastFailedAddress;
         if (_anyBroker is not { } current || current.Address != _lastFailedAddress) return;
         _anyBroker = null;
         current.Dispose();
+    }
+
+    /// <summary>Takes the next metadata from another broker than this one, which has failed as a leader.</summary>
+    public void AvoidBroker(int id)
+    {
+        if (_addresses.TryGetValue(id, out string? address)) ChangeBroker(address);
     }
 
     public void Dispose()

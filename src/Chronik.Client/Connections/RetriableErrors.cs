@@ -14,6 +14,11 @@ internal static class RetriableErrors
         or KafkaError.ReplicaNotAvailable or KafkaError.ShareSessionNotFound or KafkaError.InvalidShareSessionEpoch
         or KafkaError.ShareSessionLimitReached or KafkaError.FencedStateEpoch;
 
+    /// <summary>True for the errors that last for ever if only one broker is asked, and that broker is cut off from the others.</summary>
+    public static bool MayComeFromOldMetadata(this KafkaError error) => error
+        is KafkaError.LeaderNotAvailable or KafkaError.NotLeaderOrFollower or KafkaError.CoordinatorNotAvailable
+        or KafkaError.NotCoordinator;
+
     /// <summary>True if a retry may succeed.</summary>
     public static bool IsRetriable(this Exception failure) => failure switch
     {

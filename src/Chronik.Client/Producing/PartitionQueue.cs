@@ -20,8 +20,11 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
 
     public bool IsEmpty => _batch.Count + _requeued.Count + _waiting.Count == 0;
 
-    /// <summary>True if retries have lasted for longer than an election.</summary>
-    public bool IsStuck => _failingSince is { } since && Stopwatch.GetElapsedTime(since) > ClientHealth.RetryGracePeriod;
+    /// <summary>How long the batch has been retried.</summary>
+    public TimeSpan FailingFor => _failingSince is { } since ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
+
+    /// <summary>True if retries have lasted for longer than a slow election.</summary>
+    public bool IsStuck => FailingFor > ClientHealth.RetryGracePeriod;
 
     public IEnumerable<PendingRecord> All => _batch.Concat(_requeued).Concat(_waiting);
 

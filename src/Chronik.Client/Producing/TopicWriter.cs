@@ -180,9 +180,12 @@ internal sealed class TopicWriter : IAsyncDisposable
         if (partition.IsEmpty) _partitions.Remove(result.Partition);
         if (MayHaveOldMetadata(result)) _nextLookup = default;
 
-        // The broker that supplies the metadata may be cut off and name an old leader, so another broker is asked. Leaders is null for a
-        // hosted broker, which forwards the requests itself.
-        if (partition.IsStuck && _producer!.Topic.Leaders is not null) Connections.ChangeBroker();
+        // The broker that supplies the metadata may be ill or cut off, and name itself, no leader or an old one. So another broker is
+        // asked. Leaders is null for a hosted broker, which forwards the requests itself.
+        if (result.Outcome != BatchOutcome.Retrying || _producer!.Topic.Leaders is not { } leaders) return;
+        int leader = leaders.GetValueOrDefault(result.Partition, -1);
+        if (partition.IsStuck || (leader < 0 && partition.FailingFor > KafkaCluster.ElectionTime)) Connections.ChangeBroker();
+        else Connections.AvoidBroker(leader);
     }
 
     private WriteFailure FailureOf(Exception cause)
