@@ -142,6 +142,10 @@ def wal_mib(node: Broker) -> float:
     return blocks * 512 / (1 << 20)
 
 
+def times_aside(node: Broker) -> int:
+    return Path(node.folder, "output.txt").read_text(errors="replace").count("steps aside")
+
+
 def grow_topic(address: tuple[str, int], partitions: int) -> None:
     """Sends version 0 of CreatePartitions."""
     topic = struct.pack(">ih", 1, len(TOPIC)) + TOPIC.encode()
@@ -169,6 +173,8 @@ class Turn:
         while self.cluster.name != CACHE and not producer.done():
             wait([producer], timeout=0.5)
             largest_wal = max(largest_wal, *map(wal_mib, self.cluster.nodes))
+        if self.cluster.name != CACHE and len(self.cluster.nodes) > 1:
+            self.add("times that a node stepped aside", "times", sum(map(times_aside, self.cluster.nodes)), absolute=("<=", 0))
         report = self.checked(producer)
         goals = ONE_NODE_GOALS.get(self.load, Goals()) if len(self.cluster.nodes) == 1 else Goals()
         self.add("achieved", "MB/s", report["mb_s"])
