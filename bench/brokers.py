@@ -199,12 +199,12 @@ def own_folder(folder, node, count, last=None):
     return own
 
 
-def kafka_nodes(name, home, folder, port, count, more=(), last=None):
+def kafka_nodes(name, home, folder, port, count, more=(), last=None, host=lambda node: "127.0.0.1"):
     """Kafka's brokers, which are also controllers. Each uses two ports."""
     java = ["java", "-cp", os.path.join(home, "libs", "*")]
     tool = java + ["kafka.tools.StorageTool"]
     cluster = subprocess.run(tool + ["random-uuid"], capture_output=True, text=True, check=True).stdout.split()[-1]
-    voters = ",".join(f"{node}@127.0.0.1:{port + 2 * node - 1}" for node in range(1, count + 1))
+    voters = ",".join(f"{node}@{host(node)}:{port + 2 * node - 1}" for node in range(1, count + 1))
     majority = count // 2 + 1
     nodes = []
     for node in range(1, count + 1):
@@ -214,8 +214,8 @@ def kafka_nodes(name, home, folder, port, count, more=(), last=None):
             "node.id": node,
             "controller.quorum.voters": voters,
             "controller.listener.names": "CONTROLLER",
-            "listeners": f"PLAINTEXT://127.0.0.1:{at},CONTROLLER://127.0.0.1:{at + 1}",
-            "advertised.listeners": f"PLAINTEXT://127.0.0.1:{at}",
+            "listeners": f"PLAINTEXT://{host(node)}:{at},CONTROLLER://{host(node)}:{at + 1}",
+            "advertised.listeners": f"PLAINTEXT://{host(node)}:{at}",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
             "log.dirs": os.path.join(own, "data"),
             "min.insync.replicas": majority,
@@ -234,5 +234,5 @@ def kafka_nodes(name, home, folder, port, count, more=(), last=None):
             file.writelines(f"{setting}\n" for setting in more)
         subprocess.run(tool + ["format", "-t", cluster, "-c", path], check=True, capture_output=True)
         server = java[:1] + ["-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"] + java[1:] + ["kafka.Kafka", path]
-        nodes.append(Broker(name, own, at, server))
+        nodes.append(Broker(name, own, at, server, host(node)))
     return nodes

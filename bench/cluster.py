@@ -119,10 +119,10 @@ class Cluster:
         return load(self.name, self.nodes[0].address, [node.process.pid for node in self.nodes[:-1]], arguments)
 
 
-def chronik_nodes(options, folder, port, later=0, name=OURS):
+def chronik_nodes(options, folder, port, later=0, name=OURS, host=lambda node: "127.0.0.1"):
     """Nodes of Chronik. Each uses three ports: for clients, health checks and other nodes. Some may join later."""
     def address(node, which):
-        return f"127.0.0.1:{port + 3 * (node - 1) + which}"
+        return f"{host(node)}:{port + 3 * (node - 1) + which}"
 
     nodes = []
     for node in range(1, NODES + later + 1):
@@ -132,7 +132,7 @@ def chronik_nodes(options, folder, port, later=0, name=OURS):
         for seed in range(1, NODES + 1):
             command += ["--seed", address(seed, 2)]
         command += ["--set", "chronik.broker.min.insync.replicas=2"]
-        nodes.append(Broker(name, own, port + 3 * (node - 1), command))
+        nodes.append(Broker(name, own, port + 3 * (node - 1), command, host(node)))
     return nodes
 
 

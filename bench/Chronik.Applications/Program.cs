@@ -14,7 +14,17 @@ const string Help = """
       codec-NAME     full batches with none, gzip, snappy, lz4 or zstd
       commits        a consumer that commits after each record
       transactions   one transaction after the other
+
+    usage: applications steady HOST:PORT,... TOPIC PARTITIONS GROUP BROKER
+    Writes and reads with Chronik.Client until it is killed, for illness.py. BROKER is chronik or kafka.
     """;
+
+if (args is ["steady", string servers, string topicName, string partitions, string group, string broker])
+{
+    QueueOptions queue = new() { ConfigureGroup = broker != "kafka" }; // Kafka lacks a setting that the worker would add.
+    await SteadyClient.RunAsync(servers, topicName, int.Parse(partitions, CultureInfo.InvariantCulture), group, queue);
+    return 1;
+}
 
 if (args.Length < 2)
 {
