@@ -5,6 +5,8 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   for program in kcat chromium zip unzip; do command -v "$program" >/dev/null || missing+=("$program"); done
   command -v knotd >/dev/null || missing+=(knot)
   command -v ip >/dev/null || missing+=(iproute2)
+  # Tests compile the libraries that make a node ill or starve it.
+  { command -v cc >/dev/null && [ -e /usr/include/stdio.h ]; } || missing+=(gcc libc6-dev)
   # The JDK, because tests run Java programs from their source.
   command -v javac >/dev/null || missing+=(default-jdk-headless)
   command -v wine >/dev/null || missing+=(wine wine64)

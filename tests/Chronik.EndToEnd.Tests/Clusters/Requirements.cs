@@ -5,6 +5,9 @@ internal static class Requirements
 {
     private static readonly Lazy<string?> NoNamespaces = new(() => NotRoot() ?? Installed.Missing("ip netns", "ip", "netns", "list"));
 
+    private static readonly Lazy<string?> NoCompiler =
+        new(() => OperatingSystem.IsLinux() ? Installed.Missing("a C compiler", "cc", "--version") : "needs Linux");
+
     /// <summary>True when the long variants run (CHRONIK_CLUSTER_LONG=1).</summary>
     public static bool IsLong { get; } = Environment.GetEnvironmentVariable("CHRONIK_CLUSTER_LONG") == "1";
 
@@ -21,6 +24,9 @@ internal static class Requirements
 
     public static string? WhyNoMounts => NotRoot();
 
+    /// <summary>Why no library for LD_PRELOAD can be compiled; null if one can.</summary>
+    public static string? WhyNoCompiler => NoCompiler.Value;
+
     private static string? NotRoot() => Environment.UserName == "root" && OperatingSystem.IsLinux() ? null : "needs root on Linux";
 }
 
@@ -36,6 +42,13 @@ public sealed class NetworkFactAttribute : FactAttribute
 public sealed class MountFactAttribute : FactAttribute
 {
     public MountFactAttribute() => Skip = Requirements.WhyNoMounts;
+}
+
+/// <summary>A test that runs the last release on starved processes; skipped without it, or without a C compiler.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class StarvedUpgradeFactAttribute : FactAttribute
+{
+    public StarvedUpgradeFactAttribute() => Skip = new OldBuildFactAttribute().Skip ?? Requirements.WhyNoCompiler;
 }
 
 /// <summary>A test that runs the last release; skipped without it.</summary>

@@ -54,7 +54,7 @@ internal sealed class AllFeatures : IAsyncDisposable
     ];
 
     /// <summary>Starts the nodes and the clients, runs the events, and checks each feature's promise.</summary>
-    /// <param name="name">The folder in TestResults that gets the logs after a failure.</param>
+    /// <param name="name">The folder in TestResults that gets the logs and the history after a failure.</param>
     /// <param name="events">What happens to the cluster.</param>
     public async Task RunAsync(string name, Func<Task> events)
     {
@@ -102,6 +102,8 @@ internal sealed class AllFeatures : IAsyncDisposable
     {
         string folder = Directory.CreateDirectory(Path.Combine(Shell.Repository, "TestResults", name)).FullName;
         File.WriteAllLines(Path.Combine(folder, "copier.log"), _copierLog.Lines);
+        File.WriteAllLines(Path.Combine(folder, "findings.txt"), _workload.Findings.All);
+        File.WriteAllLines(Path.Combine(folder, "history.txt"), _workload.Findings.History.Lines);
         foreach (NodeProcess node in Cluster.Nodes) File.WriteAllLines(Path.Combine(folder, $"node-{node.Id}.log"), node.Lines);
         return folder;
     }

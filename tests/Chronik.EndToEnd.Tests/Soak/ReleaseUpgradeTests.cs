@@ -5,18 +5,21 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Soak;
 
-/// <summary>The steps of docs/upgrades.md, from the program of the last release.</summary>
+/// <summary>The steps of docs/upgrades.md, from the program of the last release. Single threads of the nodes stall at random.</summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "3")]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
 {
-    [OldBuildFact]
+    [StarvedUpgradeFact]
     public async Task All_features_go_on_while_nodes_are_upgraded_and_one_goes_back()
     {
         string old = Requirements.OldBuild!;
         await using AllFeatures features = new(nodes: 3, output);
         IReadOnlyList<NodeProcess> nodes = features.Cluster.Nodes;
-        foreach (NodeProcess node in nodes) node.Program = old;
+        string starve = Path.Combine(AppContext.BaseDirectory, "starve.so");
+        string source = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests", "Soak", "starve.c");
+        await Shell.RunAsync("cc", "-O2", "-shared", "-fPIC", "-o", starve, source);
+        foreach (NodeProcess node in nodes) (node.Program, node.Preload) = (old, starve);
         await features.RunAsync("upgrade", async () =>
         {
             foreach (NodeProcess node in nodes) await RestartAsync(node, Shell.Chronik);

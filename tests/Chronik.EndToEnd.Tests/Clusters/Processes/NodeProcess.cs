@@ -34,6 +34,9 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>Makes the node imitate the first version, which supports only level 1, from its next start on.</summary>
     public bool IsOld { get; set; }
 
+    /// <summary>A library for LD_PRELOAD, from the next start on.</summary>
+    public string? Preload { get; set; }
+
     public bool IsRunning => _process is { HasExited: false };
 
     public bool HasEndedUnkilled => _process is { HasExited: true, IsKilled: false };
@@ -66,6 +69,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         // Nodes run for seconds only, so no code is worth a second compilation.
         start.Environment["DOTNET_TC_CallCounting"] = "0";
         if (IsOld) start.Environment["CHRONIK_TEST_MAX_LEVEL"] = $"{FeatureLevel.Oldest}";
+        if (Preload is not null) start.Environment["LD_PRELOAD"] = Preload;
         _lines.Enqueue("--- started");
         _process = new ChronikProcess(start, _lines.Enqueue);
     }

@@ -9,7 +9,11 @@ internal sealed class Findings
 
     private readonly ConcurrentQueue<string> _all = new();
 
-    public void Add(string finding) => _all.Enqueue(finding);
+    public IEnumerable<string> All => _all;
+
+    public History History { get; } = new();
+
+    public void Add(string finding) => _all.Enqueue($"{DateTime.UtcNow:HH:mm:ss.ffffff} {finding}");
 
     public void AssertNone() =>
         Assert.True(_all.IsEmpty, $"{_all.Count} findings, the first are:\n{string.Join('\n', _all.Take(Shown))}");

@@ -30,6 +30,7 @@ internal sealed class Prober(ClusterClient client, string topic, int partitions,
                 (_, Address leader) = await client.LeaderAsync(topic, partition);
                 using Connection connection = await Connection.OpenAsync(leader);
                 long acknowledged = acknowledgedEnd(partition);
+                DateTime asked = DateTime.UtcNow;
                 ListOffsetsResponse answer = await connection.CallAsync(
                     new ListOffsetsRequest
                     {
@@ -37,7 +38,9 @@ internal sealed class Prober(ClusterClient client, string topic, int partitions,
                         Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = partition, Timestamp = Latest }] }],
                     },
                     7);
-                Check(partition, acknowledged, answer.Topics[0].Partitions[0]);
+                ListOffsetsResponse.ListOffsetsPartitionResponse found = answer.Topics[0].Partitions[0];
+                if (found.ErrorCode == 0) findings.History.Add(asked, leader, partition, "latest offset", found.Offset);
+                Check(partition, acknowledged, found);
             }
             catch (RetryException)
             {

@@ -83,6 +83,7 @@ internal sealed class Reader(ClusterClient client, string topic, Func<int, long>
 
         // All records acknowledged by now must be below the high watermark in any answer to a later request.
         Dictionary<int, long> acknowledged = partitions.ToDictionary(partition => partition, acknowledgedEnd);
+        DateTime asked = DateTime.UtcNow;
         FetchResponse response = await connection.CallAsync(request, Version);
         foreach (FetchResponse.PartitionData data in response.Responses.SelectMany(one => one.Partitions))
         {
@@ -95,6 +96,7 @@ internal sealed class Reader(ClusterClient client, string topic, Func<int, long>
                 continue;
             }
 
+            findings.History.Add(asked, leader, partition, "high watermark", data.HighWatermark);
             if (data.HighWatermark < 0 && data.Records is not { Length: > 0 })
             {
                 // This replica cannot confirm reads at the moment; another one may.

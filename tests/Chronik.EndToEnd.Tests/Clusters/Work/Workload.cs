@@ -36,6 +36,8 @@ internal sealed class Workload
         _maker = new TopicMaker(client, MadePrefix, keptTopics, madeReplicas);
     }
 
+    public Findings Findings => _findings;
+
     /// <summary>Number of acknowledged records in all partitions.</summary>
     public long Acknowledged => _writers.Sum(writer => writer.AcknowledgedEnd);
 

@@ -21,7 +21,7 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    private readonly Queue<long> _unacknowledged = new();
+    private readonly Queue<(long Value, DateTime FirstSent)> _unacknowledged = new();
     private readonly List<long> _acknowledgedAt = [];
     private (long Id, short Epoch)? _producer;
     private Address? _hint;
@@ -70,7 +70,7 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
                 Address leader = _hint ?? (await client.LeaderAsync(topic, partition)).Address;
                 _hint = null;
                 using Connection connection = await Connection.OpenAsync(leader);
-                await WriteAsync(connection);
+                await WriteAsync(connection, leader);
             }
             catch (RetryException e)
             {
@@ -91,10 +91,10 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
             : throw new RetryException($"no producer id: {(KafkaError)answer.ErrorCode}");
     }
 
-    private async Task WriteAsync(Connection connection)
+    private async Task WriteAsync(Connection connection, Address leader)
     {
         // Repeats the open records of the last connection with the same sequence numbers.
-        foreach (long value in _unacknowledged) await connection.SendAsync(Request(value), Version);
+        foreach ((long value, _) in _unacknowledged) await connection.SendAsync(Request(value), Version);
         Task<ProduceResponse>? receiving = null;
         long due = Environment.TickCount64;
         while (!_stopped || _unacknowledged.Count > 0)
@@ -102,8 +102,9 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
             long wait = due - Environment.TickCount64;
             if (!_stopped && wait <= 0 && _unacknowledged.Count < InFlight)
             {
+                DateTime sent = DateTime.UtcNow;
                 await connection.SendAsync(Request(_next), Version);
-                _unacknowledged.Enqueue(_next++);
+                _unacknowledged.Enqueue((_next++, sent));
                 due = Environment.TickCount64 + (long)Interval.TotalMilliseconds;
                 continue;
             }
@@ -113,7 +114,7 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
             else if (wait <= 0) await receiving;
             else await Task.WhenAny(receiving, Task.Delay((int)wait));
             if (receiving is not { IsCompleted: true }) continue;
-            Settle(await receiving);
+            Settle(await receiving, leader);
             receiving = null;
         }
     }
@@ -136,7 +137,7 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
         };
     }
 
-    private void Settle(ProduceResponse response)
+    private void Settle(ProduceResponse response, Address broker)
     {
         ProduceResponse.PartitionProduceResponse answer = response.Responses[0].PartitionResponses[0];
         KafkaError error = (KafkaError)answer.ErrorCode;
@@ -148,11 +149,12 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
 
             // Batches after a refused one are out of order. The next connection starts with the oldest.
             if (!Errors.IsRetriable(error) && error != KafkaError.OutOfOrderSequenceNumber)
-                findings.Add($"{topic}-{partition}: number {_unacknowledged.Peek()} was refused with {error} {answer.ErrorMessage}");
+                findings.Add($"{topic}-{partition}: number {_unacknowledged.Peek().Value} was refused with {error} {answer.ErrorMessage}");
             throw new RetryException($"{topic}-{partition}: {error}");
         }
 
-        long value = _unacknowledged.Dequeue();
+        (long value, DateTime firstSent) = _unacknowledged.Dequeue();
+        findings.History.Add(firstSent, broker, partition, "written at", answer.BaseOffset);
         if (answer.BaseOffset != value)
             findings.Add($"{topic}-{partition}: number {value} was acknowledged at offset {answer.BaseOffset}");
         lock (_acknowledgedAt) _acknowledgedAt.Add(Stopwatch.GetTimestamp());
