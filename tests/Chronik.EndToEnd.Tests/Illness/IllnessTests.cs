@@ -1,0 +1,43 @@
+using Chronik.EndToEnd.Tests.Clusters;
+using Xunit.Abstractions;
+
+namespace Chronik.EndToEnd.Tests.Illness;
+
+/// <summary>One of three nodes is ill but alive, while librdkafka, Java's client and Chronik.Client run. drill.py has the checks.</summary>
+/// <remarks>A drill mostly waits, so it runs beside the cluster tests.</remarks>
+public sealed class IllnessTests(ITestOutputHelper output)
+{
+    [IllnessTheory]
+    [Trait("Tier", "2")]
+    [InlineData("writes-hang")]
+    public Task All_work_goes_on_while_a_disk_hangs(string illness) => DrillAsync(illness);
+
+    [IllnessTheory]
+    [Trait("Tier", "3")]
+    [InlineData("writes-hang")]
+    [InlineData("writes-slow")]
+    [InlineData("reads-hang")]
+    [InlineData("disk-full")]
+    [InlineData("folder-gone")]
+    [InlineData("cut-off")]
+    public Task All_work_goes_on_while_a_node_is_ill(string illness) => DrillAsync(illness);
+
+    private async Task DrillAsync(string illness)
+    {
+        string project = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests");
+        string build = Path.GetRelativePath(project, AppContext.BaseDirectory);
+        string client = Path.Combine(Shell.Repository, "bench", "Chronik.Applications", build, "applications");
+        string logs = Path.Combine(Shell.Repository, "TestResults", "illness", illness);
+        string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, client, illness, logs];
+        output.WriteLine(await Shell.RunAsync(Installed.Python, arguments, limit: 3 * Eventually.Timeout));
+    }
+}
+
+/// <summary>A test that makes a node ill; skipped with the reason where that is impossible.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class IllnessTheoryAttribute : TheoryAttribute
+{
+    public IllnessTheoryAttribute() => Skip = Requirements.WhyNoNamespaces ?? Requirements.WhyNoCompiler
+        ?? Installed.SkipReason(Client.Kcat) ?? Installed.SkipReason(Client.Java) ?? Installed.Missing("javac", "javac", "-version")
+        ?? Installed.Missing("python3", Installed.Python, "--version");
+}
