@@ -113,6 +113,10 @@ class IllCluster:
     def led_by_patient(self, *topics: str) -> list[Partition]:
         return [one for one in self.witness.partitions(*topics) if one.leader == self.patient.number]
 
+    def await_leadership(self) -> None:
+        """The start of the clients can cause elections on a busy machine. Without a leadership, the node's illness would show little."""
+        until(f"node {self.patient.number} leads a partition of {BUSY}", lambda: self.led_by_patient(BUSY))
+
     def name_at_patient(self, prefix: str, of_transactions: bool = False) -> str:
         """A name for a group or for transactions, whose coordinator is the patient."""
         names = (f"{prefix}-{number}" for number in itertools.count())

@@ -52,7 +52,7 @@ def watch(cluster: IllCluster, clients: Clients, began: float) -> None:
     for program in (name for name, process in clients.processes.items() if process.poll() is not None):
         progress(f"  {program} has given up")
     if ends and not have_left:
-        progress("  a group has not committed since")
+        progress("  a group has not committed at another node")
 
 
 def shown(seconds: float) -> str:
@@ -65,6 +65,7 @@ def measure(cluster: IllCluster, illness: Illness, options: Namespace, work: Pat
     with cluster.running(illness, {BUSY: PARTITIONS} | ({IDLE: options.idle} if options.idle else {})):
         clients = Clients(cluster, options, work)
         with clients.running():
+            cluster.await_leadership()
             began = time.monotonic()
             progress(f"  node {cluster.patient.number} falls ill at {time.time():.3f}")
             illness.begin(cluster.patient)

@@ -103,8 +103,8 @@ def check_transactions(cluster: IllCluster, clients: Clients) -> int:
 
 
 def drill(cluster: IllCluster, clients: Clients, illness: Illness) -> None:
+    cluster.await_leadership()
     led = {(one.topic, one.number) for one in cluster.led_by_patient(BUSY, IDLE, PAYMENTS)}
-    require(led, "the node leads nothing before its illness")
     began = time.monotonic()
     illness.begin(cluster.patient)
     until("all partitions have other leaders", lambda: all(
