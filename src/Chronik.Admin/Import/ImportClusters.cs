@@ -46,8 +46,7 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     public async Task<IEnumerable<ImportTopic>> FindOrphansAsync(IEnumerable<ImportTopic> ofSource)
     {
         IEnumerable<string> here = (await Target.MetadataAsync(null)).Topics.Where(one => !one.IsInternal).Select(one => one.Name!);
-        (_, Dictionary<string, DescribedTopic> others) =
-            await DescribeAsync(Target, [.. here.Except(ofSource.Select(one => one.Name))], "this cluster");
+        Dictionary<string, DescribedTopic> others = await DescribeCopiesAsync([.. here.Except(ofSource.Select(one => one.Name))]);
         string? cluster = (await Source.MetadataAsync([])).ClusterId;
         return others.Select(one => new ImportTopic(one.Key, cluster, Original: null, one.Value)).Where(topic => topic.IsOfSourceCluster);
     }
@@ -56,7 +55,7 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
     public async Task<IReadOnlyList<ImportTopic>> DescribeAsync(IReadOnlyCollection<string> names)
     {
         (string? cluster, Dictionary<string, DescribedTopic> originals) = await DescribeAsync(Source, names, "the source");
-        (_, Dictionary<string, DescribedTopic> copies) = await DescribeAsync(Target, names, "this cluster");
+        Dictionary<string, DescribedTopic> copies = await DescribeCopiesAsync(names);
         return
         [
             .. names.Order(StringComparer.Ordinal)
@@ -64,7 +63,11 @@ internal sealed record ImportClusters(KafkaCluster Source, KafkaCluster Target)
         ];
     }
 
-    private static async Task<(string? ClusterId, Dictionary<string, DescribedTopic>)> DescribeAsync(
+    /// <summary>Asks only the target. A topic that it lacks is left out.</summary>
+    public async Task<Dictionary<string, DescribedTopic>> DescribeCopiesAsync(IReadOnlyCollection<string> names) =>
+        (await DescribeAsync(Target, names, "this cluster")).Topics;
+
+    private static async Task<(string? ClusterId, Dictionary<string, DescribedTopic> Topics)> DescribeAsync(
         KafkaCluster cluster, IReadOnlyCollection<string> names, string place)
     {
         MetadataResponse metadata = await cluster.MetadataAsync(names, withIds: true);

@@ -79,7 +79,7 @@ internal sealed class ImportReport(Session session) : IImportObserver, IDisposab
     /// <summary>The time left follows from how fast the lag shrinks, so it allows for the source's new records.</summary>
     private string Outlook(ImportProgress progress)
     {
-        if (progress.Lag is not { } lag) return "; waiting for leaders";
+        if (progress.Lag is not { } lag) return progress.IsGrowthRefused ? "; new partitions are refused" : "; waiting for leaders";
         _samples.Enqueue((Stopwatch.GetTimestamp(), progress.Bytes, lag));
         while (_samples.Count > 1 && Stopwatch.GetElapsedTime(_samples.Peek().At) > Window) _samples.Dequeue();
         if (lag == 0) return "; caught up";

@@ -5,7 +5,8 @@ namespace Chronik.Admin;
 
 /// <param name="Lag">The offsets that remain to be copied; null while that is unknown for a partition.</param>
 /// <param name="Problem">A failure since the last report, which is being retried.</param>
-internal sealed record ImportProgress(int Topics, long Bytes, long? Lag, string? Problem);
+/// <param name="IsGrowthRefused">True while this cluster refuses partitions that the source has added.</param>
+internal sealed record ImportProgress(int Topics, long Bytes, long? Lag, string? Problem, bool IsGrowthRefused);
 
 /// <summary>Follows an import.</summary>
 internal interface IImportObserver
@@ -36,6 +37,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
     private readonly HashSet<Guid> _copyIds = [];
     private readonly Dictionary<string, Deadline> _missingUntil = [];
     private bool _hasAllRoutes;
+    private bool _isGrowthRefused;
 
     /// <param name="topics">Their copies exist.</param>
     public async Task RunAsync(IEnumerable<string> topics)
@@ -65,7 +67,8 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
 
             bool isLagKnown = _hasAllRoutes && lanes.Copies.All(copy => copy.IsChecked || copy.Lag > 0);
             if (_active.Count == 0) return;
-            observer.Progressed(new(_active.Count, rate.Bytes, isLagKnown ? lanes.Copies.Sum(copy => copy.Lag) : null, problem));
+            long? lag = isLagKnown ? lanes.Copies.Sum(copy => copy.Lag) : null;
+            observer.Progressed(new(_active.Count, rate.Bytes, lag, problem, _isGrowthRefused));
             await Task.Delay(Tick, clusters.Stop);
         }
     }
@@ -86,6 +89,7 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
             lanes.Assign(active.SelectMany(topic => topic.Routes));
             _hasAllRoutes = active.All(topic => topic.Original?.Partitions <= topic.Copy?.Partitions);
             string? refusal = await GrowAllAsync(active.Where(one => one.Original?.Partitions > one.Copy?.Partitions));
+            _isGrowthRefused = refusal is not null;
             await EndOrdinaryAsync([.. topics.Where(one => one.IsOrdinary).Select(one => one.Name)]);
             return refusal;
         }
@@ -116,12 +120,15 @@ internal sealed class Importer(ImportClusters clusters, long? bytesPerSecond, II
         if (names.Length == 0) return;
 
         // The ids are read again, because a topic may have been replaced between the requests for its id and for its settings.
-        foreach (ImportTopic topic in (await clusters.DescribeAsync(names)).Where(one => one.IsOrdinary && _copyIds.Contains(one.Copy!.Id)))
+        Dictionary<string, DescribedTopic> copies = await clusters.DescribeCopiesAsync(names);
+        foreach (string name in names)
         {
-            observer.Finished(topic.Name);
-            _active.Remove(topic.Name);
+            if (copies.GetValueOrDefault(name) is not { ImportSource: null } copy || !_copyIds.Contains(copy.Id)) continue;
+            observer.Finished(name);
+            _active.Remove(name);
         }
 
+        if (!names.Any(_active.Contains)) return;
         IReadOnlyList<ImportStatus> others = await ImportStatus.ReadAsync(clusters, names.Where(_active.Contains));
         foreach (ImportStatus status in others.Where(one => one.Topic.IsOrdinary))
         {

@@ -31,16 +31,45 @@ internal sealed record AclImport(IReadOnlyList<AclRule> Missing, IReadOnlyList<s
         IEnumerable<AclRule> fences = (await clusters.Target.MetadataAsync(null)).Topics.Select(topic => Fence(topic.Name!));
         AclRule[] missing = [.. originals.Except(present).Except(fences)];
         if (!await MayBeMoreOpenAsync(clusters)) return new AclImport(missing, []);
-        AclTable all = present.Concat(missing).Aggregate(AclTable.Empty, (table, rule) => table.Add(rule));
+        AclTable all = TableOf(present.Concat(missing));
         if (!all.Covers(AclResourceType.Cluster, AclRule.ClusterName))
         {
             throw new ClientException(
-                $"no ACL covers this cluster, so {AclSettings.UnprotectedKey} lets everyone grant themselves the copies. "
+                $"no ACL covers this cluster, so {AclSettings.UnprotectedKey} lets everyone change ACLs and then read the copies. "
                 + "Turn it off, give the cluster an ACL, or add --no-acls.");
         }
 
         return new AclImport(missing, [.. newTopics.Where(topic => !all.Covers(AclResourceType.Topic, topic))]);
     }
+
+    /// <summary>Whether a copy without the source's ACLs may be open to people whom the source refuses. In doubt, it may.</summary>
+    public static async Task<bool> MayOpenAsync(ImportClusters clusters, string topic)
+    {
+        try
+        {
+            bool hasRule = Covers(await AclChanges.ListAsync(clusters.Source), AclResourceType.Topic, topic);
+            if (!hasRule && (await AclSettings.ReadAsync(clusters.Source)).AllowsUnprotected == true) return false;
+        }
+        catch (ClientException e) when (e.Error != KafkaError.None)
+        {
+            if (e.Error == KafkaError.SecurityDisabled) return false;
+        }
+
+        try
+        {
+            IReadOnlyList<AclRule> present = await AclChanges.ListAsync(clusters.Target);
+            bool isCovered = Covers(present, AclResourceType.Topic, topic) && Covers(present, AclResourceType.Cluster, AclRule.ClusterName);
+            return !isCovered && (await AclSettings.ReadAsync(clusters.Target)).AllowsUnprotected != false;
+        }
+        catch (ClientException e) when (e.Error != KafkaError.None)
+        {
+            return true; // This cluster checks no ACLs, or does not list them.
+        }
+    }
+
+    private static bool Covers(IEnumerable<AclRule> rules, AclResourceType type, string name) => TableOf(rules).Covers(type, name);
+
+    private static AclTable TableOf(IEnumerable<AclRule> rules) => rules.Aggregate(AclTable.Empty, (table, rule) => table.Add(rule));
 
     /// <summary>An unknown value counts as the worse one. Kafka hides this setting whenever it is set.</summary>
     private static async Task<bool> MayBeMoreOpenAsync(ImportClusters clusters) =>

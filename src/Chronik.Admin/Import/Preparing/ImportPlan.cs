@@ -25,13 +25,14 @@ internal sealed class ImportPlanner(ImportClusters clusters, CopyOptions options
 
     public async Task<ImportPlan> PlanAsync(IReadOnlyCollection<string> names)
     {
-        IReadOnlyList<ImportTopic> topics = await ImportSetup.ChooseWithSchemasAsync(clusters, names, _notes.Add);
+        IReadOnlyList<ImportTopic> topics = await ImportSetup.ChooseWithSchemasAsync(clusters, names, options, _notes.Add);
+        bool hasNoteOnSchemas = _notes.Count > 0;
         IReadOnlyList<PlannedTopic> planned = await PlanTopicsAsync(topics);
         IReadOnlyList<SourceGroup> groups = await TryAsync("groups", () => SourceGroup.ListAsync(clusters, topics.Select(one => one.Name)));
         Note(groups.Where(one => one.IsShared).Select(one => one.Group), "a share group brings only its start offsets, and no settings");
 
         bool hasSchemas = topics.Any(topic => topic.Name == TopicNames.Schemas);
-        if (!hasSchemas) _notes.Add($"schemas: the source shows no topic {TopicNames.Schemas}, so none are copied");
+        if (!hasSchemas && !hasNoteOnSchemas) _notes.Add($"schemas: the source shows no topic {TopicNames.Schemas}, so none are copied");
         IReadOnlyList<PlannedSubject> schemas =
             hasSchemas ? await TryAsync("schemas", () => SchemaSurvey.RunAsync(clusters.Source, _notes.Add)) : [];
         IReadOnlyList<AclRule> acls = options.CopiesAcls ? await TryAsync("ACLs", () => PlanAclsAsync(topics)) : [];

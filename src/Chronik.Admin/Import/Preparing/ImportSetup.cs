@@ -9,7 +9,7 @@ internal static class ImportSetup
 {
     /// <summary>Adds the registry's topic to the chosen ones, because records name their schemas by id.</summary>
     public static async Task<IReadOnlyList<ImportTopic>> ChooseWithSchemasAsync(
-        ImportClusters clusters, IReadOnlyCollection<string> names, Action<string> note)
+        ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, Action<string> note)
     {
         KafkaError error = (KafkaError)(await clusters.Source.MetadataAsync([TopicNames.Schemas])).Topics[0].ErrorCode;
 
@@ -17,14 +17,21 @@ internal static class ImportSetup
         if (error == KafkaError.TopicAuthorizationFailed)
             note($"schemas: if the source has any, their copy needs Read and DescribeConfigs on the topic {TopicNames.Schemas} there");
         bool addsSchemas = names.Count > 0 && error is not (KafkaError.UnknownTopicOrPartition or KafkaError.TopicAuthorizationFailed);
-        return await clusters.ChooseAsync(addsSchemas ? [TopicNames.Schemas, .. names] : names);
+        if (!addsSchemas || names.Contains(TopicNames.Schemas)) return await clusters.ChooseAsync(names);
+        IReadOnlyList<ImportTopic> topics = await clusters.ChooseAsync([TopicNames.Schemas, .. names]);
+
+        // The user has given up the ACLs of the named topics only.
+        ImportTopic schemas = topics.First(topic => topic.Name == TopicNames.Schemas);
+        if (options.CopiesAcls || schemas.Copy is not null || !await AclImport.MayOpenAsync(clusters, schemas.Name)) return topics;
+        note($"schemas: not copied, because the source may protect them, and no ACL does so here. Import {schemas.Name} by name");
+        return [.. topics.Where(topic => topic.Name != schemas.Name)];
     }
 
     /// <summary>Returns the topics to copy. The observer hears of all others.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(
         ImportClusters clusters, IReadOnlyCollection<string> names, CopyOptions options, IImportObserver observer, Action<string> note)
     {
-        IReadOnlyList<ImportTopic> topics = await ChooseWithSchemasAsync(clusters, names, note);
+        IReadOnlyList<ImportTopic> topics = await ChooseWithSchemasAsync(clusters, names, options, note);
         foreach (ImportStatus one in await ImportStatus.ReadAsync(clusters, topics.Where(one => one.IsOrdinary).Select(one => one.Name)))
             observer.FoundOrdinary(one);
 

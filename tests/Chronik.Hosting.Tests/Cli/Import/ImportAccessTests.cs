@@ -36,11 +36,49 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
         string wanted = await ThereAsync("acl list");
         await ThereAsync("acl deny * --operation Write --topic done");
 
-        await cli.RefusedAsync($"import run secret {From}", "checks ACLs, but this cluster checks none").WaitAsync(Eventually.Timeout);
+        await cli.RefusedAsync($"import run secret {From}", "the source checks ACLs, but this cluster checks none")
+            .WaitAsync(Eventually.Timeout);
         await using RunningImport running = Import("secret");
         await AppearsAsync("secret");
 
         Assert.Equal(wanted, await HereAsync("acl list"));
+    }
+
+    [Fact]
+    public async Task Acls_are_copied_between_closed_clusters()
+    {
+        await using ChronikBroker source = await StartAsync(superUser: "ANONYMOUS", users: [], isOpen: false);
+        await using ChronikBroker target = await StartAsync(superUser: "ANONYMOUS", users: [], isOpen: false);
+        (string there, string here) = ($"-b {source.BootstrapServers}", $"-b {target.BootstrapServers}");
+        await cli.OutputAsync($"topic create done {here}");
+        await cli.OutputAsync($"topic create done secret bare {there}");
+        await cli.OutputAsync($"acl allow anna --operation Read --topic secret {there}");
+        string wanted = await cli.OutputAsync($"acl list {there}");
+        await cli.OutputAsync($"acl deny * --operation Write --topic done {there}");
+
+        await using RunningImport running =
+            new(stop => cli.RunAsync($"import run secret bare --from {source.BootstrapServers} {here}", stop: stop));
+        foreach (string topic in (string[])["secret", "bare"])
+            await Eventually.TrueAsync(async () => (await cli.RunAsync($"topic describe {topic} {here}")).Code == 0);
+
+        Assert.Equal(wanted, await cli.OutputAsync($"acl list {here}"));
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_imported_without_acls_brings_no_protected_schemas_along()
+    {
+        await ThereAsync("topic create news _schemas -p 1");
+        Assert.DoesNotMatch("not copied, because", await HereAsync($"import plan news --no-acls {From}"));
+        await ThereAsync("acl allow mover --operation All --topic _schemas");
+
+        await using RunningImport running = Import("news --no-acls");
+        await AppearsAsync("news");
+        await HereAsync($"import finish news --quiet-for 0s {From}");
+
+        Assert.Matches("schemas: not copied, because the source may protect them", (await running.EndAsync()).Errors);
+        Assert.DoesNotMatch("_schemas", await HereAsync("topic list"));
+        await using RunningImport named = Import("_schemas --no-acls");
+        await AppearsAsync("_schemas");
     }
 
     [Fact]
@@ -79,6 +117,7 @@ public sealed class ImportAccessTests(BrokerFixture cli) : IClassFixture<BrokerF
     {
         await ThereAsync("topic create revoked steady -p 1");
         await ThereAsync("acl allow other --operation Read --topic _schemas");
+        Assert.DoesNotMatch("shows no topic", await HereAsync($"import plan steady {From}"));
         await using RunningImport running = Import("revoked steady");
         await AppearsAsync("steady");
 
