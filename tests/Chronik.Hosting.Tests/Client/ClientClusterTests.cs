@@ -22,8 +22,9 @@ public sealed class ClientClusterTests
         Assert.Equal(increments, counters.Sum(counter => counter!.Value));
 
         await using ChronikClient hasty = new($"{cluster.BootstrapServers};Timeout=00:00:01");
-        await Eventually.GetAsync(
-            () => Record.ExceptionAsync(() => hasty.SendAsync("counters", 0, new() { Key = "other" })), failure => failure is null);
+        Assert.Null(await Eventually.GetAsync(
+            () => Record.ExceptionAsync(() => hasty.SendAsync("counters", 0, new() { Key = "other" })),
+            failure => failure is not ChronikException { IsTransient: true }));
         await cluster.LoseNodeAsync(await cluster.LeaderOfAsync("counters"));
         ChronikException late = await Assert.ThrowsAsync<ChronikException>(() => hasty.PutAsync("counters", "new", 1, 0));
         Assert.Equal((true, true), (late.IsTransient, late.MayBeWritten));

@@ -53,13 +53,25 @@ public sealed class JournalSetupTests
             akka => akka.WithRemoteChronik(servers).WithChronikJournal("shop", o => o.Timeout = TimeSpan.FromSeconds(3)));
         Assert.IsType<ChronikJournalException>((await Notebook.OpenAsync(app.System, "anna")).Recovered);
         await cluster.BringBackAsync(1);
-        Assert.Equal(1L, await Eventually.GetAsync(WriteAsync, result => result is not ChronikJournalException));
 
-        // A busy machine can exceed the short timeout. Each attempt has a new id, because a late write may still arrive.
-        async Task<object?> WriteAsync()
+        // A busy machine can exceed the short timeout. A repeated write has a new id, because the first one may still arrive.
+        Notebook? anna = await RecoverAsync("anna");
+        Assert.Equal(1L, await Eventually.GetAsync(WriteAsync, result => !IsTimeout(result)));
+
+        static bool IsTimeout(object? result) => result is ChronikJournalException { IsTimeout: true };
+
+        async Task<Notebook> RecoverAsync(string id)
         {
-            Notebook notebook = await Notebook.OpenAsync(app.System, $"{Guid.NewGuid():N}");
-            return notebook.Recovered is "" ? await notebook.WriteAsync("a") : notebook.Recovered;
+            Notebook notebook = await Eventually.GetAsync(() => Notebook.OpenAsync(app.System, id), one => !IsTimeout(one.Recovered));
+            Assert.Equal("", notebook.Recovered);
+            return notebook;
+        }
+
+        async Task<object> WriteAsync()
+        {
+            Notebook notebook = anna ?? await RecoverAsync($"{Guid.NewGuid():N}");
+            anna = null;
+            return await notebook.WriteAsync("a");
         }
     }
 
