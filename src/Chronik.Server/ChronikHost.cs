@@ -51,6 +51,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly WaitingClients _clients;
     private readonly HostPorts _ports;
     private readonly HostStop _stop;
+    private readonly WatchedDisk _disk;
     private readonly NodeEndpoints _endpoints;
     private readonly HostHttp _http;
     private readonly BufferPool _buffers = new();
@@ -77,7 +78,9 @@ public sealed class ChronikHost : IAsyncDisposable
         LineLoggerProvider logs = new(progress, options);
         _log = logs.CreateLogger("chronik");
         _clients = new WaitingClients(options, files, _log);
-        _stop = new HostStop(_log);
+        DiskWatch watch = new(parts.StopTime);
+        _disk = new WatchedDisk(parts.Disk, watch);
+        _stop = new HostStop(_log, watch);
         _endpoints = new NodeEndpoints(options);
         _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
         AuditLog audit = new(logs.CreateLogger(AuditLog.Category), parts.Time);
@@ -171,7 +174,7 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>
     /// Transfers this node's leaderships, stops serving clients, then stops the actors and closes the storage. Usually takes less than
     /// 2 s; some seconds more if other nodes take over, or if the disk or the object store is slow. Acknowledged records are on disk even
-    /// if this is never called.
+    /// if this is never called. If the disk hangs, this returns after about 20 s, and the data folder stays locked until the disk answers.
     /// </summary>
     public Task StopAsync()
     {
@@ -227,6 +230,9 @@ public sealed class ChronikHost : IAsyncDisposable
 
     /// <summary>How this node logs in on other brokers; null: it does not.</summary>
     internal SaslCredentials? InterBrokerLogin => _options.Gateway.InterBrokerLogin;
+
+    /// <inheritdoc cref="HostStop.WasGivenUp"/>
+    internal bool WasStopGivenUp => _stop.WasGivenUp;
 
     /// <summary>The nodes that a test has cut off from this one.</summary>
     internal BrokenLinks BrokenLinks => BrokenLinks.Of(Actors);
@@ -314,7 +320,7 @@ public sealed class ChronikHost : IAsyncDisposable
             BallastBytes = BallastBytes,
             MaxOpenFiles = () => _files.ForStorage(_gatewayMetrics.Connections),
         };
-        _storage = HostStorage.Open(_options, options, _parts.Disk, _parts.Time, _buffers, _log);
+        _storage = HostStorage.Open(_options, options, _disk, _parts.Time, _buffers, _log);
     }
 
     /// <summary>
@@ -482,6 +488,15 @@ public sealed class ChronikHost : IAsyncDisposable
 
     private async Task StopOnceAsync()
     {
+        await _stop.RunAsync(StopPartsAsync).ConfigureAwait(false);
+        _ready.TrySetException(new ChronikStartException("the node was stopped before it could serve"));
+
+        // For a node that the cluster has refused, StopWhenRefusedAsync fails Ended with the reason.
+        if (_node?.Refused.IsCompleted != true) _ended.TrySetResult();
+    }
+
+    private async Task StopPartsAsync()
+    {
         await _backgroundWork.CancelAsync().ConfigureAwait(false);
         StopFlush flush = new(_ready.Task.IsCompletedSuccessfully ? _node : null, _options.ObjectStore, _log);
         await _stop.AttemptAsync(flush.BeginAsync).ConfigureAwait(false); // The other nodes may be about to stop, too.
@@ -492,15 +507,11 @@ public sealed class ChronikHost : IAsyncDisposable
         _clients.Dismiss();
         _console?.Dispose();
         await _stop.AttemptAsync(() => _stop.StopServingAsync(_ports.App, _node is null ? null : Actors, flush)).ConfigureAwait(false);
-        _ready.TrySetException(new ChronikStartException("the node was stopped before it could serve"));
         _ports.Certificates.Dispose();
         _storage?.Dispose();
         _objectStore?.Dispose();
         if (_node is not null) _log.LogLine(LogLevel.Information, "stopped");
         _metrics?.Dispose();
         _gatewayMetrics.Dispose();
-
-        // For a node that the cluster has refused, StopWhenRefusedAsync fails Ended with the reason.
-        if (_node?.Refused.IsCompleted != true) _ended.TrySetResult();
     }
 }

@@ -47,6 +47,8 @@ try
     }
 
     await await Task.WhenAny(stop.Task, host.Ended);
+    await host.StopAsync();
+    if (host.WasStopGivenUp) Environment.Exit(ExitCodes.Refused); // A return would wait for the threads that the disk holds.
     return 0;
 }
 catch (Exception failure) when (failure is ChronikStartException or IOException or UnauthorizedAccessException)

@@ -16,6 +16,9 @@ internal sealed record HostParts
     /// <summary>The broker's clock. Time limits of requests use its timestamps, so setting its time of day does not end them.</summary>
     public TimeProvider Time { get; init; } = CreateClusterClock(BootTime.Instance);
 
+    /// <summary>Measures how long a stop waits for a disk. It is not <see cref="Time"/>, which a user's test may hold still.</summary>
+    public TimeProvider StopTime { get; init; } = TimeProvider.System;
+
     /// <summary>Whether to serve /metrics. In a broker with little work, the metrics take more memory than everything else.</summary>
     public bool HasMetrics { get; init; } = true;
 

@@ -8,15 +8,34 @@ using Microsoft.AspNetCore.Hosting.Server;
 namespace Chronik.Server.Hosting;
 
 /// <summary>The steps of a stop that take time, each with a time limit.</summary>
-internal sealed class HostStop(ILogger log)
+internal sealed class HostStop(ILogger log, DiskWatch disk)
 {
     private static readonly TimeSpan ClientsGrace = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan ActorsGrace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DisposeGrace = TimeSpan.FromSeconds(2);
 
+    // Enough for the last upload and the transfers, and less than the 30 s that the systemd unit allows.
+    private static readonly TimeSpan HungDiskGrace = TimeSpan.FromSeconds(20);
+
     // After a transfer, clients that still ask this node learn who leads now.
     private static readonly TimeSpan RedirectGrace = TimeSpan.FromMilliseconds(200);
     private const int MaxNamed = 5;
+
+    /// <summary>True if the stop was given up, because the disk hangs.</summary>
+    public bool WasGivenUp { get; private set; }
+
+    /// <summary>
+    /// Runs all steps, for as long as the disk answers. A call to a disk cannot be cancelled, so the steps then stay behind. They continue
+    /// if the disk returns.
+    /// </summary>
+    public async Task RunAsync(Func<Task> steps)
+    {
+        if (await disk.WaitAsync(Task.Run(steps), HungDiskGrace).ConfigureAwait(false)) return;
+        WasGivenUp = true;
+        log.LogLine(
+            LogLevel.Error,
+            $"stopping without closing the storage: the disk has not answered a call for {DiskWatch.CallTimeout.TotalSeconds} s");
+    }
 
     /// <summary>Transfers this node's leaderships to other nodes.</summary>
     public async Task TransferLeadershipsAsync(ChronikNode node)

@@ -14,13 +14,13 @@ internal static class HostStorage
 
     /// <exception cref="ChronikStartException">The data folder is not available. Nothing was changed on disk.</exception>
     public static NodeStorage Open(
-        ChronikOptions options, StorageOptions storageOptions, IDisk disk, TimeProvider time, BufferPool buffers, ILogger log)
+        ChronikOptions options, StorageOptions storageOptions, WatchedDisk disk, TimeProvider time, BufferPool buffers, ILogger log)
     {
         long loggedAt = Stopwatch.GetTimestamp();
         try
         {
             NodeStorage storage = OpenFolder();
-            if (disk is FileDisk) PrivateFolders.Close(storageOptions.DataDirectory, text => log.LogLine(LogLevel.Warning, text));
+            if (disk.HasRealFiles) PrivateFolders.Close(storageOptions.DataDirectory, text => log.LogLine(LogLevel.Warning, text));
             if (storage.Identity.IsTakingOver)
             {
                 string? old = storage.Identity.Predecessor;
