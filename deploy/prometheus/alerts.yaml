@@ -93,6 +93,13 @@ groups:
           summary: '{{ $value }} replicas on {{ $labels.instance }} have stopped'
           runbook: docs/troubleshooting.md#a-replica-has-stopped
 
+      - alert: ChronikReplicaDamaged
+        expr: chronik_partition_damaged > 0 or increase(chronik_partition_damage_found_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged or unreadable records on its disk'
+          runbook: docs/troubleshooting.md#a-replica-is-damaged-and-stays
+
       - alert: ChronikElectionStorm
         expr: sum(rate(chronik_raft_election_count[5m])) / sum(chronik_raft_leader_count) > 0.005
         for: 10m

@@ -127,6 +127,7 @@ internal sealed class NodeParts : IDisposable
         LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, rpc.AskAsync);
         Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new DeliveryRouter(Node, Partitions, leaders), Node.Time);
         Node.SendDelivery = Schedules.Deliveries.SendAsync;
+        Node.IsLeaderIntact = (leader, partitionId) => DamageChecks.AskLeaderAsync(rpc, leader, partitionId);
         _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,

@@ -72,6 +72,8 @@ internal static class RpcTable
             (node, request, sender) => sender.Tell(node.Services.Backup.Backups.Answer(request))),
         Request<PointRequest, PointAnswer>("point-request-1", "point-answer-1",
             (node, request, sender) => sender.Tell(node.Services.Backup.Backups.Points.Answer(request))),
+        Request<CanRepair, RepairAnswer>("can-repair-1", "repair-answer-1",
+            (node, request, sender) => sender.Tell(RepairAnswer.Of(node.Services.Partitions, request))),
         Request<FindWaiting, WaitingFound>("find-waiting-1", "waiting-found-1",
             (node, request, sender) => node.Services.Schedules.Search.FindHereAsync(request).PipeTo(sender)),
         Request<AppendDelivery, DeliveryAppended>("append-move-1", "move-appended-1",

@@ -20,11 +20,10 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
     private RaftMessage? _lastReply; // The last reply to a leader.
     private bool _isDamaged;
 
-    /// <summary>Called when some of the log is damaged for good.</summary>
-    public void NoteDamage()
+    /// <summary>Called when some of the log cannot be read, and when it can again.</summary>
+    public void SetDamaged(bool isDamaged)
     {
-        if (_isDamaged) return;
-        _isDamaged = true;
+        _isDamaged = isDamaged;
         ReplyAgain();
     }
 

@@ -40,3 +40,7 @@ internal sealed record IsrUpdate(PartitionId Group, LeaderEpoch Epoch, Immutable
     /// <summary>True if the epoch must be recorded even if the set has not changed.</summary>
     public bool IsClaim { get; init; }
 }
+
+/// <summary>A reader has found the first damage in a replica's log, or the damage is gone.</summary>
+/// <param name="Reason">Null if it is gone.</param>
+internal sealed record DamageChanged(PartitionId Group, string? Reason) : ReplicaReport;

@@ -22,6 +22,9 @@ internal sealed class ReplicaStatistics
 
     public LogIndex Applied => new(Volatile.Read(ref _applied));
 
+    /// <summary>True from a report of damage until the replica ends, or the disk's errors have passed.</summary>
+    public bool IsDamaged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>How far each other member is behind, in records; empty unless this replica leads.</summary>
     public IReadOnlyList<FollowerLag> Followers
     {

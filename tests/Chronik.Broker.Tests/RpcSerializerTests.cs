@@ -7,6 +7,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
@@ -60,6 +61,8 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         },
         DescribeEndOffsets.Instance,
         new DescribeEndOffsets { Partitions = [new PartitionId(Topic, 3)] },
+        new CanRepair(Topic, 3),
+        new RepairAnswer(IsIntact: true),
         new LeaderEndOffsets([new TopicEndOffsets(Topic, [3, 4], [7, 8]) { ShownEnds = [5, 8] }]),
         new BalancerRequest(BalancerCommand.Stop),
         new BalancerAnswer(

@@ -25,5 +25,6 @@ internal static class SuspectReplicas
 
     private static bool AreOthersInSync(this ReplicaHost host, ReplicaSuspect suspect) =>
         host.Sim.Leader(host.Index) is { } leader && leader.Core.Term.ToLeaderEpoch() == suspect.Epoch
+        && !leader.Replica.Statistics.IsDamaged
         && suspect.Voters.All(id => id == host.Node.Self || (leader.Leadership.InSync.Contains(id) && host.Node.Contacts.IsAlive(id)));
 }

@@ -21,13 +21,19 @@ internal interface IReplicaRepairs
 
     /// <summary>Asks a replica after a delay to report its damage again.</summary>
     void RetryLater(PartitionId partitionId, string reason, TimeSpan after);
+
+    /// <summary>Passes the result to <see cref="DamagedReplicas.OnChecked"/>, on the actor's thread.</summary>
+    void Await(Task<DamageChecked> check);
 }
 
 /// <summary>Decides which damaged replicas start again empty and which keep their files.</summary>
-internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas, ILoggingAdapter logger, IReplicaRepairs repairs)
+internal sealed class DamagedReplicas(
+    NodeContext node, HostedReplicas replicas, LocalPartitions partitions, ILoggingAdapter logger, IReplicaRepairs repairs)
 {
     private readonly HashSet<PartitionId> _toDropWhenEnded = [];
     private readonly HashSet<PartitionId> _suspected = []; // Damaged replicas that had to stay; the damage is logged once.
+    private readonly HashSet<Partition> _beingChecked = [];
+    private readonly DamageChecks _checks = new(node);
 
     // Replicas whose fate waits for the metadata, which say whether other nodes have the records.
     // The value is the report of the damage, or null for a replica that was lost with a disk and has not started.
@@ -69,33 +75,83 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         });
     }
 
+    /// <summary>Logs and counts new damage at once, because a repair may begin only minutes later.</summary>
+    public void Note(DamageChanged change)
+    {
+        if (!replicas.Assigned.TryGetValue(change.Group, out ReplicaAssigned? assigned)) return;
+        if (change.Reason is null)
+        {
+            _suspected.Remove(change.Group);
+            logger.Info("{0} can be read again, so it needs no repair", assigned.Name);
+            return;
+        }
+
+        node.Meters.DamageFound();
+        logger.Warning("{0} is damaged ({1}): clients are sent to another replica, if one is intact", assigned.Name, change.Reason);
+    }
+
     /// <summary>
     /// Handles a replica that is damaged in part and can still serve the rest. It is dropped only while all other replicas are in sync:
-    /// they may need records from it, and a replica that is being filled has no vote.
+    /// they may need records from it, and a replica that is being filled has no vote. The leader must be intact, too, or this replica might
+    /// have the last readable copy of a record.
     /// </summary>
-    public void DropIfRedundant(ReplicaSuspect suspect)
+    public void DropIfRedundant(ReplicaSuspect suspect) => Decide(suspect, verdict: null);
+
+    /// <summary>Looks at a replica again that had to stay.</summary>
+    public void Retry(PartitionId partitionId, string reason) => BeginCheck(partitionId, reason, suspect: null);
+
+    public void OnChecked(DamageChecked check)
+    {
+        _beingChecked.Remove(check.Replica);
+        IActorRef replica = check.Replica.Replica;
+        if (!replica.Equals(replicas.ActorOf(check.Replica.Id))) return;
+        if (check.Verdict == DamageVerdict.Gone)
+        {
+            replica.Tell(new ForgetDamage());
+            // The replica stays damaged if another read has failed during the check.
+            repairs.RetryLater(check.Replica.Id, check.Reason, RetryInterval);
+        }
+        else if (check.Suspect is { } suspect) Decide(suspect, check.Verdict);
+        else replica.Tell(new ReportDamage(check.Reason));
+    }
+
+    private TimeSpan RetryInterval => RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;
+
+    private void BeginCheck(PartitionId partitionId, string reason, ReplicaSuspect? suspect)
+    {
+        if (partitions.Find(partitionId) is not { Statistics.IsDamaged: true } replica || !_beingChecked.Add(replica)) return;
+        NodeId leader = suspect is null ? NodeId.None : node.Peers.Leaders.Locate(partitionId)?.Leader ?? NodeId.None;
+        repairs.Await(CheckAsync());
+
+        async Task<DamageChecked> CheckAsync() =>
+            new(replica, reason, suspect, await _checks.RunAsync(replica, leader).ConfigureAwait(false));
+    }
+
+    /// <param name="verdict">Null before the checks.</param>
+    private void Decide(ReplicaSuspect suspect, DamageVerdict? verdict)
     {
         if (replicas.ActorOf(suspect.Group) is not { } replica) return;
         if (!replicas.Assigned.TryGetValue(suspect.Group, out ReplicaAssigned? assigned)) return;
-        bool mayBeDropped =
-            !suspect.MustStay && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
+        bool mayBeDropped = !suspect.MustStay && verdict != DamageVerdict.Remains
+            && !AwaitsMetadata(suspect.Group) && !IsAlone(assigned, suspect.Voters) && AreOthersInSync(suspect);
         // The voters take turns by the clock in which they may drop a replica, so that two of them never do it together.
         TimeSpan untilTurn = RepairSchedule.TimeUntilTurn(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
         if (mayBeDropped && untilTurn == TimeSpan.Zero)
         {
-            replica.Tell(new DiscardLog(suspect.Reason));
+            if (verdict is null) BeginCheck(suspect.Group, suspect.Reason, suspect);
+            else replica.Tell(new DiscardLog(suspect.Reason));
             return;
         }
 
         if (!mayBeDropped && _suspected.Add(suspect.Group))
         {
-            string outcome = "its other replicas, if any, are not all in sync, so it stays, and serves what can be read";
+            string outcome = "its other replicas, if any, are not all intact and in sync, so it stays, and serves what can be read";
             logger.Error("{0} is damaged ({1}): {2}", assigned.Name, suspect.Reason, outcome);
         }
 
         // Asks the replica again when its turn in the repair schedule comes; other replicas may be back by then.
         // During the turn, it asks eight times.
-        TimeSpan retryDelay = untilTurn > TimeSpan.Zero ? untilTurn : RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;
+        TimeSpan retryDelay = untilTurn > TimeSpan.Zero ? untilTurn : RetryInterval;
         repairs.RetryLater(suspect.Group, suspect.Reason, retryDelay);
     }
 

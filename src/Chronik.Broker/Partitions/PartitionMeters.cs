@@ -30,6 +30,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     private readonly CounterSeries _appendsSent;
     private readonly CounterSeries _appendsReceived;
     private readonly CounterSeries _recoveries;
+    private readonly CounterSeries _damageFound;
     private readonly Histogram<double> _commitLatency;
     private readonly Meter _meter;
     private readonly CounterSeries _batchesCommitted;
@@ -86,6 +87,11 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
         _recoveries = CounterFamily.Single(
             _meter, "chronik.partition.recoveries", "{partition}",
             "Replicas that lost their data and started to be restored from other nodes.");
+        _damageFound = CounterFamily.Single(
+            _meter, "chronik.partition.damage.found", "{partition}", "Replicas in which this node has found damaged or unreadable bytes.");
+        _meter.CreateObservableGauge(
+            "chronik.partition.damaged", () => partitions.All.Count(partition => partition.Statistics.IsDamaged), "{partition}",
+            "Replicas on this node that have damaged or unreadable bytes, and wait for their repair.");
         ObserveRaft(self);
         _meter.CreateObservableGauge(
             "chronik.partition.log.end", () => Sums().LogEnd, "{record}",
@@ -163,6 +169,8 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     public void ReceivedAppend() => _appendsReceived.Add();
 
     public void RecoveryStarted() => _recoveries.Add();
+
+    public void DamageFound() => _damageFound.Add();
 
     private void ObserveRaft(NodeId self)
     {

@@ -51,7 +51,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     {
         _node = node;
         _partitions = partitions;
-        _damage = new DamagedReplicas(node, _replicas, _logger, this);
+        _damage = new DamagedReplicas(node, _replicas, partitions, _logger, this);
         _deletions = new DeletionLog(_logger);
         _removal = new ReplicaRemoval(node.Storage, _logger);
         Recover<ReplicaAssigned>(assigned => _replicas.Assigned[assigned.Group] = assigned);
@@ -93,7 +93,9 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             _damage.Replace(damaged);
         });
         Command<ReplicaSuspect>(_damage.DropIfRedundant);
-        Command<RetryRepair>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
+        Command<RetryRepair>(again => _damage.Retry(again.Group, again.Reason));
+        Command<DamageChanged>(_damage.Note);
+        Command<DamageChecked>(_damage.OnChecked);
         Command<ReplicaRecovered>(recovered => MarkRecovered(recovered.Group));
         Command<ReplicaDropped>(dropped => RestartIfAssigned(dropped));
         Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
@@ -350,6 +352,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
 
     void IReplicaRepairs.RetryLater(PartitionId partitionId, string reason, TimeSpan after) =>
         Timers.StartSingleTimer((nameof(RetryRepair), partitionId), new RetryRepair(partitionId, reason), after);
+
+    void IReplicaRepairs.Await(Task<DamageChecked> check) => check.PipeTo(Self);
 
     /// <summary>A snapshot lists all replicas, so more replicas need more events. Otherwise creation takes quadratic time.</summary>
     private void SnapshotIfDue()

@@ -65,6 +65,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
         _effects = new ReplicaEffects(node, spec, Context, this);
         _replica = new Replica(options, node.Replicas, _effects);
         _effects.Partition = new Partition(spec.Name, spec.Group, _self, _replica.View, _replica.Lease, _replica.Statistics);
+        _replica.View.Log.FailedReads.Report = _effects.Partition.ReportDamage;
         spec.Started(_effects.Partition);
     }
 
@@ -218,6 +219,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
                 break;
             case ReportDamage suspect:
                 _replica.ReportDamage(suspect.Reason);
+                break;
+            case ForgetDamage:
+                _replica.ForgetDamage();
                 break;
             case DiscardLog discard:
                 _replica.DiscardLog(discard.Reason);

@@ -114,6 +114,9 @@ internal sealed record ReportDamage(string Reason) : IDeadLetterSuppression;
 /// </summary>
 internal sealed record DiscardLog(string Reason);
 
+/// <summary>To a damaged replica, from /partitions: the reads that had failed succeed again.</summary>
+internal sealed record ForgetDamage : IDeadLetterSuppression;
+
 internal sealed record TaskDue(ReplicaTask Task);
 
 /// <summary>To a replica, from its child: an event of a snapshot transfer.</summary>

@@ -73,21 +73,8 @@ internal sealed class PipeResponseSender(PipeWriter output, Action requestPump) 
     private void Write(ResponsePart part, int from, int count)
     {
         Span<byte> room = output.GetSpan(count)[..count];
-        if (part.File is null)
-        {
-            part.Bytes.Span.Slice(from, count).CopyTo(room);
-        }
-        else
-        {
-            int filled = 0;
-            while (filled < count)
-            {
-                int read = RandomAccess.Read(part.File, room[filled..], part.Position + from + filled);
-                if (read == 0) throw new IOException("a segment file is shorter than its log says");
-                filled += read;
-            }
-        }
-
+        if (part.File is null) part.Bytes.Span.Slice(from, count).CopyTo(room);
+        else part.File.CopyPart(from, room);
         output.Advance(count);
     }
 

@@ -1,21 +1,19 @@
 using System.Net.Sockets;
 using Chronik.Protocol;
-using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.Gateway.Network;
 
 /// <summary>A piece of a response: bytes in memory, or a range of a file.</summary>
 /// <param name="Bytes">Empty when there is a file.</param>
 /// <param name="File">Null for bytes in memory.</param>
-/// <param name="Position">The start of the range in the file.</param>
-internal readonly record struct ResponsePart(ReadOnlyMemory<byte> Bytes, SafeFileHandle? File, long Position, int FileLength)
+internal readonly record struct ResponsePart(ReadOnlyMemory<byte> Bytes, SegmentRecords? File)
 {
     public ResponsePart(ReadOnlyMemory<byte> bytes)
-        : this(bytes, null, 0, 0)
+        : this(bytes, null)
     {
     }
 
-    public int Length => File is null ? Bytes.Length : FileLength;
+    public int Length => File?.Length ?? Bytes.Length;
 
     /// <summary>Copies only records that are neither in memory nor in a file.</summary>
     public static ResponsePart Of(ResponseChunk chunk)
@@ -26,8 +24,8 @@ internal readonly record struct ResponsePart(ReadOnlyMemory<byte> Bytes, SafeFil
                 return new ResponsePart(chunk.Bytes);
             case MemoryRecords memory:
                 return new ResponsePart(memory.Memory);
-            case SegmentRecords { File: { } file } segment:
-                return new ResponsePart(default, file, segment.Position, segment.Length);
+            case SegmentRecords { Handle: not null } segment:
+                return new ResponsePart(default, segment);
             default:
                 byte[] copy = new byte[chunk.Length];
                 chunk.Records.CopyTo(copy);
@@ -48,7 +46,7 @@ internal abstract class ResponseSender : IDisposable
     /// <summary>
     /// Sends as much as possible now. Adds the responses that were sent completely since the last call to <paramref name="sent"/>.
     /// </summary>
-    /// <exception cref="IOException">The client is gone.</exception>
+    /// <exception cref="IOException">The client is gone, or a file cannot be read. The connection must close.</exception>
     public abstract void Pump(List<Request> sent);
 
     public abstract void Dispose();

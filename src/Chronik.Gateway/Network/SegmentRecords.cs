@@ -10,11 +10,14 @@ internal sealed class SegmentRecords(FileRecords records) : Records
     public override int Length => records.Length;
 
     /// <summary>Null when the storage has no real files.</summary>
-    public SafeFileHandle? File => records.Handle;
+    public SafeFileHandle? Handle => records.Handle;
 
     public long Position => records.Position;
 
     public override void CopyTo(Span<byte> destination) => records.CopyTo(destination);
+
+    /// <exception cref="StorageException">The disk has failed. The replica knows, and the next fetch ends before these bytes.</exception>
+    public void CopyPart(int from, Span<byte> destination) => records.CopyPart(from, destination);
 
     protected override void Dispose(bool disposing) => records.Dispose();
 }

@@ -12,6 +12,10 @@ namespace Chronik.Gateway.Network;
 /// The socket is non-blocking. When it is full, sendfile returns EAGAIN. The next piece of the file is then read into a buffer and sent
 /// asynchronously, which waits for room; after that, sendfile is used again. Small ranges are always read into memory: a second system call
 /// and packet would cost more than the copy. On a file system without sendfile, all pieces are sent from a buffer.
+/// <para>
+/// An error of sendfile does not say whether the file or the socket has failed. So the piece goes through the buffer then, too: a failed
+/// read is damage, and a failed send is a lost client.
+/// </para>
 /// </remarks>
 internal sealed partial class SocketResponseSender : ResponseSender
 {
@@ -21,9 +25,6 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private const int SendFileBytes = 1 << 20;
     private const int BytesPerPump = 8 << 20;
     private const int Eintr = 4;
-    private const int Eagain = 11;
-    private const int Einval = 22;
-    private const int Enosys = 38;
 
     private readonly Socket _socket;
     private readonly BufferPool _buffers;
@@ -77,7 +78,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             ResponsePart part = parts[_part];
 
             // Each Send method returns true if its send is still running. The completion of that send requests the next Pump.
-            bool pending = part.File is null || part.FileLength <= SmallRangeBytes ? SendMemory() : SendFile(part, ref budget);
+            bool pending = part.File is null || part.Length <= SmallRangeBytes ? SendMemory() : SendFile(part, ref budget);
             if (pending) return;
             FinishAsyncSend(sent);
         }
@@ -107,7 +108,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             {
                 ResponsePart part = response.Parts[index];
                 if (part.File is null) _gathered.Add(Segment(part.Bytes));
-                else if (part.FileLength > SmallRangeBytes || fileBufferUsed + part.FileLength > FileBufferBytes) break;
+                else if (part.Length > SmallRangeBytes || fileBufferUsed + part.Length > FileBufferBytes) break;
                 else _gathered.Add(ReadSmall(part, ref fileBufferUsed));
             }
 
@@ -136,39 +137,31 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private ArraySegment<byte> ReadSmall(ResponsePart part, ref int used)
     {
         _fileBuffer ??= _buffers.Rent(FileBufferBytes);
-        ReadExactly(part, 0, _fileBuffer.Span.Slice(used, part.FileLength));
-        ArraySegment<byte> segment = new(_fileBuffer.Array, used, part.FileLength);
-        used += part.FileLength;
+        part.File!.CopyPart(0, _fileBuffer.Span.Slice(used, part.Length));
+        ArraySegment<byte> segment = new(_fileBuffer.Array, used, part.Length);
+        used += part.Length;
         return segment;
     }
 
     private bool SendFile(ResponsePart part, ref int budget)
     {
-        while (_partSent < part.FileLength && budget > 0)
+        while (_partSent < part.Length && budget > 0)
         {
-            int wanted = Math.Min(part.FileLength - _partSent, SendFileBytes);
-            long position = part.Position + _partSent;
+            int wanted = Math.Min(part.Length - _partSent, SendFileBytes);
+            long position = part.File!.Position + _partSent;
             nint sent = CallSendfile(part, ref position, wanted, out int errno);
             if (sent > 0)
             {
                 _partSent += (int)sent;
                 budget -= (int)sent;
             }
-            else if (sent == 0)
-            {
-                throw new IOException("a segment file is shorter than its log says");
-            }
-            else if (errno is Eagain or Einval or Enosys)
+            else if (errno != Eintr)
             {
                 return SendPiece(part);
             }
-            else if (errno != Eintr)
-            {
-                throw new IOException($"sendfile failed with errno {errno}");
-            }
         }
 
-        if (_partSent == part.FileLength)
+        if (_partSent == part.Length)
         {
             _part++;
             _partSent = 0;
@@ -180,14 +173,15 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private nint CallSendfile(ResponsePart part, ref long position, int count, out int errno)
     {
         SafeHandle socket = _socket.SafeHandle;
+        SafeHandle file = part.File!.Handle!;
         bool socketHeld = false;
         bool fileHeld = false;
         try
         {
             // Without these references, closing the connection meanwhile could give the descriptor to another file.
             socket.DangerousAddRef(ref socketHeld);
-            part.File!.DangerousAddRef(ref fileHeld);
-            nint sent = sendfile((int)socket.DangerousGetHandle(), (int)part.File.DangerousGetHandle(), ref position, (nuint)count);
+            file.DangerousAddRef(ref fileHeld);
+            nint sent = sendfile((int)socket.DangerousGetHandle(), (int)file.DangerousGetHandle(), ref position, (nuint)count);
             errno = sent < 0 ? Marshal.GetLastPInvokeError() : 0;
             return sent;
         }
@@ -197,7 +191,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
         }
         finally
         {
-            if (fileHeld) part.File!.DangerousRelease();
+            if (fileHeld) file.DangerousRelease();
             if (socketHeld) socket.DangerousRelease();
         }
     }
@@ -205,11 +199,11 @@ internal sealed partial class SocketResponseSender : ResponseSender
     // Sends the next piece asynchronously, which waits until the socket has room.
     private bool SendPiece(ResponsePart part)
     {
-        int count = Math.Min(part.FileLength - _partSent, FileBufferBytes);
+        int count = Math.Min(part.Length - _partSent, FileBufferBytes);
         _fileBuffer ??= _buffers.Rent(FileBufferBytes);
-        ReadExactly(part, _partSent, _fileBuffer.Span[..count]);
+        part.File!.CopyPart(_partSent, _fileBuffer.Span[..count]);
         _partSent += count;
-        bool isLastPiece = _partSent == part.FileLength;
+        bool isLastPiece = _partSent == part.Length;
         if (isLastPiece) _partSent = 0;
         _extent = new SendExtent(Responses: 0, Part: isLastPiece ? _part + 1 : _part);
         _args.BufferList = null;
@@ -254,17 +248,6 @@ internal sealed partial class SocketResponseSender : ResponseSender
         sent.Add(_queue.Dequeue());
         _part = 0;
         _partSent = 0;
-    }
-
-    private static void ReadExactly(ResponsePart part, int from, Span<byte> into)
-    {
-        while (!into.IsEmpty)
-        {
-            int read = RandomAccess.Read(part.File!, into, part.Position + from);
-            if (read == 0) throw new IOException("a segment file is shorter than its log says");
-            from += read;
-            into = into[read..];
-        }
     }
 
     private static ArraySegment<byte> Segment(ReadOnlyMemory<byte> bytes) =>

@@ -70,7 +70,7 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
     {
         KafkaOffset limit = chunk.Source.ReadsCommitted ? view.LastStableOffset : view.HighWatermark;
         if (found.Next >= limit) return;
-        BufferSlice batches = view.Log.ReadBatches(found.Next, limit, BytesToRead(found));
+        BufferSlice batches = ReadBatches(view.Log, found, limit);
         try
         {
             chunk.Fill(batches.Span, found.Next, found.RecordsWanted, view.Transactions.IsAborted);
@@ -78,6 +78,19 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
         finally
         {
             batches.Release();
+        }
+    }
+
+    private BufferSlice ReadBatches(PartitionLog log, FoundBatches found, KafkaOffset limit)
+    {
+        try
+        {
+            return log.ReadBatches(found.Next, limit, BytesToRead(found));
+        }
+        catch (StorageException damage) when (damage.IsDamage)
+        {
+            partition.ReportDamage(damage.Message); // Other replicas have these records.
+            throw;
         }
     }
 

@@ -5,7 +5,8 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Handles a log that is partly damaged. Other replicas fill this one again once it can be spared.</summary>
-internal sealed class DamagedLog(GroupContext group, Leadership leadership, LeadershipTransfer transfer, Outbox outbox)
+internal sealed class DamagedLog(
+    GroupContext group, Leadership leadership, LeadershipTransfer transfer, Outbox outbox, ReplicaStatistics statistics)
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
@@ -17,7 +18,7 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
     /// </summary>
     public void Report(string reason)
     {
-        outbox.NoteDamage();
+        if (!statistics.IsDamaged) Change(reason);
         RaftCore core = group.Core;
         bool mustStay = leadership.IsServing && !core.IsHandingOver && transfer.Begin(NodeId.None, [], out _) != KafkaError.None;
         if (HasStableLeader || mustStay)
@@ -34,13 +35,29 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
         }
     }
 
-    public void ReportAgain() => Report(_reason);
+    public void ReportAgain()
+    {
+        if (statistics.IsDamaged) Report(_reason);
+    }
+
+    /// <summary>The disk's errors have passed, so this replica may serve and lead again. Readers report other damage anew.</summary>
+    public void Forget()
+    {
+        if (statistics.IsDamaged) Change(reason: null);
+    }
 
     /// <summary>Ends this replica, unless it was elected meanwhile: in a group of two, the other could no longer be elected.</summary>
     public void GiveUp(string reason)
     {
         if (HasStableLeader) throw new StorageException(reason) { IsDamage = true };
         Report(reason);
+    }
+
+    private void Change(string? reason)
+    {
+        statistics.IsDamaged = reason is not null;
+        outbox.SetDamaged(statistics.IsDamaged);
+        group.Effects.Report(new DamageChanged(group.Id, reason));
     }
 
     /// <summary>

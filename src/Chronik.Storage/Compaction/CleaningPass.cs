@@ -21,7 +21,6 @@ public sealed class CleaningPass : IDisposable
     private const int SmallSegmentDivisor = 64; // A segment below segment.bytes / 64 is merged, even if it loses no record.
 
     private readonly PartitionLog _log;
-    private readonly IDisk _disk;
     private readonly BufferPool _pool;
     private readonly CleaningTerms _terms;
     private readonly RecordBatchFilter _filter = new();
@@ -34,10 +33,9 @@ public sealed class CleaningPass : IDisposable
     private KafkaOffset _end; // The end of the segments that may be cleaned.
     private KafkaOffset _mappedTo; // The keys or marks before this offset are noted.
 
-    internal CleaningPass(PartitionLog log, IDisk disk, BufferPool pool, CleaningTerms terms)
+    internal CleaningPass(PartitionLog log, BufferPool pool, CleaningTerms terms)
     {
         _log = log;
-        _disk = disk;
         _pool = pool;
         _terms = terms;
         if (terms.FollowsMarks) _marks = new MarkedKeys(terms.MemoryBytes, log.LogStartOffset, log.PlantedFault);
@@ -275,7 +273,7 @@ public sealed class CleaningPass : IDisposable
             long end = segment.Bytes;
             bool readsWholeSegment = from.Value <= segment.BaseOffset;
             long position = readsWholeSegment ? 0 : segment.PositionOf(from.Value, end);
-            using IDiskFile file = _disk.Open(segment.LogPath, DiskOpen.Read);
+            using IDiskFile file = segment.OpenForReading();
             int unthrottledBytes = 0;
             KafkaOffset first = readsWholeSegment ? new KafkaOffset(segment.BaseOffset) : KafkaOffset.Unknown;
             segment.Walk(new WalkSource(file, _pool, PieceBytes), position, first, end, (in batch) =>

@@ -97,7 +97,7 @@ public sealed class LogCompaction
         if (tombstonesTo > _state.TombstonesTo) _state = _state with { TombstonesTo = tombstonesTo };
     }
 
-    internal CleaningPass BeginPass(CleaningTerms terms) => new(_log, _disk, _log.Pool, terms);
+    internal CleaningPass BeginPass(CleaningTerms terms) => new(_log, _log.Pool, terms);
 
     /// <param name="files">All files of the log, also those that are no longer part of it.</param>
     internal void Recover(CleaningState state, IEnumerable<SegmentName> files)

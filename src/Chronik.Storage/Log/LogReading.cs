@@ -43,9 +43,10 @@ public static class LogReading
 
     /// <summary>
     /// Like <see cref="Read"/> with at least one batch, but copies the batches into a pooled buffer that the caller releases. Empty if they
-    /// were deleted or do not exist yet. Checks no checksums: the caller does that with a <see cref="BatchWalk"/>.
+    /// were deleted or do not exist yet. Checks no checksums: the caller does that with a <see cref="BatchWalk"/>. The result ends
+    /// before a batch that the disk cannot read.
     /// </summary>
-    /// <exception cref="StorageException">A batch on the way to the first one is damaged.</exception>
+    /// <exception cref="StorageException">The first batch cannot be read, or a batch on the way to it is damaged.</exception>
     public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes)
     {
         using FileRecords? records = log.ReadUnchecked(from, limit, maxBytes, atLeastOneBatch: true);
@@ -53,8 +54,7 @@ public static class LogReading
         PooledBuffer buffer = log.Pool.Rent(records.Length);
         try
         {
-            records.CopyTo(buffer.Span);
-            return buffer.Slice(0, records.Length);
+            return buffer.Slice(0, records.CopyReadable(buffer.Span));
         }
         catch
         {

@@ -13,7 +13,6 @@ namespace Chronik.Storage;
 public sealed class LogScan : IDisposable
 {
     private readonly PartitionLog _log;
-    private readonly IDisk _disk;
     private readonly BufferPool _pool;
     private Segment? _segment;
     private IDiskFile? _file;
@@ -21,10 +20,9 @@ public sealed class LogScan : IDisposable
     private long _position;
     private long _droppedTo;
 
-    internal LogScan(PartitionLog log, IDisk disk, BufferPool pool)
+    internal LogScan(PartitionLog log, BufferPool pool)
     {
         _log = log;
-        _disk = disk;
         _pool = pool;
     }
 
@@ -33,7 +31,7 @@ public sealed class LogScan : IDisposable
     /// <exception cref="StorageException">
     /// The next batch is damaged. From now on, reads do not return it, and nothing behind it in the segment.
     /// </exception>
-    /// <exception cref="IOException">A file cannot be opened or read. That does not mean that its data is damaged.</exception>
+    /// <exception cref="IOException">A file cannot be opened or read for a reason that says nothing about its data.</exception>
     public int CheckNext(int bytes)
     {
         while (_segment is null || _position == _segment.Bytes)
@@ -61,7 +59,7 @@ public sealed class LogScan : IDisposable
             if (next is null || next == last) return false; // The end of the log, or all segments were deleted.
             Close();
             _next = new KafkaOffset(next.BaseOffset);
-            _file = _disk.Open(next.LogPath, DiskOpen.Read);
+            _file = next.OpenForReading();
             _segment = next;
             next = null;
             return true;

@@ -57,6 +57,7 @@ public sealed class PartitionLog
         _writeback = writeback;
         Compaction = new LogCompaction(this, _disk, _latch);
         Jumps = new JumpSearch(this);
+        FailedReads = new FailedReads(this);
         _openedAt = _time.GetTimestamp();
         if (!found.IsNew) Recover(found.Stored);
     }
@@ -91,6 +92,8 @@ public sealed class PartitionLog
     internal Segment[] Segments => _segments;
 
     internal JumpSearch Jumps { get; }
+
+    internal FailedReads FailedReads { get; }
 
     internal BufferPool Pool => _pool;
 
@@ -320,6 +323,7 @@ public sealed class PartitionLog
     internal void ReplaceSegments(int from, int to, Segment replacement)
     {
         Segment[] segments = _segments;
+        replacement.LogFailures = FailedReads;
         _segments = [.. segments[..from], replacement, .. segments[to..]];
         _namesChanged = true;
         Remove(segments.AsSpan(from, to - from));
@@ -333,7 +337,7 @@ public sealed class PartitionLog
     }
 
     /// <summary>Starts a check of all segments. The caller disposes it.</summary>
-    public LogScan Scan() => new(this, _disk, _pool);
+    public LogScan Scan() => new(this, _pool);
 
     internal bool Has(Segment segment) => Array.IndexOf(_segments, segment) >= 0;
 
@@ -381,6 +385,7 @@ public sealed class PartitionLog
         unlisted.CreateIndexFile(); // After this, nothing can fail for lack of space.
         if (_segments is [.., { IsSealed: false, HasBytesBehindEnd: true } last]) _removed.Seal(last);
         _removed.TakeBack(unlisted);
+        unlisted.LogFailures = FailedReads;
         _segments = [.. _segments, unlisted];
         _namesChanged = true;
     }
@@ -416,6 +421,7 @@ public sealed class PartitionLog
 
         bool isNameTaken = _referenced?.HasFileAt(_next) == true;
         Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isNameTaken ? Compaction.NextFileNumber() : 0);
+        segment.LogFailures = FailedReads;
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
@@ -479,6 +485,7 @@ public sealed class PartitionLog
         _next = _durableTo;
         IReadOnlyList<ReferencedFile> referenced = _referenced?.All ?? [];
         _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, new(_disk, _options.IndexIntervalBytes, PlantedFault));
+        foreach (Segment segment in _segments) segment.LogFailures = FailedReads;
         _directoryMade = _segments.Length > 0;
         long firstOffset = _segments is [var first, ..] ? first.BaseOffset : _next;
         _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, firstOffset);

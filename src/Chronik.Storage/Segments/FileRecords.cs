@@ -34,11 +34,26 @@ public sealed class FileRecords : Records
     private Segment Segment => _segment ?? throw new ObjectDisposedException(nameof(FileRecords));
 
     /// <exception cref="StorageException">The file is shorter than before, or the disk has lost a part of it.</exception>
-    public override void CopyTo(Span<byte> destination)
+    public override void CopyTo(Span<byte> destination) => CopyPart(from: 0, destination[..Length]);
+
+    /// <summary>Fills a span with a part of the batches.</summary>
+    /// <exception cref="StorageException">As for <see cref="CopyTo"/>.</exception>
+    internal void CopyPart(int from, Span<byte> destination)
     {
-        int read = Segment.Read(destination[..Length], Position);
-        if (read == Length) return;
-        throw new StorageException($"{Segment.LogPath} cannot be read at position {Position + read}") { IsDamage = true };
+        int read = Segment.ReadPublished(destination, Position + from);
+        if (read < destination.Length) throw Unreadable(Position + from + read, damage: null);
+    }
+
+    /// <summary>Copies the batches before the first one that cannot be read. Returns their size.</summary>
+    /// <exception cref="StorageException">The first batch cannot be read.</exception>
+    internal int CopyReadable(Span<byte> destination)
+    {
+        int read = Segment.ReadPublished(destination[..Length], Position);
+        if (read == Length) return read;
+        BatchWalk walk = new(destination[..read], KafkaOffset.Unknown);
+        int intact = 0;
+        while (walk.MoveNext()) intact = walk.Bytes;
+        return intact > 0 ? intact : throw Unreadable(Position, walk.Damage);
     }
 
     /// <summary>The offset after the last batch; unknown if the index or a header is damaged.</summary>
@@ -68,4 +83,7 @@ public sealed class FileRecords : Records
     }
 
     protected override void Dispose(bool disposing) => Interlocked.Exchange(ref _segment, null)?.Release();
+
+    private StorageException Unreadable(long position, BatchDamage? damage) => Segment.DamageException(
+        position, damage ?? new BatchDamage(0, KafkaOffset.Unknown, KafkaOffset.Unknown, "it cannot be read") { IsCutOff = true });
 }

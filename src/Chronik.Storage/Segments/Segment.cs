@@ -29,6 +29,7 @@ internal sealed class Segment
     private long _coldFrom;
     private long _coldTo;
     private bool _endsWithRecords; // False if the last batch is empty or unknown.
+    private FailedRead? _failedRead;
     private long? _firstTimestamp; // Read from the file when first needed.
 
     private Segment(IDisk disk, string directory, SegmentInfo info)
@@ -75,6 +76,12 @@ internal sealed class Segment
     public SegmentIndex Index { get; private set; }
 
     public IntactBytes Intact { get; }
+
+    /// <summary>The last read that the disk has failed; null if there is none, or if it has succeeded since.</summary>
+    public FailedRead? FailedRead => Volatile.Read(ref _failedRead);
+
+    /// <summary>Learns of each read that fails. The log sets it before readers see the segment.</summary>
+    public FailedReads? LogFailures { get; set; }
 
     /// <summary>The size that readers may see. The log's writer sets it last.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -134,6 +141,23 @@ internal sealed class Segment
     public IDiskFile IndexFile => Volatile.Read(ref _indexFile) ?? Open(ref _indexFile, IndexPath);
 
     public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, FileNumber);
+
+    /// <summary>Opens a separate handle of the segment's file. The caller disposes it.</summary>
+    public IDiskFile OpenForReading() => Open(LogPath, DiskOpen.Read);
+
+    /// <summary>Reports a read that the disk has failed. Fetches then check their bytes before they promise them to a client.</summary>
+    /// <returns>The reason that was reported.</returns>
+    public string OnReadFailed(FailedRead failed)
+    {
+        Volatile.Write(ref _failedRead, failed);
+        if (!failed.IsIndex) Intact.Distrust();
+        string reason = $"{(failed.IsIndex ? IndexPath : LogPath)} is damaged, {failed.Why}";
+        LogFailures?.Add(reason);
+        return reason;
+    }
+
+    /// <summary>Forgets a failed read. Returns false if another read has failed since.</summary>
+    public bool Forget(FailedRead failed) => ReferenceEquals(Interlocked.CompareExchange(ref _failedRead, null, failed), failed);
 
     /// <summary>Gives an empty segment, whose file exists already, a new index. Only the writer calls this.</summary>
     public void CreateIndexFile()
@@ -281,8 +305,23 @@ internal sealed class Segment
     {
         lock (_openLock)
         {
-            if (file is null) Volatile.Write(ref file, _disk.Open(path, DiskOpen.ReadWrite));
+            if (file is null) Volatile.Write(ref file, Open(path, DiskOpen.ReadWrite));
             return file!;
+        }
+    }
+
+    private IDiskFile Open(string path, DiskOpen mode)
+    {
+        try
+        {
+            return _disk.Open(path, mode);
+        }
+        catch (IOException e) when (ReadErrors.IsLoss(e))
+        {
+            throw new StorageException(OnReadFailed(new FailedRead(path == IndexPath, Position: 0, Length: 0, e.Message)), e)
+            {
+                IsDamage = true,
+            };
         }
     }
 }

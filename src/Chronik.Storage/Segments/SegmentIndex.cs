@@ -111,8 +111,7 @@ internal sealed class SegmentIndex(int fileEntries)
     {
         if (at >= tail.FileEntries) return tail.Entries[at - tail.FileEntries];
         Span<byte> bytes = stackalloc byte[IndexEntry.Bytes];
-        if (SegmentSearch.Read(segment.IndexFile, bytes, (long)at * IndexEntry.Bytes) != IndexEntry.Bytes)
-            throw new StorageException($"{segment.IndexPath} ends before entry {at}") { IsDamage = true };
+        segment.ReadIndexEntry(bytes, at);
         return MemoryMarshal.Read<IndexEntry>(bytes);
     }
 

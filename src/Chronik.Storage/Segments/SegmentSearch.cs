@@ -9,21 +9,16 @@ namespace Chronik.Storage;
 /// </summary>
 internal static class SegmentSearch
 {
-    private const int UnreadableSector = 5; // EIO. .NET puts this number into HResult.
-
     /// <summary>
-    /// Reads until the span is full or the file ends. A sector that the disk has lost counts as the end of the file. Other errors say
-    /// nothing about the data, so they are thrown.
+    /// Reads a file that no open segment owns. Returns 0 if the disk has lost a sector. Segments use <see cref="SegmentReads"/>.
     /// </summary>
-    public static int Read(this Segment segment, Span<byte> bytes, long position) => Read(segment.Log, bytes, position);
-
     public static int Read(IDiskFile file, Span<byte> bytes, long position)
     {
         try
         {
             return file.Read(bytes, position);
         }
-        catch (IOException e) when (e.HResult == UnreadableSector)
+        catch (IOException e) when (ReadErrors.IsLoss(e))
         {
             return 0;
         }
@@ -37,7 +32,7 @@ internal static class SegmentSearch
         {
             return file.Read(bytes, position);
         }
-        catch (IOException e) when (e.HResult == UnreadableSector)
+        catch (IOException e) when (ReadErrors.IsLoss(e))
         {
             throw new StorageException($"{file.Path} cannot be read at position {position}: {e.Message}", e) { IsDamage = true };
         }
@@ -49,12 +44,12 @@ internal static class SegmentSearch
 
     /// <summary>Returns false if no batch starts at this position. A damaged index may have led here.</summary>
     public static bool TryHeaderAt(this Segment segment, long position, long end, out BatchHeader header) =>
-        TryHeaderAt(segment.Log, position, end, out header);
+        segment.TryHeaderAt(segment.Log, position, end, out header);
 
-    public static bool TryHeaderAt(IDiskFile file, long position, long end, out BatchHeader header)
+    public static bool TryHeaderAt(this Segment segment, IDiskFile file, long position, long end, out BatchHeader header)
     {
         Span<byte> bytes = stackalloc byte[RecordBatchView.HeaderSize];
-        int read = position < 0 || position >= end ? 0 : Read(file, bytes, position);
+        int read = position < 0 || position >= end ? 0 : segment.Read(file, bytes, position);
         return BatchHeader.TryRead(bytes[..read], out header) && position + header.Bytes <= end;
     }
 
@@ -150,5 +145,5 @@ internal static class SegmentSearch
     }
 
     private static StorageException NoBatch(this Segment segment, long position, KafkaOffset offset) =>
-        segment.DamageException(position, new BatchDamage(0, offset, KafkaOffset.Unknown, "no batch begins there"));
+        segment.DamageException(position, new BatchDamage(0, offset, KafkaOffset.Unknown, "no batch begins there") { IsCutOff = true });
 }

@@ -19,7 +19,7 @@ internal static class SegmentWalk
     public static int CheckPiece(
         this Segment segment, WalkSource source, long position, long end, ref KafkaOffset next, out StorageException? damage)
     {
-        BufferSlice piece = ReadPiece(source, position, end);
+        BufferSlice piece = segment.ReadPiece(source, position, end);
         try
         {
             BatchWalk walk = new(piece.Span, next);
@@ -52,7 +52,7 @@ internal static class SegmentWalk
     {
         while (position < end)
         {
-            BufferSlice piece = ReadPiece(source, position, end);
+            BufferSlice piece = segment.ReadPiece(source, position, end);
             try
             {
                 BatchWalk walk = new(piece.Span, next);
@@ -75,20 +75,21 @@ internal static class SegmentWalk
     }
 
     /// <summary>
-    /// Reads a piece that starts with a complete batch; the last batch may be cut off. The caller releases it. Empty if there is no such
-    /// batch before the end, or it cannot be read.
+    /// Reads a piece that starts with a batch. The last batch may be cut off, the first one only by a lost sector. The caller releases
+    /// the piece. Empty if no batch starts there, or nothing can be read.
     /// </summary>
-    private static BufferSlice ReadPiece(WalkSource source, long position, long end)
+    private static BufferSlice ReadPiece(this Segment segment, WalkSource source, long position, long end)
     {
         (IDiskFile file, BufferPool pool, int bytes) = source;
-        if (!SegmentSearch.TryHeaderAt(file, position, end, out BatchHeader first)) return BufferSlice.Empty;
+        if (!segment.TryHeaderAt(file, position, end, out BatchHeader first)) return BufferSlice.Empty;
         int length = Math.Max((int)Math.Min(end - position, bytes), first.Bytes);
         PooledBuffer buffer = pool.Rent(length);
         try
         {
             // If the whole piece cannot be read, perhaps only a later batch is unreadable. Then try the first batch alone.
-            if (SegmentSearch.Read(file, buffer.Span[..length], position) == length) return buffer.Slice(0, length);
-            if (SegmentSearch.Read(file, buffer.Span[..first.Bytes], position) == first.Bytes) return buffer.Slice(0, first.Bytes);
+            int read = segment.Read(file, buffer.Span[..length], position);
+            if (read < first.Bytes) read = segment.Read(file, buffer.Span[..first.Bytes], position);
+            if (read > 0) return buffer.Slice(0, read);
         }
         catch
         {
@@ -104,13 +105,14 @@ internal static class SegmentWalk
     private static StorageException? DamageMetBy(this Segment segment, in BatchWalk walk, long position)
     {
         if (walk.Bytes > 0 && walk.Damage is null or { IsCutOff: true }) return null; // The next piece starts with the cut-off batch.
-        return segment.DamageException(
-            position, walk.Damage ?? new BatchDamage(0, walk.Next, KafkaOffset.Unknown, "there is no batch that can be read"));
+        BatchDamage missing = new(0, walk.Next, KafkaOffset.Unknown, "there is no batch that can be read") { IsCutOff = true };
+        return segment.DamageException(position, walk.Damage ?? missing);
     }
 
     /// <summary>Names the offsets of the damaged batch, if known, so that a consumer can seek past them.</summary>
     public static StorageException DamageException(this Segment segment, long position, BatchDamage damage)
     {
+        if (damage.IsCutOff && segment.FailedRead is { IsIndex: false } failed) damage = damage with { Why = failed.Why };
         string separator = damage.First == KafkaOffset.Unknown ? ":" : ",";
         string message = $"{segment.LogPath} is damaged at position {position + damage.Position}{separator} {damage}";
         return new StorageException(message) { IsDamage = true };

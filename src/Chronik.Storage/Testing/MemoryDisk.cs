@@ -96,6 +96,12 @@ public sealed class MemoryDisk : IDisk
         lock (_lock) FileAt(path).Flip(position, bit);
     }
 
+    /// <summary>Makes reads fail with EIO in the 4 KiB page that contains a position. With null, the file is readable again.</summary>
+    internal void LoseSector(string path, long? position)
+    {
+        lock (_lock) FileAt(path).LostPosition = position;
+    }
+
     public void AwaitWriteback(string path, long position, long length)
     {
     }

@@ -22,6 +22,8 @@ public enum DiskOperation
 internal sealed class MemoryFile(byte[] durable)
 {
     private const int SectorBytes = 512;
+    private const int PageBytes = 4096;
+    private const int InputOutputError = 5;
 
     private readonly List<(long Position, byte[]? Bytes)> _unsynced = []; // Null bytes mean a truncation at the position.
     private Content _durable = new(durable);
@@ -29,8 +31,13 @@ internal sealed class MemoryFile(byte[] durable)
 
     public long Length => _cached.Length;
 
+    /// <summary>A position in the page that cannot be read; null if all can.</summary>
+    public long? LostPosition { get; set; }
+
     public int Read(Span<byte> destination, long position)
     {
+        if (LostPosition / PageBytes is { } page && position < (page + 1) * PageBytes && position + destination.Length > page * PageBytes)
+            throw new IOException("Input/output error", InputOutputError);
         int count = (int)Math.Clamp(_cached.Length - position, 0, destination.Length);
         if (count > 0) _cached.Bytes.AsSpan((int)position, count).CopyTo(destination);
         return count;

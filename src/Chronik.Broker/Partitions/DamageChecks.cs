@@ -1,0 +1,63 @@
+using Akka.Event;
+using Chronik.Broker.Controller;
+using Chronik.Broker.Transport;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Partitions;
+
+/// <summary>Asks a partition's leader whether a damaged replica can be filled from its log.</summary>
+internal sealed record CanRepair(TopicId Topic, int Partition) : IRpcMessage;
+
+/// <param name="IsIntact">True if the node leads the partition, and knows of no damage in its log.</param>
+internal sealed record RepairAnswer(bool IsIntact) : IRpcMessage
+{
+    public static RepairAnswer Of(LocalPartitions partitions, CanRepair request) =>
+        new(partitions.Find(new PartitionId(request.Topic, request.Partition)) is
+            { PublishedView: { IsLeader: true, Log.FailedReads.Exist: false }, Statistics.IsDamaged: false });
+}
+
+internal enum DamageVerdict
+{
+    Remains,
+    Repairable, // It remains, and the leader knows of no damage in its own log.
+    Gone,
+}
+
+/// <summary>To /partitions: the checks of a damaged replica have ended.</summary>
+/// <param name="Suspect">The report that would drop the replica; null for a replica that had to stay.</param>
+internal sealed record DamageChecked(Partition Replica, string Reason, ReplicaSuspect? Suspect, DamageVerdict Verdict)
+    : IDeadLetterSuppression;
+
+/// <summary>
+/// Checks whether a disk's errors have passed, and whether a leader is intact. Both take time, so /partitions starts them and goes on.
+/// </summary>
+internal sealed class DamageChecks(NodeContext node)
+{
+    private Task _lastRetry = Task.CompletedTask;
+
+    /// <summary>Asks a leader. False if it does not answer. A leader of an older version cannot tell, and is trusted.</summary>
+    public static async Task<bool> AskLeaderAsync(NodeRpcClient rpc, NodeId leader, PartitionId id) =>
+        rpc.IsTooOld(leader, FeatureLevel.Demotable)
+        || await rpc.AskAsync(leader, new CanRepair(id.Topic, id.Partition)).ConfigureAwait(false) is RepairAnswer { IsIntact: true };
+
+    /// <param name="leader">The leader to ask if the damage remains; none if the replica must stay anyway.</param>
+    public async Task<DamageVerdict> RunAsync(Partition replica, NodeId leader)
+    {
+        if (await HaveErrorsPassedAsync(replica).ConfigureAwait(false)) return DamageVerdict.Gone;
+        bool isRepairable = leader.IsSome && await node.IsLeaderIntact(leader, replica.Id).ConfigureAwait(false);
+        return isRepairable ? DamageVerdict.Repairable : DamageVerdict.Remains;
+    }
+
+    /// <summary>
+    /// Returns true if reads of a replica had failed, and succeed now. The replicas take turns, because a failing disk may hold
+    /// each read for long, and must not take all threads.
+    /// </summary>
+    private Task<bool> HaveErrorsPassedAsync(Partition replica)
+    {
+        if (!replica.PublishedView.Log.FailedReads.Exist) return Task.FromResult(false);
+        Task<bool> retry = _lastRetry.ContinueWith(_ => replica.PublishedView.Log.FailedReads.Retry(), TaskScheduler.Default);
+        _lastRetry = retry;
+        return retry;
+    }
+}

@@ -1,0 +1,42 @@
+namespace Chronik.Storage;
+
+/// <summary>Reports the reads of a log that the disk has failed, and finds out whether the errors have passed. Thread-safe.</summary>
+internal sealed class FailedReads(PartitionLog log)
+{
+    private volatile bool _exist;
+
+    /// <summary>Gets the reason of each failure, on the reader's thread. Must not block.</summary>
+    public Action<string>? Report { get; set; }
+
+    /// <summary>True from a failure until <see cref="Retry"/> succeeds.</summary>
+    public bool Exist => _exist;
+
+    public void Add(string reason)
+    {
+        _exist = true;
+        Report?.Invoke(reason);
+    }
+
+    /// <summary>Repeats the last failed read of each segment. May wait long for the disk.</summary>
+    /// <returns>True if reads had failed, and each of them succeeds now or belongs to a deleted segment.</returns>
+    public bool Retry()
+    {
+        if (!Interlocked.Exchange(ref _exist, false)) return false;
+        if (Array.TrueForAll(log.Segments, Retry)) return !_exist;
+        _exist = true;
+        return false;
+    }
+
+    private static bool Retry(Segment segment)
+    {
+        if (segment.FailedRead is not { } failed || !segment.TryAcquire()) return true;
+        try
+        {
+            return segment.CanRead(failed) && segment.Forget(failed);
+        }
+        finally
+        {
+            segment.Release();
+        }
+    }
+}
