@@ -19,6 +19,23 @@ groups:
           summary: 'A broker of the cluster is not live'
           runbook: docs/troubleshooting.md#a-node-is-down
 
+      - alert: ChronikNodeStalled
+        expr: chronik_node_unfit{reason="stalled"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'Node {{ $labels.node_id }} ({{ $labels.instance }}) is stalled: its work makes no progress'
+          runbook: docs/troubleshooting.md#a-node-is-unfit
+
+      # Other alerts page for a full disk, a failed storage and a node that is cut off. A demotion is an operator's own choice.
+      - alert: ChronikNodeUnfit
+        expr: chronik_node_unfit{reason!~"stalled|demoted"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Node {{ $labels.node_id }} ({{ $labels.instance }}) is unfit to lead: {{ $labels.reason }}'
+          runbook: docs/troubleshooting.md#a-node-is-unfit
+
       - alert: ChronikStorageFailed
         expr: chronik_storage_failed == 1
         labels: {severity: page}

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Schemas;
@@ -274,12 +275,14 @@ public sealed class ChronikHost : IAsyncDisposable
             if (_storage is { HasRoom: false } storage)
                 return new($"produce is refused: {storage.FreeBytes} bytes free, "
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}");
+            if (_node?.Fitness is { Reason: not UnfitReason.Demoted, Problem: { } illness }) return new(illness);
             if (_node?.Progress is var (led, all) && led < all)
                 return new($"{all - led} of {all} partitions have no leader", NodeProblem.Leaderless);
             string? expiry = Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
             if (expiry is not null) return new(expiry);
             bool admitsAnyNode = _endpoints.Nodes is { NeedsProof: false, Warning: not null };
-            return admitsAnyNode ? new($"anybody can join as a node: {NodeEndpoints.NodesAdvice}") : null;
+            if (admitsAnyNode) return new($"anybody can join as a node: {NodeEndpoints.NodesAdvice}");
+            return _node?.Fitness.Problem is { } demotion ? new(demotion) : null; // Last, as it may last long, and must hide nothing.
         }
     }
 
@@ -294,6 +297,9 @@ public sealed class ChronikHost : IAsyncDisposable
             if (_stopping is not null) return new("the node is stopping");
             if (_node is not { } node || _storage is not { } storage) return new("the storage is being opened");
             if (storage.Failure is { } failure) return new($"the storage failed: {failure.Message}");
+
+            // Any other unfit node still serves what no other can, so a load balancer must keep it.
+            if (node.Fitness is { IsStalled: true, Problem: { } stall }) return new(stall);
             if (node.ClusterProblem is { } problem) return new(problem, NodeProblem.NoController);
             if (_ready.Task.IsCompletedSuccessfully) return null; // Also on a full disk: consumers still need an address to connect to.
             (int led, int all) = node.Progress;

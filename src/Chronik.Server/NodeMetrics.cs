@@ -4,6 +4,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Dispatch;
 using Chronik.Broker;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Operations;
 using Chronik.Gateway;
 using Chronik.Http;
@@ -31,6 +32,9 @@ internal sealed class NodeMetrics : IDisposable
     /// </summary>
     private const int SeriesMax = 250;
 
+    private const string UnfitHelp =
+        "1 for the worst reason why this node should not lead: demoted, slow-disk, full-disk, cut-off, stalled or failed-storage.";
+
     /// <summary>Metrics of .NET that some dashboards know by the name of a counter. They are exported under both names.</summary>
     private static readonly string[] NamedTwice = ["dotnet.thread_pool.queue.length", "dotnet.thread_pool.thread.count"];
 
@@ -39,7 +43,7 @@ internal sealed class NodeMetrics : IDisposable
     private readonly PartitionSeries _partitions = new();
     private readonly GroupLags _groups;
     private readonly ChronikNode _node;
-    private readonly RequestDelegate _scrape;
+    private readonly MeterReader _meters;
     private readonly Histogram<double> _dispatcherDelay;
     private readonly ICancelable _probe;
 
@@ -71,6 +75,7 @@ internal sealed class NodeMetrics : IDisposable
             () => storage.HasRoom ? 0 : 1);
         Gauge("chronik.disk.slow", "{flag}", "1 while this node's disk is far slower than those of the other nodes, or hangs.",
             () => node.DiskProblem is null ? 0 : 1);
+        _meter.CreateObservableGauge("chronik.node.unfit", () => MeasureFitness(node), "{flag}", UnfitHelp);
         Gauge("chronik.clock.offset", "s", "How far this machine's clock is ahead of the other nodes; negative if it is behind.",
             () => (long)node.ClockOffset.TotalSeconds);
         Gauge("chronik.key.indexes.blocked", "{partition}", "Key indexes that do not follow their log, mostly for lack of memory.",
@@ -107,7 +112,7 @@ internal sealed class NodeMetrics : IDisposable
         _provider = builder.Build();
         ApplicationBuilder branch = new(services);
         branch.UseOpenTelemetryPrometheusScrapingEndpoint(_provider, null, MetricsRoutes.Path, null, null);
-        _scrape = branch.Build();
+        _meters = new MeterReader(branch.Build(), services, () => node.Fitness.IsStalled);
     }
 
     /// <summary>Writes the metrics of partitions, groups and topics, then those of the meters.</summary>
@@ -118,28 +123,11 @@ internal sealed class NodeMetrics : IDisposable
         GroupSeries.Write(series, _groups.Latest(), HttpCaller.Of(context).Sees);
         if (_node.Controller == _node.Id) RiskSeries.Write(series, new TopicRisks(_node.Metadata, _node.Settings).All());
 
-        // Always the same plain format. The exporter would otherwise compress its part, or choose a format with other names and values.
-        context.Request.Headers.Accept = "text/plain; version=0.0.4";
-        context.Request.Headers.AcceptEncoding = default;
-
-        // Captures the exporter's output, so that the series above can be sent before it.
-        Stream body = context.Response.Body;
-        using MemoryStream exporterOutput = new();
-        context.Response.Body = exporterOutput;
-        try
-        {
-            await _scrape(context).ConfigureAwait(false);
-        }
-        finally
-        {
-            context.Response.Body = body;
-        }
-
-        if (context.Response.StatusCode != StatusCodes.Status200OK) return;
-        context.Response.ContentLength = series.WrittenCount + exporterOutput.Length;
-        await body.WriteAsync(series.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
-        await body.WriteAsync(exporterOutput.GetBuffer().AsMemory(0, (int)exporterOutput.Length), context.RequestAborted)
-            .ConfigureAwait(false);
+        if (await _meters.ReadAsync().ConfigureAwait(false) is { } measured) series.Write(measured);
+        else WriteFitnessAlone(series);
+        context.Response.ContentType = MeterReader.ContentType;
+        context.Response.ContentLength = series.WrittenCount;
+        await context.Response.Body.WriteAsync(series.WrittenMemory, context.RequestAborted).ConfigureAwait(false);
     }
 
     public void Dispose()
@@ -149,12 +137,29 @@ internal sealed class NodeMetrics : IDisposable
         _meter.Dispose();
     }
 
+    private static IEnumerable<Measurement<long>> MeasureFitness(ChronikNode node)
+    {
+        UnfitReason worst = node.Fitness.Reason;
+        return Enum.GetValues<UnfitReason>().Where(reason => reason != UnfitReason.None).Select(reason => new Measurement<long>(
+            reason == worst ? 1 : 0,
+            new KeyValuePair<string, object?>("node_id", node.Id.Value),
+            new KeyValuePair<string, object?>("reason", UnfitNodes.NameOf(reason))));
+    }
+
     private static IEnumerable<Measurement<double>> MeasureCertificates(ChronikHost host) =>
         host.Certificates.GroupBy(certificate => certificate.File).Select(ofFile =>
         {
             double days = Math.Round(ofFile.Min(certificate => certificate.DaysLeft), 2);
             return new Measurement<double>(days, new KeyValuePair<string, object?>("file", ofFile.Key));
         });
+
+    /// <summary>Writes the same series as the meter does, so that its alert goes on while another metric hangs.</summary>
+    private void WriteFitnessAlone(IBufferWriter<byte> target)
+    {
+        string reason = UnfitNodes.NameOf(_node.Fitness.IsFit ? UnfitReason.Stalled : _node.Fitness.Reason);
+        new GaugeFamily("chronik_node_unfit", "flag", ["node_id", "reason"], UnfitHelp)
+            .Write(target, [($"otel_scope_name=\"{_meter.Name}\",node_id=\"{_node.Id.Value}\",reason=\"{reason}\"", 1)]);
+    }
 
     private void Probe(Akka.Dispatch.MessageDispatcher dispatcher)
     {

@@ -13,6 +13,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     private const int TransfersMax = 100;
     private const string HttpEndpoint = "HTTP";
 
+    private static readonly TimeSpan SelfTimeout = TimeSpan.FromSeconds(5);
     private static readonly Lazy<DateTime> StartTime = new(() => Process.GetCurrentProcess().StartTime);
 
     private readonly ChronikNode _node = host.Node;
@@ -25,7 +26,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
         int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = request.About switch
         {
-            NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
+            NodeRequest.Self => new NodeAnswer { Self = await SelfAsync(request.Newest ?? Samples.Count).ConfigureAwait(false) },
             NodeRequest.Heard => new NodeAnswer { Heard = clusterSamples.ExportSamples() },
             NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
             NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
@@ -40,6 +41,9 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
         };
         return JsonSerializer.SerializeToElement(answer, StatusJson.Default.NodeAnswer);
     }
+
+    /// <summary>Measuring the free space may hang with the disk. That must block neither other requests nor this node's console.</summary>
+    private Task<NodeReport> SelfAsync(int newest) => Task.Run(() => Self(newest)).WaitAsync(SelfTimeout);
 
     private NodeReport Self(int newest)
     {

@@ -58,6 +58,48 @@ test('without a majority, nothing says that clients go on', () => {
 test('nodes with the same problem share a message with one full stop', () =>
   assert.equal(only(cluster({ problem: 'the disk is slow.' })).what, 'Nodes 1, 2 and 3: the disk is slow.'));
 
+/** The cluster, with a verdict on some nodes. Each also reports its problem itself. */
+function withUnfit(report, ids, verdict) {
+  const unfit = { isStalled: false, moved: 24, leaving: 0, staying: 0, stayingNames: [], ...verdict };
+  const own = { problem: verdict.problem };
+  return { ...report, nodes: report.nodes.map(node => ids.includes(node.id) ? { ...node, unfit, report: own } : node) };
+}
+
+const stalled = { reason: 'stalled', problem: 'work is stalled', isStalled: true };
+
+test('a stalled node is named with what has moved and what suffers, and nothing says to wait', () => {
+  const found = findings(withUnfit(cluster({ underReplicated: 70 }), [3], { ...stalled, staying: 2, stayingNames: ['a-0'] }));
+  assert.deepEqual(found.map(one => [one.kind, one.what]), [['bad', 'Node 3: work is stalled.'], ['warn', 'Some replicas are behind.']]);
+  assert.match(found[0].more, /^Other nodes lead 24 partitions in its place\. It keeps leading .*: a-0 and 1 more\.$/);
+  assert.match(found[0].clients, /^It leads 2 partitions\. There, producers and consumers wait/);
+  assert.doesNotMatch(JSON.stringify(found), /Nothing|Wait/);
+});
+
+test('replicas that are only behind catch up, unless a node does not answer', () => {
+  const report = cluster({ underReplicated: 3 });
+  assert.match(`${only(report).clients} ${only(report).todo}`, /^Nothing\..* Wait:/);
+  report.nodes[2] = { id: 3, state: 'silent', why: 'does not answer' };
+  assert.doesNotMatch(JSON.stringify(findings(report)), /Nothing|Wait/);
+});
+
+test('with one node down and one stalled, nothing says that clients go on', () =>
+  assert.doesNotMatch(JSON.stringify(findings(withUnfit(cluster({ down: [2], underReplicated: 72 }), [3], stalled))), /go on/));
+
+test('a full disk is serious only while the node leads partitions', () => {
+  const full = { reason: 'full-disk', problem: 'the disk is full' };
+  assert.equal(only(withUnfit(cluster({}), [3], full)).kind, 'warn');
+  const { kind, clients } = only(withUnfit(cluster({}), [3], { ...full, leaving: 1 }));
+  assert.deepEqual([kind, clients], ['bad', 'It leads 1 partition. There, writes are refused.']);
+});
+
+test('a demoted node is one message with the way back', () =>
+  assert.equal(only(withUnfit(cluster({}), [2], { reason: 'demoted', problem: 'it is demoted' })).command, 'demote 2 --cancel'));
+
+test('a node that is cut off says that the others may serve', () => {
+  const report = withUnfit(cluster({ down: [2, 3], controller: -1, leaderless: 72 }), [1], { reason: 'cut-off', problem: 'cut off' });
+  assert.match(only(report).clients, /if only node 1 is cut off, the other nodes serve/);
+});
+
 test('arrows that overlap get lanes of their own, and end at their boxes', () => {
   const arrows = inLanes([{ from: 2, to: 0 }, { from: 0, to: 1 }, { from: 1, to: 2 }, { from: 1, to: 0 }]);
   assert.deepEqual(arrows.map(({ from, to, lane }) => `${from}>${to} ${lane}`), ['0>1 0', '1>2 0', '1>0 1', '2>0 2']);

@@ -1,4 +1,5 @@
 using Chronik.Broker.Controller;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -8,11 +9,28 @@ namespace Chronik.Broker.Operations;
 /// <summary>Describes the nodes that should not lead. Uses only this node's memory, so it answers while any node hangs.</summary>
 internal sealed class UnfitNodes(ControllerSetup setup, PartitionLocator locator)
 {
+    private static readonly FitnessReport Demoted = new(UnfitReason.Demoted, "an operator has demoted it");
+
+    /// <summary>The name of a reason in the status and in metrics. It must never change.</summary>
+    public static string NameOf(UnfitReason reason) => reason switch
+    {
+        UnfitReason.Demoted => "demoted",
+        UnfitReason.SlowDisk => "slow-disk",
+        UnfitReason.FullDisk => "full-disk",
+        UnfitReason.CutOff => "cut-off",
+        UnfitReason.Stalled => "stalled",
+        UnfitReason.FailedStorage => "failed-storage",
+        _ => "unknown", // From a newer version.
+    };
+
     /// <summary>Null for a fit node.</summary>
     public UnfitStatus? Describe(MetadataImage image, BrokerImage broker)
     {
-        if (VerdictOn(broker) is not { } verdict) return null;
-        HashSet<NodeId> successors = [.. image.Brokers.Values.Where(CanLead).Select(other => other.Id)];
+        if (ReportOf(broker) is not { IsFit: false } report) return null;
+        List<BrokerImage> running =
+            [.. image.Brokers.Values.Where(other => IsReachable(other.Id) && !setup.Node.Peers.IsStopping(other.Id))];
+        HashSet<NodeId> successors = [.. running.Where(other => !other.IsDraining && ReportOf(other).IsFit).Select(other => other.Id)];
+        HashSet<NodeId> goodFollowers = [.. running.Where(other => ReportOf(other).FollowsWell).Select(other => other.Id)];
         int moved = 0;
         int leaving = 0;
         int staying = 0;
@@ -28,7 +46,7 @@ internal sealed class UnfitNodes(ControllerSetup setup, PartitionLocator locator
                 {
                     if (location.Replicas[0] == broker.Id) moved++;
                 }
-                else if (location.Isr.Any(successors.Contains))
+                else if (IsBetterLedElsewhere(location.Isr, location.Replicas.Count))
                 {
                     leaving++;
                 }
@@ -40,18 +58,26 @@ internal sealed class UnfitNodes(ControllerSetup setup, PartitionLocator locator
         }
 
         IReadOnlyList<NodeId> voters = setup.Partitions.Find(PartitionId.Metadata)?.View.Replicas ?? [];
-        return verdict with
+        return new UnfitStatus(NameOf(report.Reason), report.Problem ?? NameOf(report.Reason), report.IsStalled)
         {
             Moved = moved,
             Leaving = leaving,
             Staying = staying,
             StayingNames = names,
-            IsControllerLeaving = locator.LeaderOf(PartitionId.Metadata) == broker.Id && voters.Any(successors.Contains),
+            IsControllerLeaving = locator.LeaderOf(PartitionId.Metadata) == broker.Id && IsBetterLedElsewhere(voters, voters.Count),
         };
+
+        // The rule of UnfitTransfer, for partitions of which this node need not have a replica.
+        bool IsBetterLedElsewhere(IReadOnlyList<NodeId> inSync, int replicas) =>
+            inSync.Any(successors.Contains) && inSync.Count(goodFollowers.Contains) > replicas / 2;
     }
 
-    private bool CanLead(BrokerImage broker) => broker.IsOpen && setup.Node.Peers.IsAlive(broker.Id) && VerdictOn(broker) is null;
+    private bool IsReachable(NodeId node) => node == setup.Node.Self || setup.Node.Peers.IsAlive(node);
 
-    private static UnfitStatus? VerdictOn(BrokerImage broker) =>
-        broker.IsDemoted ? new UnfitStatus("demoted", "an operator has demoted it", IsStalled: false) : null;
+    /// <summary>A demotion counts before the node itself has heard of it, and while the node is down.</summary>
+    private FitnessReport ReportOf(BrokerImage broker)
+    {
+        FitnessReport report = IsReachable(broker.Id) ? setup.Node.Fitness.Of(broker.Id) : FitnessReport.Fit;
+        return report.IsFit && broker.IsDemoted ? Demoted : report;
+    }
 }

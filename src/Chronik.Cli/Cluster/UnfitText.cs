@@ -19,7 +19,7 @@ internal static class UnfitText
     public static string Staying(UnfitStatus unfit)
     {
         int unnamed = unfit.Staying - unfit.StayingNames.Count;
-        return $"keeps leading {unfit.Staying} partition(s) that no other fit node has in sync: {string.Join(", ", unfit.StayingNames)}"
+        return $"keeps leading {unfit.Staying} partition(s) that no other node can lead better: {string.Join(", ", unfit.StayingNames)}"
             + (unnamed > 0 ? $" and {unnamed} more" : string.Empty);
     }
 }

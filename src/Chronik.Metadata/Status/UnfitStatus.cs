@@ -14,7 +14,7 @@ internal sealed record UnfitStatus(string Reason, string Problem, bool IsStalled
     /// <summary>Number of partitions that it still leads, although another node can.</summary>
     public int Leaving { get; init; }
 
-    /// <summary>Number of partitions that it leads because no other node can.</summary>
+    /// <summary>Number of partitions that it leads because no other node can do that better.</summary>
     public int Staying { get; init; }
 
     /// <summary>The first of these, as TOPIC-NUMBER.</summary>

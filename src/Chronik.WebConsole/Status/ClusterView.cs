@@ -136,6 +136,7 @@ internal sealed class ClusterView : IDisposable
                 .. brokers.Select(broker => Row(broker, byNode) with
                 {
                     Use = UseOf(broker),
+                    Unfit = _node.Operator.Unfit.Describe(image, broker),
                     Leads = tally.LeaderCountOf(broker.Id),
                     Holds = image.ReplicaCounts.GetValueOrDefault(broker.Id),
                 }),

@@ -207,6 +207,9 @@ internal sealed record NodeRow(int Id, string Address, string? Rack, string Stat
     /// <summary>draining, leaving or standby; null for a node in normal use.</summary>
     public string? Use { get; init; }
 
+    /// <summary>Null for a node that may lead. It comes from pings, so a node that does not answer has it, too.</summary>
+    public UnfitStatus? Unfit { get; init; }
+
     /// <summary>How many partitions the node leads, as far as the node that answers knows.</summary>
     public int Leads { get; init; }
 

@@ -17,10 +17,11 @@ const nodeWidth = 88;
 const placeWidth = 18;
 
 /** @type {(node: Node) => string} */
-export const toneOf = node => node.state === 'down' ? 'bad' : node.state === 'up' && !node.report?.problem ? 'good' : 'warn';
+export const toneOf = node => node.state === 'down' ? 'bad' : node.state === 'up' && !node.unfit && !node.report?.problem ? 'good' : 'warn';
 
 /** @type {(node: Node, cluster: Cluster) => string[]} */
-const rolesOf = (node, cluster) => [node.id === cluster.controller ? 'controller' : '', node.use ?? ''].filter(Boolean);
+const rolesOf = (node, cluster) =>
+  [node.unfit?.reason ?? '', node.id === cluster.controller ? 'controller' : '', node.use ?? ''].filter(Boolean);
 
 /** @type {(move: Move) => string} */
 const moveInWords = move => `${plural(move.replicas, 'replica')} moving from node ${move.from} to node ${move.to}.`;
@@ -44,7 +45,7 @@ function Tile({ node, cluster }) {
   return html`
     <div class="tile ${toneOf(node)}" title=${node.address}>
       <div>
-        <p class="who"><b>Node ${node.id}</b><span class=${words[0]}>${words.join(', ') || 'up'}</span></p>
+        <p class="who"><b>Node ${node.id}</b><span class=${node.unfit ? 'unfit' : words[0]}>${words.join(', ') || 'up'}</span></p>
         <p class="load"><i class="holds" style=${share(node.holds)} /><i class="leads" style=${share(node.leads)} /></p>
         <p class="counts">
           <span class="leads">leads <b>${count(node.leads)}</b></span><span class="holds">holds <b>${count(node.holds)}</b></span>

@@ -30,7 +30,7 @@ function compaction({ compaction: one, clock }) {
 
 function NodeCard({ node, cluster, mayDrain }) {
   const report = node.report;
-  const why = node.state === 'down' ? `unreachable ${since(node, cluster)}` : report?.problem ?? node.why;
+  const why = node.state === 'down' ? `unreachable ${since(node, cluster)}` : node.unfit?.problem ?? report?.problem ?? node.why;
   const facts = [
     ['Address', node.address],
     ['Rack', node.rack],
@@ -55,6 +55,7 @@ function NodeCard({ node, cluster, mayDrain }) {
           <h2>Node ${node.id}</h2>
           <${Badge} kind=${toneOf(node)}>${node.state}<//>
           ${node.use && html`<${Badge} kind="note">${node.use}<//>`}
+          ${node.unfit && html`<${Badge} kind="warn">${node.unfit.reason}<//>`}
           ${node.id === cluster.controller && html`<${Badge}>controller<//>`}
           ${node.id === cluster.self && cluster.nodes.length > 1 && html`<${Badge} title="This node serves the page">this one<//>`}
         </div>

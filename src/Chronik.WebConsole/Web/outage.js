@@ -2,10 +2,11 @@
 import { backupFindings } from './backup.js';
 import { clock, count, known, plural } from './format.js';
 import { riskFindings } from './risks.js';
+import { unfitFinding } from './unfit.js';
 
 /**
  * @typedef {{id: number, state: string, why?: string, heardAt?: number, use?: string, rack?: string, address: string, leads: number,
- *   holds: number, report?: {problem?: string, symptom?: string, console?: string}}} Node
+ *   holds: number, unfit?: import('./unfit.js').Unfit, report?: {problem?: string, symptom?: string, console?: string}}} Node
  * @typedef {{all: number, leaderless: number, underMinIsr: number, underReplicated: number, moving: number, starting: number}} Counts
  * @typedef {{from: number, to: number, replicas: number}} Move
  * @typedef {{self: number, controller: number, nodes: Node[], partitions: Counts, moves: Move[],
@@ -54,6 +55,12 @@ function unreachable(down, cluster) {
   return `${down.length} nodes are unreachable: ${each.join(', ')}`;
 }
 
+/** @type {(node: Node) => boolean} True for a node that runs, but has found a fault in itself. */
+const isIll = node => node.state !== 'down' && !!node.unfit && node.unfit.reason !== 'demoted';
+
+/** @type {(cluster: Cluster) => Node[]} Nodes that run, but whose replicas may not catch up. */
+const doubtful = ({ nodes }) => nodes.filter(node => isIll(node) || node.state === 'silent');
+
 /** @type {(cluster: Cluster) => boolean} A standby has no vote. */
 function hasMajority({ nodes }) {
   const voters = nodes.filter(node => node.use !== 'standby');
@@ -84,20 +91,27 @@ function clientsNotice(down, cluster) {
   const { all, leaderless, underMinIsr } = cluster.partitions;
   const frozen = cluster.controller < 0 && 'Topics cannot be created or changed.';
   const waiting = 'Producers and consumers wait, and then time out.';
-  if (leaderless && leaderless === all) return joined('No partition can be written or read.', waiting, frozen);
-  if (!hasMajority(cluster)) return joined('Partitions that have lost their majority cannot be written or read.', waiting, frozen);
+
+  // A node that is cut off cannot tell whether the others are down.
+  const isCutOff = cluster.nodes.some(node => node.id === cluster.self && node.unfit?.reason === 'cut-off');
+  const stopped = joined(waiting, frozen, isCutOff && `But if only node ${cluster.self} is cut off, the other nodes serve the clients.`);
+  if (leaderless && leaderless === all) return joined('No partition can be written or read.', stopped);
+  if (!hasMajority(cluster)) return joined('Partitions that have lost their majority cannot be written or read.', stopped);
+  const doubt = doubtful(cluster).length > 0 && `Partitions that need ${named(doubtful(cluster))} may be slow, or stop.`;
   const losses = joined(
     leaderless && 'Producers and consumers of a partition without a leader wait, and then time out.',
     underMinIsr && 'Writes with acks=all fail with NOT_ENOUGH_REPLICAS where too few replicas are in sync.');
-  if (losses) return joined(losses, 'The other partitions work.', frozen);
-  if (down.length) return joined(`Connections to ${named(down)} break. Clients go on with the other nodes by themselves.`, frozen);
-  return frozen || 'Nothing. But the loss of a node may stop writes or reads.';
+  if (losses) return joined(losses, doubt || 'The other partitions work.', frozen);
+  const goOn = 'Clients go on with the other nodes by themselves.';
+  if (down.length) return joined(`Connections to ${named(down)} break.`, doubt || goOn, frozen);
+  return joined(doubt, frozen) || 'Nothing. But the loss of a node may stop writes or reads.';
 }
 
 /** @type {(down: Node[], cluster: Cluster) => {todo: string, command: string}} */
 function advice(down, cluster) {
   const lacksLeader = cluster.controller < 0 || cluster.partitions.leaderless > 0;
   const watch = (/** @type {string} */ todo) => ({ todo: `${todo} This command shows the state:`, command: 'status' });
+  if (!down.length && doubtful(cluster).length) return watch(`Repair ${named(doubtful(cluster))}, and stop no other node meanwhile.`);
   if (!down.length && !lacksLeader) return watch('Wait: the replicas catch up by themselves.');
   if (!down.length) return watch('An election takes about a second. If it does not end, check the network between the nodes.');
   const start = `Start ${named(down)} again`;
@@ -124,7 +138,7 @@ export function outage(cluster) {
 
 /** @type {(cluster: Cluster) => Finding | null} */
 function silence({ nodes }) {
-  const silent = nodes.filter(node => node.state === 'silent');
+  const silent = nodes.filter(node => node.state === 'silent' && !isIll(node));
   if (!silent.length) return null;
   const what = silent.length > 1 ? `${named(silent)} do not answer` : `${named(silent)} ${silent[0].why}`;
   return {
@@ -136,9 +150,15 @@ function silence({ nodes }) {
 /** @type {(cluster: Cluster) => Finding[]} All problems of nodes and partitions. Nodes with the same problem share a message. */
 export function findings(cluster) {
   const main = outage(cluster);
-  const unexplained = cluster.nodes.filter(node => !main || !node.report?.symptom); // The message of an outage covers its symptoms.
+  const unfit = cluster.nodes.flatMap(({ id, state, unfit: verdict }) =>
+    verdict && state !== 'down' && !(main && verdict.reason === 'cut-off') ? unfitFinding(id, verdict) : []);
+
+  // The message of an outage covers its symptoms, and that of an unfit node covers its fault.
+  const unexplained = cluster.nodes.filter(node =>
+    node.report?.symptom ? !main : !isIll(node) && node.report?.problem !== node.unfit?.problem);
   const problems = [...new Set(unexplained.flatMap(node => node.report?.problem ?? []))];
   const ofNodes = problems.map(text =>
     ({ kind: 'warn', what: sentence(`${named(cluster.nodes.filter(node => node.report?.problem === text))}: ${text}`) }));
-  return [main, silence(cluster), ...ofNodes, ...riskFindings(cluster), ...backupFindings(cluster.backup)].filter(one => one !== null);
+  return [...unfit, main, silence(cluster), ...ofNodes, ...riskFindings(cluster), ...backupFindings(cluster.backup)]
+    .filter(one => one !== null);
 }

@@ -19,6 +19,7 @@ internal static class MetricTable
         ["chronik.client.request.time"] = ["type", "user", "client_id"],
         ["chronik.client.throttle.time"] = ["type", "user", "client_id"],
         ["chronik.certificate.expiry.days"] = ["file"],
+        ["chronik.node.unfit"] = ["node_id", "reason"],
         ["chronik.memory.used"] = ["account"],
         ["chronik.memory.limit"] = ["account"],
         ["chronik.partition.refused.batches"] = ["error"],
@@ -54,6 +55,7 @@ internal static class MetricTable
         ["chronik.storage.aside"] = ("tests/Chronik.Server.Tests/OldFolderTests.cs", "chronik_storage_aside_bytes"),
         ["chronik.cluster.partitions.offline"] =
             ("tests/Chronik.Server.Tests/Metrics/OfflinePartitionsTests.cs", "chronik_cluster_partitions_offline"),
+        ["chronik.node.unfit"] = ("tests/Chronik.Server.Tests/Cluster/UnfitNodeTests.cs", "chronik_node_unfit"),
         ["chronik.disk.slow"] = ("tests/Chronik.Server.Tests/SlowDiskTests.cs", "chronik_disk_slow"),
         ["chronik.standby.lag"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag{"),
         ["chronik.standby.lag.time"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag_time_seconds{"),

@@ -18,6 +18,7 @@ public sealed class PromtoolTests
     [InlineData("group-alerts.yaml")]
     [InlineData("wal-alerts.yaml")]
     [InlineData("leader-alerts.yaml")]
+    [InlineData("unfit-alerts.yaml")]
     public void Alerts_fire_and_end_as_their_examples_say(string file)
     {
         string examples = Path.Combine(Repository.Root, "tests/Chronik.Unit.Tests/Architecture", file);
