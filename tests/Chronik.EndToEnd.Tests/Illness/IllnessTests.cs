@@ -10,25 +10,25 @@ public sealed class IllnessTests(ITestOutputHelper output)
     [IllnessTheory]
     [Trait("Tier", "2")]
     [InlineData("writes-hang")]
-    public Task All_work_goes_on_while_a_disk_hangs(string illness) => DrillAsync(illness);
+    public Task All_work_goes_on_while_a_node_stays_ill(string illness) => DrillAsync(illness, "stays");
 
     [IllnessTheory]
     [Trait("Tier", "3")]
-    [InlineData("writes-hang")]
-    [InlineData("writes-slow")]
-    [InlineData("reads-hang")]
-    [InlineData("disk-full")]
-    [InlineData("folder-gone")]
-    [InlineData("cut-off")]
-    public Task All_work_goes_on_while_a_node_is_ill(string illness) => DrillAsync(illness);
+    [InlineData("writes-hang", "heals")]
+    [InlineData("writes-slow", "heals")]
+    [InlineData("reads-hang", "heals")]
+    [InlineData("disk-full", "heals")]
+    [InlineData("cut-off", "heals")]
+    [InlineData("folder-gone", "stays")]
+    public Task All_work_goes_on_and_a_node_that_heals_leads_again(string illness, string course) => DrillAsync(illness, course);
 
-    private async Task DrillAsync(string illness)
+    private async Task DrillAsync(string illness, string course)
     {
         string project = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests");
         string build = Path.GetRelativePath(project, AppContext.BaseDirectory);
         string client = Path.Combine(Shell.Repository, "bench", "Chronik.Applications", build, "applications");
         string logs = Path.Combine(Shell.Repository, "TestResults", "illness", illness);
-        string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, client, illness, logs];
+        string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, client, illness, course, logs];
         output.WriteLine(await Shell.RunAsync(Installed.Python, arguments, limit: 3 * Eventually.Timeout));
     }
 }

@@ -1,6 +1,6 @@
-"""drill.py CHRONIK DOTNET_CLIENT ILLNESS LOGS: one node falls ill and stays ill, in the rig of bench/illness.py.
+"""drill.py CHRONIK DOTNET_CLIENT ILLNESS heals|stays LOGS: one node falls ill, in the rig of bench/illness.py.
 
-Fails unless all work goes on without that node, nothing is lost or doubled, and the node leads again once it is well.
+Fails unless all work goes on without that node, nothing is lost or doubled, and a node that heals leads again.
 """
 import collections
 import os
@@ -127,17 +127,18 @@ def drill(cluster: IllCluster, clients: Clients, illness: Illness) -> None:
 
 def main() -> None:
     isolate()
-    chronik, dotnet_client, name, logs = sys.argv[1:]
+    chronik, dotnet_client, name, course, logs = sys.argv[1:]
+    illness = ILLNESSES[name] if course == "heals" else ILLNESSES[name]._replace(end=None)
     options = Namespace(chronik=chronik, dotnet_client=dotnet_client, kafka_home=os.environ["CHRONIK_KAFKA_HOME"], debug=False)
     with tempfile.TemporaryDirectory(prefix="chronik-drill-") as folder:
         work = Path(folder).resolve()
         compile_java(options.kafka_home, work)
         cluster = IllCluster(OURS, options, work)
         try:
-            with cluster.running(ILLNESSES[name], {BUSY: PARTITIONS, PAYMENTS: PARTITIONS, IDLE: IDLE_PARTITIONS}):
+            with cluster.running(illness, {BUSY: PARTITIONS, PAYMENTS: PARTITIONS, IDLE: IDLE_PARTITIONS}):
                 clients = Clients(cluster, options, work)
                 with clients.running(with_transactions=True):
-                    drill(cluster, clients, ILLNESSES[name])
+                    drill(cluster, clients, illness)
         except BaseException:
             cluster.move_logs(Path(logs))
             print(f"The logs are in {logs}.", file=sys.stderr)
