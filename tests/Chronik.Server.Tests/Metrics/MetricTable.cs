@@ -45,6 +45,8 @@ internal static class MetricTable
         ["chronik.readindex.timeouts"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.wal.referenced"] = ("tests/Chronik.EndToEnd.Tests/Standalone/KillTests.cs", "chronik_wal_referenced_bytes_total"),
         ["chronik.wal.throttle.time"] = ("tests/Chronik.Unit.Tests/Storage/WalThrottleTests.cs", "chronik.wal.throttle.time"),
+        ["chronik.partition.damage.found"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damage_found_total"),
+        ["chronik.partition.damaged"] = ("tests/Chronik.Server.Tests/LostSectorTests.cs", "chronik_partition_damaged"),
         ["chronik.partition.recovering"] = ("tests/Chronik.Broker.Tests/Cluster/IsrTests.cs", "chronik.partition.recovering"),
         ["chronik.client.byte.rate"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.byte.rate\""),
         ["chronik.client.request.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.request.time\""),
