@@ -1,4 +1,5 @@
 using Akka.Event;
+using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -77,7 +78,8 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     {
         foreach (PeerEntry peer in setup.Others.All)
         {
-            bool isUnfit = !setup.Node.Fitness.Of(peer.Id).IsFit;
+            // A node that was cut off has been counted as lost.
+            bool isUnfit = setup.Node.Fitness.Of(peer.Id).Reason is not (UnfitReason.None or UnfitReason.CutOff);
             bool hasChanged = isUnfit ? _unfitNodes.Add(peer.Id) : _unfitNodes.Remove(peer.Id);
             if (hasChanged) _backoff.OnLivenessChanged(peer.Id, isAlive: !isUnfit);
         }
@@ -108,6 +110,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     }
 
     private bool MayLead(NodeId node) =>
-        !setup.Node.Peers.IsStopping(node) && !_unfitNodes.Contains(node)
+        !setup.Node.Peers.IsStopping(node) && setup.Node.Peers.IsFit(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
 }

@@ -17,7 +17,8 @@ internal sealed class UnfitTransfer(LeadershipsSetup setup, LeaderTransfers tran
     /// <param name="reportOf">A node's report; null if it is lost or about to stop.</param>
     public static bool IsBetterLedElsewhere(PartitionView view, NodeId self, Func<NodeId, FitnessReport?> reportOf)
     {
-        if (view is not { IsLeader: true, Failure: null } || reportOf(self) is not { IsFit: false }) return false;
+        if (view is not { IsLeader: true, Failure: null } || reportOf(self) is not { IsFit: false } own) return false;
+        if (own.Reason == UnfitReason.CutOff) return false; // If it reaches a majority of this partition, it leads as well as any other.
         bool hasSuccessor = view.Isr.Any(node => reportOf(node) is { IsFit: true });
 
         // Otherwise each commit of the new leader would wait for an ill node, too, and so would its election.
