@@ -179,6 +179,8 @@ public sealed class ChronikNode : IBrokerNode
 
     bool IBrokerNode.IsStale => Fitness.Reason == UnfitReason.CutOff || (Fitness.IsStalled && _parts.Node.Peers.HasPeerAhead);
 
+    bool IBrokerNode.HeedsFitness(NodeId node) => !node.IsSome || _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Demotable;
+
     StrandedRequests IBrokerNode.StrandedRequests => _parts.StrandedRequests;
 
     /// <summary>How far this machine's clock is ahead of the other nodes.</summary>

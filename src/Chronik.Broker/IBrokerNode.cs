@@ -39,6 +39,9 @@ public interface IBrokerNode
     /// <summary>True while the cluster may have topics or leaders that this node cannot learn of.</summary>
     internal bool IsStale => false;
 
+    /// <summary>False for a node below <see cref="FeatureLevel.Demotable"/>, which sends consumers also to unfit followers.</summary>
+    internal bool HeedsFitness(NodeId node) => true;
+
     /// <summary>Null for a node that never stalls.</summary>
     internal StrandedRequests? StrandedRequests => null;
 

@@ -59,6 +59,7 @@ internal sealed class ConnectionActor : UntypedActor, IWatchedActor
     protected override void OnReceive(object message)
     {
         using RunningSteps.Step step = _connection.Services.Steps.Begin(this);
+        _connection.Step = step;
         _connection.Quota.BeginWork(); // The time until EndWork counts for the client's request quota.
         try
         {

@@ -298,8 +298,9 @@ public sealed class ChronikHost : IAsyncDisposable
             if (_node is not { } node || _storage is not { } storage) return new("the storage is being opened");
             if (storage.Failure is { } failure) return new($"the storage failed: {failure.Message}");
 
-            // Any other unfit node still serves what no other can, so a load balancer must keep it.
-            if (node.Fitness is { IsStalled: true, Problem: { } stall }) return new(stall);
+            // Any other unfit node still serves what no other can, so a load balancer must keep it. That includes one
+            // whose writes wait for space: clients must reach it to delete topics.
+            if (node.Fitness is { IsStalled: true, Problem: { } stall } && storage.Wal.Shortage is null) return new(stall);
             if (node.ClusterProblem is { } problem) return new(problem, NodeProblem.NoController);
             if (_ready.Task.IsCompletedSuccessfully) return null; // Also on a full disk: consumers still need an address to connect to.
             (int led, int all) = node.Progress;

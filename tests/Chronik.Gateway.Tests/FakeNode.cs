@@ -68,6 +68,11 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
 
     bool IBrokerNode.IsStale => IsStale;
 
+    /// <summary>Nodes below level 8.</summary>
+    public HashSet<NodeId> Older { get; } = [];
+
+    bool IBrokerNode.HeedsFitness(NodeId node) => !Older.Contains(node);
+
     /// <summary>Appends that the replicas have received.</summary>
     public int Appends;
 

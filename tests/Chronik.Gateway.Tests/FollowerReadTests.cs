@@ -238,6 +238,9 @@ public sealed class FollowerReadTests
         }
 
         Assert.Equal(0, host.Node.Confirmations);
+        host.Node.Older.Add(Leader);
+        host.Node.Fitness = new FitnessReport(UnfitReason.SlowDisk, "ill");
+        Assert.Equal((KafkaError.None, 2L, -1), await AskAsync(host, client, 12));
     }
 
     // A partition with two records. This node has a replica, and another node leads.

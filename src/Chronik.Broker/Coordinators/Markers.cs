@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
@@ -61,7 +62,8 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     private Task<KafkaError> WriteAsync(MarkerRequest marker)
     {
         if (!node.Metadata.Image.Topics.TryGetValue(marker.Topic, out TopicImage? topic)
-            || partitions.Find(new PartitionId(topic.Id, marker.Partition)) is not { View.IsLeader: true } partition)
+            || partitions.Find(new PartitionId(topic.Id, marker.Partition)) is not { View.IsLeader: true } partition
+            || BlockedReplica.Is(partition.Replica, node.Peers))
             return Task.FromResult(KafkaError.NotLeaderOrFollower);
         return marker.Topic == TopicNames.ConsumerOffsets ? WriteOffsetsAsync(marker) : AppendAsync(marker, partition);
     }

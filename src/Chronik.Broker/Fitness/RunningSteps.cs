@@ -15,8 +15,6 @@ internal interface IWatchedActor
 /// </summary>
 internal sealed class RunningSteps
 {
-    private const int Unwatched = -1;
-
     private readonly Slot[] _slots = new Slot[Math.Max(64, 4 * Environment.ProcessorCount)];
     private readonly ProgressWatch[] _watches;
 
@@ -35,7 +33,7 @@ internal sealed class RunningSteps
             return new Step(this, index);
         }
 
-        return new Step(this, Unwatched); // So many steps are blocked that one more adds no evidence.
+        return default; // So many steps are blocked that one more adds no evidence.
     }
 
     /// <param name="elapsed">The time since the last call.</param>
@@ -52,11 +50,18 @@ internal sealed class RunningSteps
         return longest;
     }
 
-    internal readonly ref struct Step(RunningSteps steps, int index)
+    /// <summary>The default stands for no step.</summary>
+    internal readonly struct Step(RunningSteps? steps, int index) : IDisposable
     {
+        /// <summary>A long step has done a part of its work, so it is not blocked.</summary>
+        public void Advance()
+        {
+            if (steps is not null) Volatile.Write(ref steps._slots[index].Steps, steps._slots[index].Steps + 1);
+        }
+
         public void Dispose()
         {
-            if (index != Unwatched) Volatile.Write(ref steps._slots[index].Actor, null);
+            if (steps is not null) Volatile.Write(ref steps._slots[index].Actor, null);
         }
     }
 

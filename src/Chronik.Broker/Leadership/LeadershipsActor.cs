@@ -182,6 +182,9 @@ internal sealed record LeadershipsSetup(
 {
     public NodeRpcClient Rpc => new(Node.Peers, Others);
 
+    /// <summary>A blocked replica still shows itself as the leader after another one has replaced it.</summary>
+    public bool IsLedByAnother(PartitionId id) => Locator.LeaderOf(id) is { IsSome: true } leader && leader != Node.Self;
+
     /// <summary>
     /// Transfers at the same time. More of them would take longer each, and a partition has no leader during its transfer.
     /// </summary>

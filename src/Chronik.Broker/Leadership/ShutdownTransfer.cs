@@ -104,7 +104,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
     private bool CanBeLedElsewhere(Partition partition)
     {
         PartitionView view = partition.PublishedView;
-        if (!view.IsLeader || view.Failure is not null) return false;
+        if (!view.IsLeader || view.Failure is not null || setup.IsLedByAnother(partition.Id)) return false;
         foreach (NodeId replica in view.Replicas)
             if (replica != setup.Node.Self && setup.Node.Peers.IsAlive(replica) && !setup.Node.Peers.IsStopping(replica)) return true;
         return false;
@@ -116,7 +116,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderTransfers t
         foreach (Partition partition in setup.Partitions.All)
         {
             PartitionView view = partition.PublishedView;
-            if (!view.IsLeader || view.Replicas.Count < 2) continue;
+            if (!view.IsLeader || view.Replicas.Count < 2 || setup.IsLedByAnother(partition.Id)) continue;
             string why = CanBeLedElsewhere(partition)
                 ? shutdown.Failures.GetValueOrDefault(partition.Id, "there was no time left")
                 : "no other running node has a replica";

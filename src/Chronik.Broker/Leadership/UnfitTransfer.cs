@@ -61,11 +61,8 @@ internal sealed class UnfitTransfer(LeadershipsSetup setup, LeaderTransfers tran
         logger.Debug("{0} could not leave this unfit node: {1}", partition.Name, message);
     }
 
-    /// <summary>A blocked replica still shows itself as the leader after another one has replaced it.</summary>
     private bool IsBetterLedElsewhere(Partition partition) =>
-        IsBetterLedElsewhere(partition.PublishedView, setup.Node.Self, ReportOf) && !IsLedByAnother(partition.Id);
-
-    private bool IsLedByAnother(PartitionId id) => setup.Locator.LeaderOf(id) is { IsSome: true } leader && leader != setup.Node.Self;
+        IsBetterLedElsewhere(partition.PublishedView, setup.Node.Self, ReportOf) && !setup.IsLedByAnother(partition.Id);
 
     private FitnessReport? ReportOf(NodeId node) =>
         setup.Node.Peers.IsAlive(node) && !setup.Node.Peers.IsStopping(node) ? setup.Node.Fitness.Of(node) : null;

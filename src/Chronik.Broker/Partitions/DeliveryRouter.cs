@@ -34,6 +34,7 @@ internal sealed class DeliveryRouter(NodeContext node, LocalPartitions partition
     public async Task<DeliveryAppended> AppendHereAsync(AppendDelivery append)
     {
         if (partitions.Find(new PartitionId(new TopicId(append.Topic), append.Partition)) is not { } partition) return NoLeader;
+        if (BlockedReplica.Is(partition.Replica, node.Peers)) return NoLeader;
         if (append.Batch.Length < RecordBatchView.HeaderSize || !new RecordBatchView(append.Batch).IsIntact)
             return new DeliveryAppended(KafkaError.CorruptMessage, "the batch was damaged on its way");
         AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(append.Batch), isDelivery: true);

@@ -7,8 +7,6 @@ namespace Chronik.Broker.Transport;
 /// <summary>Decodes frames of other nodes. Messages for a replica go to its actor, the rest to the hub.</summary>
 internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
 {
-    private const int BlockedMailboxMessages = 64;
-
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
     public void Receive(ReceivedFrame received)
     {
@@ -76,14 +74,9 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
         }
     }
 
-    /// <summary>The mailbox of a blocked replica would fill the memory with heartbeats. Senders repeat what is dropped.</summary>
-    private IActorRef? FindReceiver(PartitionId partitionId)
-    {
-        IActorRef? replica = hosted.Find(partitionId);
-        bool isBlocked = hub.Fitness.Of(hub.Self).IsStalled
-            && replica is ActorRefWithCell { Underlying.NumberOfMessages: > BlockedMailboxMessages };
-        return isBlocked ? null : replica;
-    }
+    /// <summary>Senders repeat what is dropped.</summary>
+    private IActorRef? FindReceiver(PartitionId partitionId) =>
+        hosted.Find(partitionId) is { } replica && !BlockedReplica.Is(replica, hub) ? replica : null;
 
     private void Apply(LeaderChanges changes, PeerLink link)
     {

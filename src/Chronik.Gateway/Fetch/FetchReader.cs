@@ -154,7 +154,7 @@ internal sealed class FetchReader(FetchOperation operation)
     {
         UnfitReason.None => true,
         UnfitReason.CutOff => Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset,
-        _ => false,
+        _ => !Services.Node.HeedsFitness(view.Leader), // An older leader would send the consumer here again.
     };
 
     // The client Chronik.Journal must see the real high watermark: it learns that offset from a read by key, and fetches until it is there.

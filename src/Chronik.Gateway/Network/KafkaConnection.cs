@@ -1,9 +1,10 @@
-using System.Buffers.Binary;
 using System.Buffers;
+using System.Buffers.Binary;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using System.Net;
+using System.Net.Sockets;
 using Akka.Actor;
+using Chronik.Broker.Fitness;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Forwarding;
@@ -14,8 +15,8 @@ using Chronik.Gateway.Tls;
 using Chronik.Gateway.Transport;
 using Chronik.Model;
 using Chronik.Security;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Gateway.Network;
@@ -129,6 +130,9 @@ internal sealed class KafkaConnection
     public ConnectionQuota Quota { get; }
 
     public StaleAnswers StaleAnswers { get; }
+
+    /// <summary>The present step of the connection's actor. For its thread.</summary>
+    public RunningSteps.Step Step { get; set; }
 
     /// <summary>Created on first use. For the connection actor's thread.</summary>
     public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);

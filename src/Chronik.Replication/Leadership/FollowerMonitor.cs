@@ -43,6 +43,11 @@ internal sealed class FollowerMonitor
     public bool HasEnoughInSync => InSync.Length >= MinInSync;
 
     /// <summary>
+    /// True if writes are refused without a voter on a stalled node. That replica may work, but can show it only while the group is awake.
+    /// </summary>
+    public bool NeedsStalledNode => !HasEnoughInSync && _core.Membership.Voters.Any(node => _group.Node.Nodes.StalledSince(node).HasValue);
+
+    /// <summary>
     /// A new leader starts with itself and the replicas that the last leader recorded as in sync. They have replica.lag.time.max.ms to show
     /// that they still follow. Other replicas join the set as soon as they have caught up.
     /// </summary>

@@ -103,8 +103,21 @@ internal sealed class DiskSpace(
     /// <summary>Open files would still take writes, but no start would find them. A mount point may have lost only its content.</summary>
     private void FailIfFolderIsGone()
     {
-        if (disk.DirectoryExists(Path.Combine(options.DataDirectory, DataDirectory.WalName))) return;
-        latch.Fail(new StorageException($"the data folder {options.DataDirectory} is gone, or its folder {DataDirectory.WalName} is"));
+        string wal = Path.Combine(options.DataDirectory, DataDirectory.WalName);
+        if (disk.DirectoryExists(wal)) return;
+        try
+        {
+            // DirectoryExists is false after any error, such as one of a file server. Only an exception tells the cause.
+            disk.Open(Path.Combine(wal, "absent"), DiskOpen.Read).Dispose();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            latch.Fail(new StorageException($"the data folder {options.DataDirectory} is gone, or its folder {DataDirectory.WalName} is"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The folder may be there. The next inspection looks again.
+        }
     }
 
     // Twice the ballast: after the file is written, as much again must be free above the reserve.

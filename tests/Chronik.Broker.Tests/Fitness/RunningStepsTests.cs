@@ -21,6 +21,17 @@ public sealed class RunningStepsTests
     }
 
     [Fact]
+    public void A_long_step_that_advances_does_not_wait()
+    {
+        using RunningSteps.Step step = _steps.Begin(new Actor("large request"));
+        for (int i = 0; i < 5; i++)
+        {
+            step.Advance();
+            Assert.Equal(default, _steps.FindLongest(Second));
+        }
+    }
+
+    [Fact]
     public void The_step_that_has_lasted_longest_is_named_until_it_ends()
     {
         using (_steps.Begin(new Actor("first")))

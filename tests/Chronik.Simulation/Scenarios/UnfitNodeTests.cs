@@ -34,6 +34,16 @@ public sealed class UnfitNodeTests
     });
 
     [Fact]
+    public void A_working_replica_on_a_stalled_node_stays_in_sync_where_all_are_needed() => Scenario.Each(5, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed, minInSync: 3);
+        scenario.Nodes[scenario.Other(scenario.AwaitLeader().Node.Id)].Replicas[0]!.Hang();
+        scenario.Sim.RunFor((3 * scenario.Sim.Parameters.InSyncMicros) + Goal);
+        scenario.Produce(1);
+        scenario.Finish();
+    });
+
+    [Fact]
     public void An_unfit_voter_lets_a_fit_one_be_elected() => Scenario.Each(10, seed =>
     {
         using Scenario scenario = BeginAsleep(seed, Plant.Find(nameof(ShellFault.KeepLeading)));
@@ -76,9 +86,10 @@ public sealed class UnfitNodeTests
         scenario.Finish();
     });
 
-    private static Scenario BeginAsleep(ulong seed, Plant? plant = null)
+    private static Scenario BeginAsleep(ulong seed, Plant? plant = null, int minInSync = 1)
     {
-        Scenario scenario = new(Parameters.Calm(seed) with { JudgesFitness = true, NoticesDeath = seed % 2 == 0 }, plant);
+        Parameters run = Parameters.Calm(seed) with { JudgesFitness = true, NoticesDeath = seed % 2 == 0, MinInsyncReplicas = minInSync };
+        Scenario scenario = new(run, plant);
         scenario.Produce(1);
         scenario.Until(() => IsAsleep(scenario), "sleep");
         return scenario;

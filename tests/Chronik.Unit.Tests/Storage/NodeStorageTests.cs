@@ -271,12 +271,16 @@ public class NodeStorageTests
     [Fact]
     public void A_folder_that_has_lost_its_content_fails_the_storage()
     {
-        MemoryDisk disk = new();
+        HookedDisk disk = new(new MemoryDisk());
         using NodeStorage storage = Make.Open(disk);
         storage.InspectFolder();
         Assert.Null(storage.Failure);
         foreach (DiskEntry file in disk.List("/data/wal")) disk.Delete($"/data/wal/{file.Name}");
         disk.DeleteDirectory("/data/wal");
+        disk.Opening = _ => throw new IOException("the file server does not answer");
+        storage.InspectFolder();
+        Assert.Null(storage.Failure);
+        disk.Opening = null;
         storage.InspectFolder();
         Assert.StartsWith("the data folder /data is gone", storage.Failure?.Message);
     }
