@@ -1,7 +1,7 @@
 namespace Chronik.Broker.Fitness;
 
 /// <summary>What a node says about the speed of its disk, with every ping.</summary>
-/// <param name="SyncTime">How long a write with its sync takes; null if there was none lately. A slow disk keeps its last slow time.</param>
+/// <param name="SyncTime">How long a write with its sync takes; null without one lately. A slow disk keeps its last slow time.</param>
 /// <param name="SlowerThan">How long that takes on the other nodes, if this disk is slow; otherwise null.</param>
 internal readonly record struct DiskReport(TimeSpan? SyncTime, TimeSpan? SlowerThan = null)
 {

@@ -15,14 +15,19 @@ internal sealed class UnfitTransfer(LeadershipsSetup setup, LeaderTransfers tran
 
     /// <summary>True if this node leads the partition, is unfit, and another replica would serve the clients better.</summary>
     /// <param name="reportOf">A node's report; null if it is lost or about to stop.</param>
-    public static bool IsBetterLedElsewhere(PartitionView view, NodeId self, Func<NodeId, FitnessReport?> reportOf)
+    public static bool IsBetterLedElsewhere(PartitionView view, NodeId self, Func<NodeId, FitnessReport?> reportOf) =>
+        view is { IsLeader: true, Failure: null } && IsBetterLedElsewhere(self, view.Isr, view.Replicas.Count, reportOf);
+
+    /// <summary>The same for a leader on any node.</summary>
+    public static bool IsBetterLedElsewhere(
+        NodeId leader, IReadOnlyList<NodeId> inSync, int replicas, Func<NodeId, FitnessReport?> reportOf)
     {
-        if (view is not { IsLeader: true, Failure: null } || reportOf(self) is not { IsFit: false } own) return false;
-        if (own.Reason == UnfitReason.CutOff) return false; // If it reaches a majority of this partition, it leads as well as any other.
-        bool hasSuccessor = view.Isr.Any(node => reportOf(node) is { IsFit: true });
+        // If a node that is cut off still reaches a majority of this partition, it leads as well as any other.
+        if (reportOf(leader) is not { IsFit: false, Reason: not UnfitReason.CutOff }) return false;
+        bool hasSuccessor = inSync.Any(node => reportOf(node) is { IsFit: true });
 
         // Otherwise each commit of the new leader would wait for an ill node, too, and so would its election.
-        bool hasHealthyMajority = view.Isr.Count(node => reportOf(node) is { FollowsWell: true }) > view.Replicas.Count / 2;
+        bool hasHealthyMajority = inSync.Count(node => reportOf(node) is { FollowsWell: true }) > replicas / 2;
         return hasSuccessor && hasHealthyMajority;
     }
 

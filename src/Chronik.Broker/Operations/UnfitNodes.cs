@@ -1,5 +1,6 @@
 using Chronik.Broker.Controller;
 using Chronik.Broker.Fitness;
+using Chronik.Broker.Leadership;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -27,10 +28,9 @@ internal sealed class UnfitNodes(ControllerSetup setup, PartitionLocator locator
     public UnfitStatus? Describe(MetadataImage image, BrokerImage broker)
     {
         if (ReportOf(broker) is not { IsFit: false } report) return null;
-        List<BrokerImage> running =
-            [.. image.Brokers.Values.Where(other => IsReachable(other.Id) && !setup.Node.Peers.IsStopping(other.Id))];
-        HashSet<NodeId> successors = [.. running.Where(other => !other.IsDraining && ReportOf(other).IsFit).Select(other => other.Id)];
-        HashSet<NodeId> goodFollowers = [.. running.Where(other => ReportOf(other).FollowsWell).Select(other => other.Id)];
+        Dictionary<NodeId, FitnessReport> running = image.Brokers.Values
+            .Where(other => IsReachable(other.Id) && !setup.Node.Peers.IsStopping(other.Id))
+            .ToDictionary(other => other.Id, ReportOf);
         int moved = 0;
         int leaving = 0;
         int staying = 0;
@@ -67,9 +67,8 @@ internal sealed class UnfitNodes(ControllerSetup setup, PartitionLocator locator
             IsControllerLeaving = locator.LeaderOf(PartitionId.Metadata) == broker.Id && IsBetterLedElsewhere(voters, voters.Count),
         };
 
-        // The rule of UnfitTransfer, for partitions of which this node need not have a replica.
         bool IsBetterLedElsewhere(IReadOnlyList<NodeId> inSync, int replicas) =>
-            inSync.Any(successors.Contains) && inSync.Count(goodFollowers.Contains) > replicas / 2;
+            UnfitTransfer.IsBetterLedElsewhere(broker.Id, inSync, replicas, node => running.GetValueOrDefault(node));
     }
 
     private bool IsReachable(NodeId node) => node == setup.Node.Self || setup.Node.Peers.IsAlive(node);

@@ -35,7 +35,11 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
 
         // An operator's settings may stop a workload on purpose.
         foreach (IWorkload workload in sim.Operator is null ? sim.Workloads : [])
-            if (workload.WatchProgress(GoesOn) is var (work, isDone)) Require(() => $"there is no {work}", isDone, () => IsWatched(workload));
+        {
+            if (workload.WatchProgress(GoesOn) is not var (work, isDone)) continue;
+            Require(() => $"there is no {work}", isDone, () => IsWatched(workload));
+        }
+
         sim.Heal();
     }
 
@@ -96,11 +100,12 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
         ReplicaHost[] replicas = [.. sim.Nodes.Select(node => node.Replicas[group.Index]).OfType<ReplicaHost>()];
         if (group.IsDeleted || replicas.Length == 0 || group.FirstConfig.ImportSource is not null) return false;
         int minInSync = replicas.Max(replica => replica.View.Config.MinInsyncReplicas);
-        Membership[] known = [.. sim.Nodes.Select(node => node.MembersOf(group.Index)).OfType<Membership>().Where(one => !one.Voters.IsEmpty)];
+        Membership[] known =
+            [.. sim.Nodes.Select(node => node.MembersOf(group.Index)).OfType<Membership>().Where(one => !one.Voters.IsEmpty)];
         return known.Length > 0 && known.All(members => AreEnough(members.Voters) && (!members.IsJoint || AreEnough(members.Outgoing)));
 
-        bool AreEnough(ImmutableArray<NodeId> voters) =>
-            voters.Count(voter => IsHealthy(sim.Nodes[voter.Value], group)) >= Math.Clamp(minInSync, (voters.Length / 2) + 1, voters.Length);
+        bool AreEnough(ImmutableArray<NodeId> voters) => voters.Count(voter => IsHealthy(sim.Nodes[voter.Value], group))
+            >= Math.Clamp(minInSync, (voters.Length / 2) + 1, voters.Length);
     }
 
     private bool IsHealthy(Node node, Group group) => !_illnesses.Exists(illness => illness.Node == node)
