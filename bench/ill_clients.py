@@ -80,13 +80,14 @@ class Clients:
         return producers | {f"the consumer of {name}": self.read[name] for name in CLIENTS}
 
     @contextlib.contextmanager
-    def running(self, with_transactions: bool = False) -> Iterator[None]:
+    def running(self, with_transactions: bool = False, jobs_at_once: int = 1) -> Iterator[None]:
         """Begins when all clients keep up."""
         flows = self.flows | ({"the producer of transactions": self.transactions} if with_transactions else {})
         try:
             self.start_kcat()
             self.start_java(with_transactions)
-            self.start(DOTNET, DOTNET, [self.options.dotnet_client, "steady", *self.arguments_of(DOTNET), self.cluster.name])
+            steady = [self.options.dotnet_client, "steady", *self.arguments_of(DOTNET)]
+            self.start(DOTNET, DOTNET, [*steady, self.cluster.name, str(jobs_at_once)])
             for partition in range(PARTITIONS):
                 self.in_background(self.write_to_leader, partition)
             for name, flow in flows.items():

@@ -15,13 +15,14 @@ const string Help = """
       commits        a consumer that commits after each record
       transactions   one transaction after the other
 
-    usage: applications steady HOST:PORT,... TOPIC PARTITIONS GROUP BROKER
+    usage: applications steady HOST:PORT,... TOPIC PARTITIONS GROUP BROKER JOBS_AT_ONCE
     Writes and reads with Chronik.Client until it is killed, for illness.py. BROKER is chronik or kafka.
     """;
 
-if (args is ["steady", string servers, string topicName, string partitions, string group, string broker])
+if (args is ["steady", string servers, string topicName, string partitions, string group, string broker, string jobs])
 {
-    QueueOptions queue = new() { ConfigureGroup = broker != "kafka" }; // Kafka lacks a setting that the worker would add.
+    // Kafka lacks a setting that the worker would add to its group.
+    QueueOptions queue = new() { ConfigureGroup = broker != "kafka", MaxConcurrency = TasksOf(jobs) };
     await SteadyClient.RunAsync(servers, topicName, int.Parse(partitions, CultureInfo.InvariantCulture), group, queue);
     return 1;
 }

@@ -28,6 +28,7 @@ from ill_cluster import (
 from illnesses import ILLNESSES, Illness
 
 IDLE_PARTITIONS = 12
+JOBS_AT_ONCE = 200  # With one at a time, each job waits for a commit, and the worker falls behind on a busy machine.
 
 Log = dict[tuple[int, int], str]  # The value at each partition and offset.
 
@@ -137,7 +138,7 @@ def main() -> None:
         try:
             with cluster.running(illness, {BUSY: PARTITIONS, PAYMENTS: PARTITIONS, IDLE: IDLE_PARTITIONS}):
                 clients = Clients(cluster, options, work)
-                with clients.running(with_transactions=True):
+                with clients.running(with_transactions=True, jobs_at_once=JOBS_AT_ONCE):
                     drill(cluster, clients, illness)
         except BaseException:
             cluster.move_logs(Path(logs))
