@@ -38,15 +38,15 @@ def isolate() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
-def until(what: str, condition: Callable[[], object]) -> None:
+def until(what: str, condition: Callable[[], object], seconds: float = PATIENCE_SECONDS) -> None:
     """A broker that does not answer counts as "not yet"."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         with contextlib.suppress(OSError):
             if condition():
                 return
         time.sleep(POLL_SECONDS)
-    sys.exit(f"not true after {PATIENCE_SECONDS:g} s: {what}")
+    sys.exit(f"not true after {seconds:g} s: {what}")
 
 
 class IllCluster:

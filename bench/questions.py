@@ -15,6 +15,7 @@ class Partition(NamedTuple):
     topic: str
     number: int
     leader: int  # -1 for none.
+    replicas: list[int]  # The first is the preferred leader.
     in_sync: int
 
 
@@ -117,8 +118,8 @@ class Connection:
             answer.skip(1)
             for _ in answer.items():
                 answer.skip(2)
-                number, leader, _replicas = answer.number("i"), answer.number("i"), answer.numbers()
-                found.append(Partition(topic, number, leader, len(answer.numbers())))
+                number, leader, replicas = answer.number("i"), answer.number("i"), answer.numbers()
+                found.append(Partition(topic, number, leader, replicas, len(answer.numbers())))
         return found
 
     def create_topic(self, name: str, partitions: int, replicas: int) -> bool:

@@ -29,7 +29,7 @@ public sealed class IllnessTests(ITestOutputHelper output)
         string client = Path.Combine(Shell.Repository, "bench", "Chronik.Applications", build, "applications");
         string logs = Path.Combine(Shell.Repository, "TestResults", "illness", illness);
         string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, client, illness, course, logs];
-        output.WriteLine(await Shell.RunAsync(Installed.Python, arguments, limit: 3 * Eventually.Timeout));
+        output.WriteLine(await Shell.RunAsync(Installed.Python, arguments, limit: 4 * Eventually.Timeout));
     }
 }
 

@@ -103,9 +103,13 @@ def check_transactions(cluster: IllCluster, clients: Clients) -> int:
     return len(committed)
 
 
+def leads_its_own(cluster: IllCluster) -> bool:
+    node = cluster.patient.number
+    return {one.leader for one in cluster.witness.partitions(BUSY, IDLE, PAYMENTS) if one.replicas[0] == node} == {node}
+
+
 def drill(cluster: IllCluster, clients: Clients, illness: Illness) -> None:
     cluster.await_leadership()
-    led = {(one.topic, one.number) for one in cluster.led_by_patient(BUSY, IDLE, PAYMENTS)}
     began = time.monotonic()
     illness.begin(cluster.patient)
     until("all partitions have other leaders", lambda: all(
@@ -118,7 +122,8 @@ def drill(cluster: IllCluster, clients: Clients, illness: Illness) -> None:
     if illness.end:
         ended = time.monotonic()
         illness.end(cluster.patient)
-        until("the node has its leaderships back", lambda: led <= {(one.topic, one.number) for one in cluster.led_by_patient()})
+        # The node's wait doubles with each time that the others have missed it, and a busy machine adds such times.
+        until("the node has its leaderships back", lambda: leads_its_own(cluster), 2 * PATIENCE_SECONDS)
         print(f"it has its leaderships back {time.monotonic() - ended:.1f} s after its illness")
         since = time.monotonic()
         for name, flow in clients.flows.items():
