@@ -6,7 +6,6 @@ using Chronik.Storage;
 using Chronik.Storage.Testing;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Win32.SafeHandles;
-using Xunit;
 
 namespace Chronik.Gateway.Tests;
 

@@ -154,7 +154,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
         : Store is BackupFault.DeleteBeforeCopy or BackupFault.DropTopicBeforeCopy ? RunKind.Undo
         : Shell is ShellFault.ClaimInSync or ShellFault.HideUnreachable ? RunKind.Growing
-        : Shell is ShellFault.TrustPings or ShellFault.KeepLeading ? RunKind.Ill
+        : Shell == ShellFault.KeepLeading ? RunKind.Ill
         : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
         : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
         : Store != BackupFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions

@@ -59,12 +59,14 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         foreach (Group group in sim.Topics.OfClients) Watch(group, group.Check.Records.LostEnd);
     }
 
-    /// <summary>The queue must get past the records that its partitions have now.</summary>
-    public (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn)
+    /// <summary>The queue may wait for a coordinator, a transaction or a dead letter, so it needs all groups.</summary>
+    public ProgressGoal WatchProgress()
     {
-        if (!sim.Topics.Living.All(goesOn)) return null; // It may wait for a coordinator, a transaction or a dead letter.
+        Stop();
         Dictionary<Group, long> ends = Partitions.ToDictionary(group => group, group => group.Check.CommittedEnd);
-        return ("end of the queue's old records", () => ends.All(one => HasFinished(one.Key, new KafkaOffset(one.Value))));
+        return new ProgressGoal(
+            "the queue finishes its records", [.. sim.Topics.Living],
+            () => ends.All(one => HasFinished(one.Key, new KafkaOffset(one.Value))));
 
         bool HasFinished(Group group, KafkaOffset end) => sim.Leader(group.Index)?.View is { } view
             && view.Shares.Find(GroupId)?.CountOpen(view.LogStartOffset, end < view.LastStableOffset ? end : view.LastStableOffset) == 0;

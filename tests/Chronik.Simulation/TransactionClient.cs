@@ -19,6 +19,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     private const string Id = "t";
     private const string Topic = "p";
     private const long RetryMicros = 300_000;
+    private const long PatienceMicros = 1_500_000; // For the batches' answers; half of the transaction's timeout.
 
     private readonly bool _raises = random.Chance(0.5); // True when epochs rise with each transaction (KIP-890).
     private readonly Dictionary<int, bool> _told = []; // For each transaction, true if its producer was told that it is committed.
@@ -32,6 +33,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     private int _transaction;
     private int _unanswered;
     private bool _stopped;
+    private bool _isWatched;
 
     /// <summary>The group of the coordinator's log.</summary>
     public int LogGroup { get; } = sim.Topics.Of(Topics.TransactionLog)[0].Index;
@@ -49,7 +51,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     public ILookup<int, (Group Group, long Record)> Records =>
         _transactionOf.Where(one => one.Value > _lastLost).ToLookup(one => one.Value, one => (sim.Groups[one.Key.Group], one.Key.Record));
 
-    private bool IsCalm => _stopped || sim.Parameters.CommitsQuickly;
+    private bool IsCalm => _stopped || _isWatched || sim.Parameters.CommitsQuickly;
 
     public long NextProducerId() => ++_lastProducerId;
 
@@ -107,11 +109,13 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
             if (end > sim.Groups[LogGroup].Check.CommittedEnd) _told.Remove(transaction);
     }
 
-    public (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn)
+    public ProgressGoal WatchProgress()
     {
-        if (!Partitions().Append(LogGroup).All(group => goesOn(sim.Groups[group]))) return null;
+        _isWatched = true;
         int before = _transaction;
-        return ("commit of a new transaction", () => _told.Any(told => told.Key > before && told.Value));
+        return new ProgressGoal(
+            "a new transaction commits", [.. Partitions().Append(LogGroup).Select(group => sim.Groups[group])],
+            () => _told.Any(told => told.Key > before && told.Value));
     }
 
     /// <summary>At the end: no transaction is open or divided, and readers with read_committed get exactly the committed records.</summary>
@@ -236,7 +240,8 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
         void WriteAll()
         {
             foreach (int group in groups) Produce(group, transaction, _producerId, _epoch, _sequences[group]++);
-            sim.After(random.Chance(0.1) ? 5_000_000 : random.Between(1_000, 400_000), () => End(random.Chance(0.7), transaction));
+            if (_isWatched) sim.After(PatienceMicros, () => End(commits: true, transaction));
+            else sim.After(random.Chance(0.1) ? 5_000_000 : random.Between(1_000, 400_000), () => End(random.Chance(0.7), transaction));
         }
     }
 

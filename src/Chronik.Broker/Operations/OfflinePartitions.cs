@@ -1,4 +1,3 @@
-using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;

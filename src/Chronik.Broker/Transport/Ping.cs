@@ -74,7 +74,7 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         if (!HasLevel6Fields) return;
         writer.Long(ClockMs ?? -1); // Read turns -1 back into null.
         writer.Long(ElectionTimeoutMs ?? -1);
-        if (Fitness is not null) Write(Fitness, ref writer);
+        if (Fitness is not null) WriteFitness(Fitness, ref writer);
     }
 
     public static Ping? Read(ref FrameReader reader)
@@ -97,7 +97,7 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         return new Ping(times, heard, followed) { Disk = disk, ClockMs = clockMs, ElectionTimeoutMs = timeoutMs, Fitness = fitness };
     }
 
-    private static void Write(FitnessReport fitness, ref FrameWriter writer)
+    private static void WriteFitness(FitnessReport fitness, ref FrameWriter writer)
     {
         writer.Byte((byte)fitness.Reason);
         writer.Byte(fitness.IsStalled ? (byte)1 : (byte)0);

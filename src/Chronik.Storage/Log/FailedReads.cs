@@ -8,7 +8,7 @@ internal sealed class FailedReads(PartitionLog log)
     /// <summary>Gets the reason of each failure, on the reader's thread. Must not block.</summary>
     public Action<string>? Report { get; set; }
 
-    /// <summary>True from a failure until <see cref="Retry"/> succeeds.</summary>
+    /// <summary>True from a failure until <see cref="Retry()"/> succeeds.</summary>
     public bool Exist => _exist;
 
     public void Add(string reason)

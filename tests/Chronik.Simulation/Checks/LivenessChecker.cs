@@ -34,12 +34,11 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
         RequirePartitions();
 
         // An operator's settings may stop a workload on purpose.
-        foreach (IWorkload workload in sim.Operator is null ? sim.Workloads : [])
-        {
-            if (workload.WatchProgress(GoesOn) is not var (work, isDone)) continue;
-            Require(() => $"there is no {work}", isDone, () => IsWatched(workload));
-        }
+        ProgressGoal[] goals = sim.Operator is null ? [.. sim.Workloads.Select(one => one.WatchProgress()).OfType<ProgressGoal>()] : [];
 
+        // A move that was under way may still take a group's majority away.
+        foreach (ProgressGoal goal in goals)
+            Require(() => !goal.Needs.All(GoesOn) || goal.IsReached(), () => $"it never happens that {goal.Work}");
         sim.Heal();
     }
 
@@ -55,7 +54,7 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
     {
         Dictionary<Group, long> waiting = sim.Topics.Living.Where(GoesOn).ToDictionary(group => group, group => group.Check.Acknowledged);
         if (waiting.Count > 0) sim.Used.Add(Feature.LastingIllness);
-        Require(DescribeFirst, HaveAllGoneOn, () => true);
+        Require(HaveAllGoneOn, DescribeFirst);
 
         bool HaveAllGoneOn()
         {
@@ -76,9 +75,9 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
         }
     }
 
-    private void Require(Func<string> failure, Func<bool> isDone, Func<bool> isRequired)
+    private void Require(Func<bool> isDone, Func<string> failure)
     {
-        for (long end = sim.Now + sim.Parameters.ProgressWithin; isRequired() && !isDone(); Pass(LookMicros))
+        for (long end = sim.Now + sim.Parameters.ProgressWithin; !isDone(); Pass(LookMicros))
             if (sim.Now > end) throw new SimulationFailure($"while {string.Join(", ", _illnesses)}, {failure()}");
     }
 
@@ -87,9 +86,6 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
         foreach (Illness illness in _illnesses) illness.Apply();
         sim.RunFor(micros);
     }
-
-    /// <summary>A move that was under way may take a group's majority away.</summary>
-    private bool IsWatched(IWorkload workload) => workload.WatchProgress(GoesOn) is not null;
 
     private bool IsWellLed(Group group) => sim.Leader(group.Index) is { } leader
         && !_illnesses.Exists(illness => illness.Node == leader.Node && illness.Kind != IllnessKind.BrokenLinks);

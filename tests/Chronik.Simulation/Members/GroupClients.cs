@@ -39,6 +39,7 @@ internal sealed class GroupClients : IWorkload
     private int _ids;
     private long _offsets;
     private long _lastCommitted;
+    private long _wantedOffset;
 
     public GroupClients(Simulation sim, SimRandom random)
     {
@@ -67,6 +68,8 @@ internal sealed class GroupClients : IWorkload
 
     /// <summary>True once members make no more mistakes, and no message is lost.</summary>
     public bool IsCalm { get; private set; }
+
+    public bool WantsCommits => !IsCalm || _lastCommitted < _wantedOffset;
 
     public IEnumerable<SimMember> Running => _members.Where(member => !member.HasEnded);
 
@@ -97,13 +100,15 @@ internal sealed class GroupClients : IWorkload
         Repeat(4_000_000, () => OnCoordinator(Checker.Replay));
     }
 
-    public void Stop() => IsCalm = true;
+    public void Stop() => (IsCalm, _wantedOffset) = (true, 0);
 
-    public (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn)
+    /// <summary>Members need the metadata, and the share group its partitions.</summary>
+    public ProgressGoal WatchProgress()
     {
-        if (!_sim.Topics.Living.All(goesOn)) return null; // Members need the metadata, and the share group its partitions.
-        long before = _lastCommitted;
-        return ("stable groups with a new offset", () => _lastCommitted > before && FindUnstable() is null);
+        IsCalm = true;
+        _wantedOffset = _offsets + 1;
+        return new ProgressGoal(
+            "the groups become stable and commit an offset", [.. _sim.Topics.Living], () => !WantsCommits && FindUnstable() is null);
     }
 
     /// <summary>At the end: the members share all work, also after one of each group has left, and the offsets are there.</summary>

@@ -29,7 +29,7 @@ internal abstract class SimMember(GroupClients clients, string groupId)
     public void Turn()
     {
         if (HasEnded) return;
-        if (groupId == SimConsumer.Group && !clients.IsCalm && clients.Random.Chance(0.2)) clients.Commit(this);
+        if (groupId == SimConsumer.Group && clients.WantsCommits && clients.Random.Chance(0.2)) clients.Commit(this);
         (IRequestMessage request, short version) = Next();
         clients.Send(request, version, answer =>
         {

@@ -12,7 +12,7 @@ public sealed class PlantTests
     [
         .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
         .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants, .. TransactionTests.OwnPlants,
-        .. ShareTests.OwnPlants,
+        .. ShareTests.OwnPlants, .. UnfitNodeTests.OwnPlants,
     ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
@@ -124,7 +124,6 @@ public sealed class PlantTests
         { "FinishDeadApart", 49, 200 },
         { "SkipPause", 1, 200 },
         { "ClaimInSync", 1, 100 },
-        { "TrustPings", 1, 100 },
         { "KeepLeading", 1, 100 },
     };
 

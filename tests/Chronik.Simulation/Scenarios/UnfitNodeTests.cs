@@ -1,4 +1,5 @@
 using Chronik.Broker.Fitness;
+using Chronik.Simulation.Checks;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -6,7 +7,23 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>One node of three is ill but alive, and no client wakes its groups.</summary>
 public sealed class UnfitNodeTests
 {
+    public static readonly string[] OwnPlants = [nameof(ShellFault.TrustPings)];
+
     private const long Goal = 3_000_000;
+
+    [Fact]
+    public void The_liveness_check_finds_sleeping_followers_that_trust_pings()
+    {
+        SimulationFailure found = Assert.Throws<SimulationFailure>(() => Run(Plant.Find(OwnPlants[0])));
+        Assert.Contains("takes no write at a healthy leader", found.Message);
+        Run(Plant.None);
+
+        static void Run(Plant? plant) => Scenario.Each(40, seed =>
+        {
+            using Scenario scenario = BeginAsleep(seed, plant);
+            new LivenessChecker(scenario.Sim, new SimRandom(seed)).Run();
+        });
+    }
 
     [Fact]
     public void The_sleeping_followers_of_a_blocked_leader_replace_it_and_sleep_again() => Scenario.Each(5, seed =>

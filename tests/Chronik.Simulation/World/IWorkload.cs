@@ -14,10 +14,13 @@ internal interface IWorkload
     {
     }
 
-    /// <summary>Begins to watch for new work that gets done. Null if the clients have no such measure.</summary>
-    /// <param name="goesOn">True for a group that must make progress. Work that needs another group is not watched.</param>
-    (string Work, Func<bool> IsDone)? WatchProgress(Func<Group, bool> goesOn) => null;
+    /// <summary>The clients make no more mistakes, but go on with new work. Null if they have no measure of progress.</summary>
+    ProgressGoal? WatchProgress() => null;
 
     /// <summary>Called without faults: all work must get done, and all promises must hold.</summary>
     void Check();
 }
+
+/// <param name="Work">For the message of a failure.</param>
+/// <param name="Needs">The work must get done while all of these groups can take writes.</param>
+internal sealed record ProgressGoal(string Work, IReadOnlyList<Group> Needs, Func<bool> IsReached);
