@@ -11,7 +11,7 @@ internal sealed record FitnessLimits
     /// <summary>It must also have waited this many times as long as the other nodes' work. Under overload, all of them wait.</summary>
     public int StallFactor { get; init; } = 5;
 
-    /// <summary>After so long, work is stalled whatever the other nodes do. A single node has only this limit.</summary>
+    /// <summary>After so long, work is stalled even if the other nodes wait, too. A single node has only this limit.</summary>
     public TimeSpan AlwaysStalledAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>A node reports its longest wait for at least this long, and at most twice as long.</summary>

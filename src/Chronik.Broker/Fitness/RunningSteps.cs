@@ -10,7 +10,7 @@ internal interface IWatchedActor
 }
 
 /// <summary>
-/// The steps that a node's replicas and connections are taking right now. A step that stays here is blocked, for whatever reason. A step
+/// The steps that a node's replicas and connections are taking right now. A step that stays here is blocked, by any cause. A step
 /// costs one interlocked operation. Thread-safe, but only one thread at a time may call <see cref="FindLongest"/>.
 /// </summary>
 internal sealed class RunningSteps

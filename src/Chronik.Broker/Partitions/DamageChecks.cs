@@ -14,7 +14,7 @@ internal sealed record RepairAnswer(bool IsIntact) : IRpcMessage
 {
     public static RepairAnswer Of(LocalPartitions partitions, CanRepair request) =>
         new(partitions.Find(new PartitionId(request.Topic, request.Partition)) is
-            { PublishedView: { IsLeader: true, Log.FailedReads.Exist: false }, Statistics.IsDamaged: false });
+        { PublishedView: { IsLeader: true, Log.FailedReads.Exist: false }, Statistics.IsDamaged: false });
 }
 
 internal enum DamageVerdict

@@ -74,7 +74,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
         }
     }
 
-    /// <summary>Senders repeat what is dropped.</summary>
+    /// <summary>Null for a blocked replica. The sender repeats the dropped message.</summary>
     private IActorRef? FindReceiver(PartitionId partitionId) =>
         hosted.Find(partitionId) is { } replica && !BlockedReplica.Is(replica, hub) ? replica : null;
 

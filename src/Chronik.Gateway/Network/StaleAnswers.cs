@@ -2,7 +2,7 @@ namespace Chronik.Gateway.Network;
 
 /// <summary>
 /// Makes one connection's client ask another broker while this node's knowledge is stale. Clients ask for leaders on a connection that is
-/// already open, whatever errors it brings. So only closing it helps. For one request at a time.
+/// already open, even after errors on it. So only closing it helps. For one request at a time.
 /// </summary>
 internal sealed class StaleAnswers(KafkaConnection connection)
 {
