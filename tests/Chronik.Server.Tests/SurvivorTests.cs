@@ -14,6 +14,20 @@ public sealed class SurvivorTests
 
     [Fact]
     [Trait("Tier", "2")]
+    public async Task The_status_says_that_an_only_replica_was_lost_with_its_disk()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        NewTopic single = new() { Name = "single", Assignments = [new(0, [new NodeId(3)])] };
+        await TestCluster.ApplyAsync(cluster[1].Node!, new CreateTopics([single]), KafkaError.TopicAlreadyExists);
+        await cluster.LeaderAsync("single");
+        await cluster.StopAsync(3);
+        await cluster.BeginAsync(3, 3, folder: "empty");
+        await Eventually.TrueAsync(async () => (await cluster[1].Operator!.DescribeAsync()).UnderReplicated
+            .Any(one => one.Reason.EndsWith("the data of node 3 is gone", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
     public async Task The_last_of_three_disks_continues_and_topics_return_to_their_factors()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3, ("chronik.balancer.enabled", "false"));

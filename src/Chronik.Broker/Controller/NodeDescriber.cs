@@ -32,7 +32,7 @@ internal sealed class NodeDescriber(ControllerSetup setup)
                 : null,
             Backup = setup.Node.ObjectStore?.Describe(),
             Restores = restores.Count > 0 ? restores : null,
-            Unfilled = [.. FindUnfilledReplicas()],
+            Unfilled = [.. FindLostOnlyReplicas().Concat(FindUnfilledReplicas()).Take(UnfilledMax)],
         };
     }
 
@@ -49,12 +49,20 @@ internal sealed class NodeDescriber(ControllerSetup setup)
             transfer.Partition.Topic, transfer.Partition.Partition, setup.Node.Self, transfer.Peer, transfer.IsWaiting,
             transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds));
 
-    /// <summary>The first replicas, by name, that have lost their records and know no leader to fill them.</summary>
+    /// <summary>Such a replica does not start at all, because no other node could fill it.</summary>
+    private IEnumerable<UnfilledReplica> FindLostOnlyReplicas() =>
+        from topic in setup.Published.Image.Topics.Values
+        from partition in topic.Partitions.Index()
+        where partition.Item is { Replicas: [var node], Directories: [var directory] }
+            && node == setup.Node.Self && directory != Guid.Empty && directory != setup.Node.Peers.Directory
+            && setup.Partitions.Find(new PartitionId(topic.Id, partition.Index)) is null
+        select new UnfilledReplica(topic.Id, partition.Index);
+
+    /// <summary>The replicas, by name, that have lost their records and know no leader to fill them.</summary>
     private IEnumerable<UnfilledReplica> FindUnfilledReplicas() => setup.Partitions.All
         .Where(partition => partition.View is { IsRecovering: true, Leader.IsSome: false })
         .OrderBy(partition => partition.Name.Topic, StringComparer.Ordinal)
         .ThenBy(partition => partition.Id.Partition)
-        .Take(UnfilledMax)
         .Select(partition => new UnfilledReplica(partition.Id.Topic, partition.Id.Partition));
 
     /// <summary>The progress of the slowest new replica; null when the group does not answer.</summary>

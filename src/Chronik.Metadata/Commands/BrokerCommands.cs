@@ -79,7 +79,7 @@ internal static class BrokerCommands
         if (broker.IsDemoted == demote.IsDemoted) return new ItemResult(KafkaError.None, null);
         if (demote.IsDemoted && !draft.Image.Brokers.Values.Any(other => other.Id != demote.Id && other.IsOpen && !other.IsDemoted))
         {
-            string message = $"No other broker can lead in place of broker {demote.Id}: it must be live, and neither drain nor be demoted.";
+            string message = $"No other broker can lead in place of broker {demote.Id}: all are down, draining or demoted.";
             return new ItemResult(KafkaError.PolicyViolation, message);
         }
 
