@@ -47,10 +47,10 @@ internal static class ClientAppends
         return key;
     }
 
-    public static ClientAppend Begin(this ReplicaHost host, ClientAppend append)
+    public static ClientAppend Begin(this ReplicaHost host, ClientAppend append, LeaderEpoch? epoch = null)
     {
         BufferSlice bytes = host.Sim.Buffers.Copy(host.Sim.Builder.Build()); // The replica releases it.
-        host.Input(() => host.Replica.Append(new BatchAppend(bytes, append.Acks, append, 0)));
+        host.Input(() => host.Replica.Append(new BatchAppend(bytes, append.Acks, append, 0) { Epoch = epoch ?? LeaderEpoch.Unknown }));
         return append;
     }
 

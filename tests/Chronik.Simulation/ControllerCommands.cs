@@ -63,12 +63,9 @@ internal sealed class ControllerCommands(ReplicaHost host)
             }
 
             _isAppending = true;
-            host.Begin(new ClientAppend(host, first, records.Count));
+            host.Begin(new ClientAppend(host, first, records.Count), host.View.Epoch); // The decision holds only in this term.
         }
     }
-
-    /// <summary>This replica has become leader.</summary>
-    public void Begin() => _isAppending = false;
 
     /// <summary>This replica has lost the leadership.</summary>
     public void End() => _commands.Clear();

@@ -34,7 +34,6 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
         if (host.Sim.Trace.IsOn) host.Line("leads");
         if (host.Group.Topic is Topics.GroupLog or Topics.TransactionLog) host.Node.Plan(0, BeginCoordinating);
         if (host.Metadata is null) return;
-        host.Commands.Begin();
         host.Node.Metadata.Changed();
         host.Node.Plan(0, host.Commands.DecideNext); // Writes the first records of a cluster.
     }
