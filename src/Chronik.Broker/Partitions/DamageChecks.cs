@@ -30,7 +30,7 @@ internal sealed record DamageChecked(Partition Replica, string Reason, ReplicaSu
     : IDeadLetterSuppression;
 
 /// <summary>
-/// Checks whether a disk's errors have passed, and whether a leader is intact. Both take time, so /partitions starts them and goes on.
+/// Checks whether a disk's errors have passed, and whether a leader is intact. Both take time, so /partitions does not wait for them.
 /// </summary>
 internal sealed class DamageChecks(NodeContext node)
 {
@@ -50,8 +50,8 @@ internal sealed class DamageChecks(NodeContext node)
     }
 
     /// <summary>
-    /// Returns true if reads of a replica had failed, and succeed now. The replicas take turns, because a failing disk may hold
-    /// each read for long, and must not take all threads.
+    /// Returns true if reads of a replica had failed, and its log is intact now. The replicas take turns, because a failing disk may
+    /// hold each read for long, and must not take all threads.
     /// </summary>
     private Task<bool> HaveErrorsPassedAsync(Partition replica)
     {

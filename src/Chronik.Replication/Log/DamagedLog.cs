@@ -40,7 +40,7 @@ internal sealed class DamagedLog(
         if (statistics.IsDamaged) Report(_reason);
     }
 
-    /// <summary>The disk's errors have passed, so this replica may serve and lead again. Readers report other damage again.</summary>
+    /// <summary>The disk's errors have passed, so this replica may serve and lead again.</summary>
     public void Forget()
     {
         if (statistics.IsDamaged) Change(reason: null);

@@ -146,14 +146,11 @@ internal sealed class Segment
     public IDiskFile OpenForReading() => Open(LogPath, DiskOpen.Read);
 
     /// <summary>Reports a read that the disk has failed. Fetches then check their bytes before they promise them to a client.</summary>
-    /// <returns>The reason that was reported.</returns>
-    public string OnReadFailed(FailedRead failed)
+    public void OnReadFailed(FailedRead failed)
     {
         Volatile.Write(ref _failedRead, failed);
         if (!failed.IsIndex) Intact.Distrust();
-        string reason = $"{(failed.IsIndex ? IndexPath : LogPath)} is damaged, {failed.Why}";
-        LogFailures?.Add(reason);
-        return reason;
+        LogFailures?.Add($"{(failed.IsIndex ? IndexPath : LogPath)} is damaged, {failed.Why}");
     }
 
     /// <summary>Forgets a failed read. Returns false if another read has failed since.</summary>
@@ -318,10 +315,9 @@ internal sealed class Segment
         }
         catch (IOException e) when (ReadErrors.IsLoss(e))
         {
-            throw new StorageException(OnReadFailed(new FailedRead(path == IndexPath, Position: 0, Length: 0, e.Message)), e)
-            {
-                IsDamage = true,
-            };
+            // The report leads to a repair that tries again first. IsDamage would delete a starting or writing replica at once.
+            OnReadFailed(new FailedRead(path == IndexPath, Position: 0, Length: 0, e.Message));
+            throw;
         }
     }
 }

@@ -7,8 +7,8 @@ internal sealed record FailedRead(bool IsIndex, long Position, int Length, strin
 }
 
 /// <summary>
-/// Reads a segment's bytes. All readers come through here, so every read that the disk fails is noted and reported as damage, whatever
-/// the reader then does. Thread-safe.
+/// Reads a segment's bytes. All readers come through here, so every read that the disk fails is noted and reported as damage, even if
+/// the reader ignores it. Thread-safe.
 /// </summary>
 internal static class SegmentReads
 {

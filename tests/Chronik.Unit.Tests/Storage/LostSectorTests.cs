@@ -111,12 +111,14 @@ public sealed class LostSectorTests : IDisposable
     [InlineData(5, true)]
     [InlineData(24, false)] // Too many open files.
     [InlineData(12, false)] // Out of memory.
-    public void Only_an_error_of_the_disk_makes_an_unopenable_file_damaged(int error, bool isDamage)
+    public void An_unopenable_file_is_reported_only_for_an_error_of_the_disk_and_may_recover(int error, bool isDamage)
     {
         _hooks.Opening = _ => throw new IOException("cannot open", error);
-        Assert.Equal(isDamage, Assert.ThrowsAny<IOException>(Scan) is StorageException { IsDamage: true });
+        Assert.Throws<IOException>(Scan); // With IsDamage, a starting replica would be deleted after one error.
         Assert.Equal(isDamage, _reports.Count > 0);
+        Assert.False(_log.FailedReads.Retry());
         _hooks.Opening = null;
+        Assert.Equal(isDamage, _log.FailedReads.Retry());
     }
 
     [Fact]
@@ -147,6 +149,20 @@ public sealed class LostSectorTests : IDisposable
 
         Assert.True(_log.FailedReads.Retry());
         Assert.False(_log.FailedReads.Exist);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_sector_that_is_back_does_not_hide_other_damage(bool isAnotherSector)
+    {
+        Lose(hitsHeader: false);
+        Assert.Throws<StorageException>(Scan);
+        _disk.LoseSector($"{File}.log", isAnotherSector ? _batchBytes / 2 : null);
+        if (!isAnotherSector) _disk.FlipBit($"{File}.log", _batchBytes / 2, bit: 0);
+
+        Assert.False(_log.FailedReads.Retry());
+        Assert.False(_log.FailedReads.Retry());
     }
 
     private void Lose(bool hitsHeader) => _disk.LoseSector($"{File}.log", (BadBatch * _batchBytes) + (hitsHeader ? 0 : _batchBytes / 2));
