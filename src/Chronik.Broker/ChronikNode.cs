@@ -179,7 +179,7 @@ public sealed class ChronikNode : IBrokerNode
 
     bool IBrokerNode.IsStale => Fitness.Reason == UnfitReason.CutOff || (Fitness.IsStalled && _parts.Node.Peers.HasPeerAhead);
 
-    bool IBrokerNode.HeedsFitness(NodeId node) => !node.IsSome || _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Demotable;
+    bool IBrokerNode.HeedsFitness(NodeId node) => _parts.Node.Peers.LevelWith(node) >= FeatureLevel.Demotable;
 
     StrandedRequests IBrokerNode.StrandedRequests => _parts.StrandedRequests;
 

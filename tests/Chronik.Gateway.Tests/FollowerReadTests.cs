@@ -243,6 +243,18 @@ public sealed class FollowerReadTests
         Assert.Equal((KafkaError.None, 2L, -1), await AskAsync(host, client, 12));
     }
 
+    [Theory]
+    [InlineData(FollowerReadPolicy.Safe, KafkaError.NotLeaderOrFollower)]
+    [InlineData(FollowerReadPolicy.Unsafe, KafkaError.None)]
+    public async Task An_unfit_follower_without_a_leader_still_serves_unsafe_reads(FollowerReadPolicy policy, KafkaError expected)
+    {
+        await using GatewayHost host = await StartAsync(new GatewaySettings { FollowerReads = policy });
+        using KafkaClient client = await host.ConnectAsync();
+        host.Node.Fitness = new FitnessReport(UnfitReason.FullDisk, "ill");
+        host.Node.Show("t", view => view with { Leader = NodeId.None });
+        Assert.Equal(expected, (await AskAsync(host, client, 12)).Error);
+    }
+
     // A partition with two records. This node has a replica, and another node leads.
     private static async Task<GatewayHost> StartAsync(GatewaySettings? settings = null)
     {

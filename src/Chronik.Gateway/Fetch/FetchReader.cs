@@ -149,13 +149,15 @@ internal sealed class FetchReader(FetchOperation operation)
         };
     }
 
-    // The policy unsafe exists for readers that cannot reach the leader either. They get the records that a cut-off node has.
-    private bool IsFitToFollow(FetchItem item, PartitionView view) => Services.Node.Fitness.Reason switch
+    // The policy unsafe exists for readers that cannot reach the leader either. They get the records that this node has.
+    private bool IsFitToFollow(FetchItem item, PartitionView view)
     {
-        UnfitReason.None => true,
-        UnfitReason.CutOff => Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset,
-        _ => !Services.Node.HeedsFitness(view.Leader), // An older leader would send the consumer here again.
-    };
+        FitnessReport fitness = Services.Node.Fitness;
+        if (fitness.IsFit) return true;
+        if (fitness.Reason == UnfitReason.CutOff || !view.Leader.IsSome)
+            return Services.Settings.FollowerReads == FollowerReadPolicy.Unsafe && item.Offset < view.LastStableOffset;
+        return !Services.Node.HeedsFitness(view.Leader); // An older leader would send the consumer here again.
+    }
 
     // The client Chronik.Journal must see the real high watermark: it learns that offset from a read by key, and fetches until it is there.
     // Its fetches are recognised by a topic with a key index, by their version, and by the lack of a session.
