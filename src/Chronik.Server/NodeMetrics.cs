@@ -153,7 +153,7 @@ internal sealed class NodeMetrics : IDisposable
             return new Measurement<double>(days, new KeyValuePair<string, object?>("file", ofFile.Key));
         });
 
-    /// <summary>Writes the same series as the meter does, so that its alert goes on while another metric hangs.</summary>
+    /// <summary>Writes the same series as the meter does, so that its alert still fires while another metric hangs.</summary>
     private void WriteFitnessAlone(IBufferWriter<byte> target)
     {
         string reason = UnfitNodes.NameOf(_node.Fitness.IsFit ? UnfitReason.Stalled : _node.Fitness.Reason);

@@ -93,7 +93,7 @@ internal sealed class NodeFitness(Simulation sim, Node node)
         {
             if (replica is not { IsHanging: false } || !UnfitTransfer.IsBetterLedElsewhere(replica.View, node.Self, ReportOf)) continue;
             sim.Used.Add(Feature.SteppingAside);
-            replica.Leadership.Transfer();
+            replica.Leadership.Transfer(needsFitNode: true);
         }
     }
 

@@ -74,13 +74,12 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
     }
 
     /// <summary>Transfers the leadership, unless a transfer has just started.</summary>
-    /// <param name="avoided">Nodes that should not get the leadership.</param>
-    public void Transfer(params ImmutableArray<NodeId> avoided)
+    public void Transfer(bool needsFitNode = false)
     {
         if (host.Sim.Now < _transfersUntil) return;
         KafkaError error = KafkaError.None;
         NodeId successor = NodeId.None;
-        host.Input(() => error = host.Replica.TransferLeadership(NodeId.None, avoided, out successor));
+        host.Input(() => error = host.Replica.TransferLeadership(NodeId.None, [], out successor, needsFitNode));
         if (error != KafkaError.None) return;
         _transfersUntil = host.Sim.Now + TransferTimeoutMicros;
         if (host.Sim.Trace.IsOn) host.Line($"transfers the leadership to {successor}");

@@ -43,6 +43,7 @@ internal sealed class FitnessJudge(FitnessLimits limits, TimeProvider time)
         Report = new FitnessReport(reason, problem)
         {
             IsStalled = isStalled || reason == UnfitReason.FailedStorage,
+            IsWaiting = evidence.LongestWait.Time >= limits.StalledAfter,
             Disk = _disk.Report,
             LongestWait = _longestWait.Add(evidence.LongestWait.Time),
         };

@@ -39,7 +39,7 @@ internal sealed class LeaderTransfers(LeadershipsSetup setup, IActorRef self)
         transfer.Partition = partition;
         transfer.BeganAt = setup.Node.Time.GetTimestamp();
         _inFlight.Add(transfer.Group, transfer);
-        partition.Replica.Tell(new TransferLeadership(transfer.To) { Avoid = NodesToAvoid() }, self);
+        partition.Replica.Tell(new TransferLeadership(transfer.To) { Avoid = NodesToAvoid(), NeedsFitNode = transfer.NeedsFitNode }, self);
     }
 
     /// <summary>Ends a transfer that the replica has refused. An answer without an error only says that the transfer has started.</summary>
@@ -101,6 +101,9 @@ internal sealed class PendingTransfer(PartitionId partitionId, NodeId to, Action
     public PartitionId Group => partitionId;
 
     public NodeId To => to;
+
+    /// <inheritdoc cref="TransferLeadership.NeedsFitNode"/>
+    public bool NeedsFitNode { get; init; }
 
     public Action<KafkaError, string?> Ended => ended;
 

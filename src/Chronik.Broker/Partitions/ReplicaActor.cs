@@ -183,7 +183,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
                 _replica.SetTargetMembers(wanted);
                 break;
             case TransferLeadership transfer:
-                KafkaError error = _replica.TransferLeadership(transfer.To, transfer.Avoid, out NodeId target);
+                KafkaError error = _replica.TransferLeadership(transfer.To, transfer.Avoid, out NodeId target, transfer.NeedsFitNode);
                 Sender.Tell(new TransferAnswer(_spec.Group, target, error), _self);
                 break;
             case Configure changed:

@@ -48,6 +48,9 @@ internal sealed record TransferLeadership(NodeId To)
 {
     /// <summary>The nodes that get leadership only when no other candidate is left. Applies when no voter is named.</summary>
     public ImmutableArray<NodeId> Avoid { get; init; } = [];
+
+    /// <summary>True to refuse a successor on an unfit node.</summary>
+    public bool NeedsFitNode { get; init; }
 }
 
 /// <summary>To a replica: describe its Raft group. Answered with a <see cref="QuorumState"/>.</summary>

@@ -175,7 +175,8 @@ internal sealed class PeerLink
     {
         // This records the peer's election timeout. If it is shorter than ours, our regular pings are too rare for the peer's leases.
         bool needsAnswerNow = _hub.Options.Timeouts?.OnPing(Node, ping.ElectionTimeoutMs) == true;
-        _hub.Detector.OnPing(Contact, ping.Times, _hub.Now, isStalled: ping.Fitness is { IsStalled: true });
+        bool heedsStall = _hub.Fitness.Of(_hub.Self).HeedsStallOf(ping.Fitness, hasBegun: Contact.IsStalled);
+        _hub.Detector.OnPing(Contact, ping.Times, _hub.Now, heedsStall);
         if (needsAnswerNow) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
         if (IsAlive) _hub.Fitness.Set(Node, ping.Fitness ?? FitnessReport.OfOlderNode(ping.Disk));

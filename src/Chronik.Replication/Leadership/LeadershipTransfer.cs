@@ -14,13 +14,15 @@ internal sealed class LeadershipTransfer(
     /// <summary>Starts a transfer; the view shows how it ends.</summary>
     /// <param name="to">The voter that should lead; none: the best one.</param>
     /// <param name="avoid">Voters to choose only if there is no other. Ignored when <paramref name="to"/> names a voter.</param>
+    /// <param name="needsFitNode">True to refuse a successor on an unfit node, which would pass the leadership back.</param>
     /// <returns>NONE if the transfer has begun; otherwise the reason why not.</returns>
-    public KafkaError Begin(NodeId to, ImmutableArray<NodeId> avoid, out NodeId target)
+    public KafkaError Begin(NodeId to, ImmutableArray<NodeId> avoid, out NodeId target, bool needsFitNode = false)
     {
         target = to;
         if (!leadership.IsServing) return KafkaError.NotLeaderOrFollower;
         NodeId best = to.IsSome ? to : Successor(avoid);
         if (!best.IsSome || !CanLead(best, out _)) return KafkaError.PreferredLeaderNotAvailable;
+        if (needsFitNode && !group.Node.Nodes.IsFit(best)) return KafkaError.PreferredLeaderNotAvailable;
         target = best;
         appends.Propose(); // Earlier appends are proposed before the transfer begins.
         return TransferTo(target) ? KafkaError.None : KafkaError.NotLeaderOrFollower;

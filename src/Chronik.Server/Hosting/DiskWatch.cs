@@ -22,7 +22,7 @@ internal sealed class DiskWatch(TimeProvider time)
         return calls;
     }
 
-    /// <summary>Waits for work. Returns false if the disk hangs first; the work then goes on.</summary>
+    /// <summary>Waits for work. Returns false if the disk hangs first; the work is not cancelled.</summary>
     /// <param name="leastWait">The work gets this time in any case.</param>
     public async Task<bool> WaitAsync(Task work, TimeSpan leastWait)
     {

@@ -103,6 +103,42 @@ public sealed class UnfitNodeTests
         scenario.Finish();
     });
 
+    [Fact]
+    public void A_stall_of_all_nodes_wakes_no_group() => Scenario.Each(3, seed =>
+    {
+        using Scenario scenario = BeginAsleep(seed);
+        foreach (Node node in scenario.Nodes) node.Replicas[0]!.Hang();
+        long end = scenario.Sim.Now + 15_000_000;
+        while (scenario.Sim.Now < end)
+        {
+            scenario.Sim.RunFor(50_000);
+            Assert.True(IsAsleep(scenario));
+        }
+
+        Assert.All(scenario.Nodes, node => Assert.True(node.Fitness.Report.IsStalled));
+        scenario.Finish();
+    });
+
+    [Fact]
+    public void Two_unfit_nodes_wait_for_the_fit_one_while_its_replica_is_damaged() => Scenario.Each(3, seed =>
+    {
+        // With this lag limit, no repair begins during the test.
+        using Scenario scenario = new(Parameters.Calm(seed) with { JudgesFitness = true, InSyncMicros = 30_000_000 });
+        scenario.Produce(1);
+        ReplicaHost leader = scenario.AwaitLeader();
+        long term = leader.Core.Term.Value;
+        ReplicaHost damaged = scenario.Replica(scenario.Other(leader.Node.Id));
+        damaged.Node.Do(() => damaged.Suspect("a read has failed"));
+        scenario.Sim.RunFor(1_000_000);
+        foreach (Node node in scenario.Nodes) node.Fitness.IsDemoted = node != damaged.Node;
+        scenario.Sim.RunFor(5_000_000);
+        Assert.Equal(term, scenario.AwaitLeader().Core.Term.Value);
+
+        damaged.Node.Do(() => damaged.Input(damaged.Replica.ForgetDamage));
+        scenario.Until(() => scenario.Sim.Leader(Scenario.Partition) == damaged, "the fit node leads", Goal);
+        scenario.Finish();
+    });
+
     private static Scenario BeginAsleep(ulong seed, Plant? plant = null, int minInSync = 1)
     {
         Parameters run = Parameters.Calm(seed) with { JudgesFitness = true, NoticesDeath = seed % 2 == 0, MinInsyncReplicas = minInSync };
