@@ -60,6 +60,7 @@ class IllCluster:
         self.nodes = {number: Patient(number, broker, network, library) for number, broker in enumerate(brokers, 1)}
         self.connections = {number: Connection(node.broker.address) for number, node in self.nodes.items()}
         self.patient = self.nodes[1]
+        self.patient_may_coordinate = False
         for node in self.nodes.values():
             # Kafka's tool takes seconds to format a folder, so each case gets a copy.
             node.data.mkdir(exist_ok=True)
@@ -81,6 +82,7 @@ class IllCluster:
     @contextlib.contextmanager
     def running(self, illness: Illness, topics: dict[str, int]) -> Iterator[None]:
         """A new cluster that is prepared for the illness. It has these topics, with so many partitions."""
+        self.patient_may_coordinate = illness.hits_one_partition
         try:
             for node in self.nodes.values():
                 node.data.mkdir()
@@ -133,9 +135,9 @@ class IllCluster:
         return chosen
 
     def committed(self, group: str) -> dict[int, int]:
-        """The offsets in the busy topic. The patient is not asked, because it may not answer."""
+        """The offsets in the busy topic. A patient that should step aside is not asked, because it may not answer."""
         coordinator = self.witness.coordinator(group)
-        if coordinator not in self.nodes or coordinator == self.patient.number:
+        if coordinator not in self.nodes or (coordinator == self.patient.number and not self.patient_may_coordinate):
             return dict.fromkeys(range(PARTITIONS), -1)
         return self.connections[coordinator].committed(group, BUSY, PARTITIONS)
 

@@ -84,13 +84,14 @@ class Illness(NamedTuple):
     begin: Callable[[Patient], None]
     end: Callable[[Patient], None] | None = None
     needs_own_disk: bool = False
+    hits_one_partition: bool = False  # The node then keeps its other leaderships.
 
 
 ILLNESSES = {
     "writes-hang": Illness("writes and syncs hang", lambda node: node.set_disk(b"w"), Patient.set_disk),
     "writes-slow": Illness("each write takes 400 ms", lambda node: node.set_disk(b"s"), Patient.set_disk),
     "reads-hang": Illness("reads hang", lambda node: node.set_disk(b"r"), Patient.set_disk),
-    "bad-sector": Illness("one sector is unreadable", lambda node: node.set_disk(b"b")),
+    "bad-sector": Illness("one sector is unreadable", lambda node: node.set_disk(b"b"), hits_one_partition=True),
     "disk-full": Illness("the disk is full", Patient.fill_disk, Patient.resize_disk, needs_own_disk=True),
     "folder-gone": Illness("the data folder is gone", Patient.remove_folder),
     "cut-off": Illness("it is cut off from its peers", Patient.cut_off, Patient.reconnect),

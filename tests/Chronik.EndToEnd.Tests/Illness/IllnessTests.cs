@@ -20,6 +20,7 @@ public sealed class IllnessTests(ITestOutputHelper output)
     [InlineData("disk-full", "heals")]
     [InlineData("cut-off", "heals")]
     [InlineData("folder-gone", "stays")]
+    [InlineData("bad-sector", "stays")]
     public Task All_work_goes_on_and_a_node_that_heals_leads_again(string illness, string course) => DrillAsync(illness, course);
 
     private async Task DrillAsync(string illness, string course)

@@ -110,11 +110,15 @@ def leads_its_own(cluster: IllCluster) -> bool:
 
 def drill(cluster: IllCluster, clients: Clients, illness: Illness) -> None:
     cluster.await_leadership()
+    led = {one.number for one in cluster.led_by_patient(BUSY)}
     began = time.monotonic()
     illness.begin(cluster.patient)
-    until("all partitions have other leaders", lambda: all(
-        one.leader not in (-1, cluster.patient.number) for one in cluster.witness.partitions()))
-    print(f"node {cluster.patient.number} leads nothing after {time.monotonic() - began:.1f} s")
+    if illness.hits_one_partition:
+        until("the damaged partition has another leader", lambda: led - {one.number for one in cluster.led_by_patient(BUSY)})
+    else:
+        until("all partitions have other leaders", lambda: all(
+            one.leader not in (-1, cluster.patient.number) for one in cluster.witness.partitions()))
+    print(f"node {cluster.patient.number} has stepped aside after {time.monotonic() - began:.1f} s")
     await_idle_partitions(cluster)
     await_progress(clients)
     for name, flow in (clients.flows | {"transactions": clients.transactions}).items():
