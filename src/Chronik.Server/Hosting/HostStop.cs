@@ -73,7 +73,10 @@ internal sealed class HostStop(ILogger log, DiskWatch disk)
         finally
         {
             // Disposing of an actor system waits until its actors have stopped, without a limit.
-            await Task.Run(() => app.DisposeAsync().AsTask()).WaitAsync(DisposeGrace).ConfigureAwait(false);
+            Task disposed = Task.Run(() => app.DisposeAsync().AsTask());
+            await disposed.WaitAsync(DisposeGrace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (disposed.IsCompleted) await disposed.ConfigureAwait(false);
+            else log.LogLine(LogLevel.Warning, $"stopping: the actor system did not close in {DisposeGrace.TotalSeconds} s");
         }
     }
 
