@@ -78,8 +78,8 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     {
         foreach (PeerEntry peer in setup.Others.All)
         {
-            // A node that was cut off has been counted as lost.
-            bool isUnfit = setup.Node.Fitness.Of(peer.Id).Reason is not (UnfitReason.None or UnfitReason.CutOff);
+            // A node that was cut off has been counted as lost. A demotion ends only by an operator's order, so it cannot flap.
+            bool isUnfit = setup.Node.Fitness.Of(peer.Id).Reason is not (UnfitReason.None or UnfitReason.CutOff or UnfitReason.Demoted);
             bool hasChanged = isUnfit ? _unfitNodes.Add(peer.Id) : _unfitNodes.Remove(peer.Id);
             if (hasChanged) _backoff.OnLivenessChanged(peer.Id, isAlive: !isUnfit);
         }

@@ -50,7 +50,8 @@ internal sealed class UnfitTransfer(LeadershipsSetup setup, LeaderTransfers tran
             if (transfers.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
             if (!IsBetterLedElsewhere(partition)) continue; // This may have changed since the partition was queued.
             NodeId anySuccessor = NodeId.None;
-            transfers.Begin(new PendingTransfer(id, anySuccessor, (error, message) => Ended(partition, error, message)) { NeedsFitNode = true });
+            transfers.Begin(
+                new PendingTransfer(id, anySuccessor, (error, message) => Ended(partition, error, message)) { NeedsFitNode = true });
         }
     }
 

@@ -59,6 +59,21 @@ public sealed class SlowDiskTransferTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task Demotions_do_not_lengthen_the_wait_for_leaderships()
+    {
+        const int Demotions = 15; // So many illnesses would lead to the longest wait, 10 minutes.
+        await using ReplicaCluster cluster = await StartAsync(nodes: 3, judgesFitness: false);
+        for (int i = 0; i < Demotions; i++)
+        {
+            cluster[One].Context.Fitness.Set(One, new FitnessReport(UnfitReason.Demoted, "demoted"));
+            await Eventually.TrueAsync(() => !cluster.At(One).PublishedView.IsLeader && cluster.Nodes.All(node => !node.Hub.IsFit(One)));
+            cluster[One].Context.Fitness.Set(One, FitnessReport.Fit);
+            await Eventually.TrueAsync(() => cluster.At(One).PublishedView.IsLeader);
+        }
+    }
+
+    [Fact]
     public void A_ping_carries_the_report_behind_the_fields_that_older_versions_read()
     {
         const int OldBytes = 7 * sizeof(long);
@@ -92,7 +107,7 @@ public sealed class SlowDiskTransferTests
     }
 
     /// <summary>Returns when the first node, which is the preferred leader, leads.</summary>
-    private static async Task<ReplicaCluster> StartAsync(int nodes)
+    private static async Task<ReplicaCluster> StartAsync(int nodes, bool judgesFitness = true)
     {
         // Slow ticks, so that replicas start elections only when told to.
         ReplicaCluster cluster = await ReplicaCluster.StartAsync(nodes, new() { TickInterval = TimeSpan.FromMilliseconds(300) });
@@ -110,6 +125,7 @@ public sealed class SlowDiskTransferTests
             foreach (ClusterNode other in cluster.Nodes.Where(other => other != node))
                 setup.Others.Set(new PeerEntry(other.Id, other.Directory, new Address("akka", "test"), ActorRefs.Nobody));
             node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
+            if (!judgesFitness) continue;
             node.JudgeFitness(new FitnessLimits
             {
                 InspectionInterval = TimeSpan.FromMilliseconds(50),
