@@ -63,7 +63,9 @@ public sealed class SlowDiskTransferTests
     public async Task Demotions_do_not_lengthen_the_wait_for_leaderships()
     {
         const int Demotions = 15; // So many illnesses would lead to the longest wait, 10 minutes.
-        await using ReplicaCluster cluster = await StartAsync(nodes: 3, judgesFitness: false);
+
+        // A transfer whose leadership comes back at once ends only after some election timeouts.
+        await using ReplicaCluster cluster = await StartAsync(nodes: 3, judgesFitness: false, electionTimeoutMs: 100);
         for (int i = 0; i < Demotions; i++)
         {
             cluster[One].Context.Fitness.Set(One, new FitnessReport(UnfitReason.Demoted, "demoted"));
@@ -107,7 +109,7 @@ public sealed class SlowDiskTransferTests
     }
 
     /// <summary>Returns when the first node, which is the preferred leader, leads.</summary>
-    private static async Task<ReplicaCluster> StartAsync(int nodes, bool judgesFitness = true)
+    private static async Task<ReplicaCluster> StartAsync(int nodes, bool judgesFitness = true, int electionTimeoutMs = 5000)
     {
         // Slow ticks, so that replicas start elections only when told to.
         ReplicaCluster cluster = await ReplicaCluster.StartAsync(nodes, new() { TickInterval = TimeSpan.FromMilliseconds(300) });
@@ -116,7 +118,7 @@ public sealed class SlowDiskTransferTests
             PartitionLocator locator = new(node.Id, node.Replicas, node.Hub.Leaders);
             LeadershipsSetup setup = new(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerRegistry())
             {
-                ElectionTimeout = TimeSpan.FromSeconds(5),
+                ElectionTimeout = TimeSpan.FromMilliseconds(electionTimeoutMs),
                 InSyncTime = TimeSpan.FromMilliseconds(50),
                 SteadyTime = TimeSpan.FromMilliseconds(50),
                 CheckInterval = TimeSpan.FromMilliseconds(50),
