@@ -34,18 +34,33 @@ public sealed class SlowDiskTests
         disks[node.Value - 1].SyncTime = TimeSpan.FromSeconds(20);
         await Eventually.TrueAsync(async () =>
         {
-            using KafkaClient client = await KafkaClient.ConnectAsync((await cluster.LeaderAsync("t")).KafkaEndpoints[0]);
-            await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("a")), 9);
+            ChronikHost leader = await cluster.LeaderAsync("t");
+            using KafkaClient client = await KafkaClient.ConnectAsync(leader.KafkaEndpoints[0]);
+            try
+            {
+                await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("a")), 9);
+            }
+            catch (IOException) when (leader == slow)
+            {
+                // A stalled node closes the connections that wait for it, so that clients look for the new leader.
+                Assert.Matches(@"\nchronik_node_unfit\S*stalled\S* 1\b", (await Scrape.OfAsync(slow)).Text);
+            }
+
             return other.Node.Locate(topic, 0) is { Leader.IsSome: true } location && !location.Isr.Contains(node)
                 && other.Node.Controller.IsSome && other.Node.Controller != node;
         });
 
         using HttpClient http = new() { BaseAddress = other.HttpAddress };
-        Assert.Contains($"\"diskProblem\":\"{Problem}", await http.GetStringAsync(new Uri("/cluster/status", UriKind.Relative)));
+
+        // The stall has moved the leaderships before the disk counts as slow.
+        await Eventually.TrueAsync(async () => (await http.GetStringAsync(new Uri("/cluster/status", UriKind.Relative)))
+            .Contains($"\"diskProblem\":\"{Problem}", StringComparison.Ordinal));
         (_, string status, _) = await ClusterShell.RunAsync(["status", "--http", other.HttpAddress!.Authority]);
         Assert.Contains($"node {node}: {Problem}", status);
-        await Eventually.TrueAsync(async () =>
-            (await http.GetStringAsync(new Uri("/page/cluster", UriKind.Relative))).Contains(Problem, StringComparison.Ordinal));
+
+        // The console names only the worst problem.
+        await Eventually.TrueAsync(async () => (await http.GetStringAsync(new Uri("/page/cluster", UriKind.Relative)))
+            .Contains("work is stalled: ", StringComparison.Ordinal));
         Assert.Matches(@"\nchronik_disk_slow\S* 1\b", (await Scrape.OfAsync(slow)).Text);
         Assert.Matches(@"\nchronik_disk_slow\S* 0\b", (await Scrape.OfAsync(other)).Text);
         ItemResult refused = Assert.Single(await other.Node.MoveLeadersAsync([new LeaderMove(topic, 0, node)], Eventually.Timeout));

@@ -120,7 +120,12 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
         {
             Stopwatch time = Stopwatch.StartNew();
             await cluster.WriteAsync(_topic, 0, values.Select(value => value.PadRight(20_000)));
-            await ExpectAsync(readings, ["first", .. values]);
+
+            // Kafka empties a throttled answer after it has locked its records. They come when their locks end, behind later ones.
+            Reading[] unordered = [.. readings.Where(one => one.Reader == Reader.Queue && cluster is KafkaDutyCluster)];
+            await ExpectAsync([.. readings.Except(unordered)], ["first", .. values]);
+            await AwaitAsync(unordered, one => one.Values.Count > values.Length);
+            Assert.All(unordered, one => Assert.Equal(values.Append("first").Order(), one.Values.Order()));
             Assert.True(time.Elapsed > TimeSpan.FromSeconds(2), "The quota has had no effect.");
         }
         finally
