@@ -139,7 +139,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         _clockLog.Check();
         if (_metadata.Log is not { } log) return;
         LogControllerLossOrReturn(log);
-        _metadata.ReportDamageIfLeading();
+        _metadata.CheckDamage();
         if (log.View.IsLeader != _metadata.Leads) Advance(); // Leases end and are renewed without a message.
         RegisterOrLeave();
         if (_metadata.Leads)

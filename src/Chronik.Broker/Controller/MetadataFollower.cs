@@ -38,7 +38,7 @@ internal sealed class MetadataFollower(
 
     public LeaderEpoch Epoch { get; private set; } = LeaderEpoch.Unknown;
 
-    /// <summary>The reason why the log cannot be used, until it is replaced.</summary>
+    /// <summary>The reason why the log cannot be used, until it is replaced or readable again.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>
@@ -119,10 +119,19 @@ internal sealed class MetadataFollower(
         localReplicas.ConfigureAll(Image);
     }
 
-    /// <summary>Makes this node give up the leadership of a log that it cannot read.</summary>
-    public void ReportDamageIfLeading()
+    /// <summary>Makes this node give up the leadership of a log that it cannot read. Reads on once the errors have passed.</summary>
+    public void CheckDamage()
     {
-        if (_damage is not null && Log!.View.IsLeader) Log.ReportDamage(_damage);
+        if (_damage is null) return;
+        if (Log!.Statistics.IsDamaged)
+        {
+            if (Log.View.IsLeader) Log.ReportDamage(_damage);
+            return;
+        }
+
+        _damage = null;
+        Refusal = null;
+        _waiter.Wake();
     }
 
     private void MarkUnusable(string reason)
@@ -137,7 +146,6 @@ internal sealed class MetadataFollower(
         // The replica has stopped, and a new one will be made.
         if (Log!.PublishedView.Failure is { } stopped) return stopped;
         string reason = $"the metadata cannot be read: {failure.Message}";
-        // Damaged bytes stay damaged, so retrying cannot help.
         if (failure is StorageException { IsDamage: true } && view.Replicas.Any(node => node != setup.Node.Self))
         {
             // Other nodes may have the records: the replica is replaced when the group can do without it.
