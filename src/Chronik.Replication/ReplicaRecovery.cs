@@ -61,7 +61,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
 
     /// <summary>True if an exception means that stored bytes are damaged, while the disk itself works.</summary>
     public static bool IsDamage(Exception failure, ReplicaServices node) =>
-        failure is (StorageException { IsDamage: true } or InvalidDataException) && node.Storage.Failure is null;
+        failure is (StorageException { IsConfirmedDamage: true } or InvalidDataException) && node.Storage.Failure is null;
 
     /// <summary>The recovered entries. Those that change the membership have their payload.</summary>
     private IReadOnlyList<LogEntry> EntriesWithMembers()

@@ -106,7 +106,8 @@ public sealed class NodeStorage : IDisposable
             {
                 storage = DataDirectory.Recover(new StorageContext(options, disk, pool, time), nodeId, clusterId, identity, held, progress);
             }
-            catch (StorageException damage) when (damage.IsDamage && identity?.MetadataVoters.Any(voter => voter.Id != nodeId) == true)
+            catch (StorageException damage)
+                when (damage.IsConfirmedDamage && identity?.MetadataVoters.Any(voter => voter.Id != nodeId) == true)
             {
                 // The cluster has other nodes, which can restore the replicas. Keep the damaged files, and start empty.
                 identity = DataDirectory.SetAside(disk, directory, identity);

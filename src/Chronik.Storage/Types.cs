@@ -12,9 +12,7 @@ public sealed class StorageException : IOException
     {
     }
 
-    /// <summary>
-    /// True if durable data was changed or lost. Another attempt will not help, but other replicas may still have the data.
-    /// </summary>
+    /// <summary>True if durable data was changed or lost, or the disk cannot read it. Other replicas may still have the data.</summary>
     public bool IsDamage { get; init; }
 
     /// <summary>
@@ -23,6 +21,12 @@ public sealed class StorageException : IOException
     public bool IsShortage { get; init; }
 
     public bool IsLocked { get; init; }
+
+    /// <summary>True if only one error of the disk points to damage. Readers avoid the data, but a retry may find it intact.</summary>
+    internal bool IsUnconfirmed { get; init; }
+
+    /// <summary>Only this damage is a reason to give data up.</summary>
+    internal bool IsConfirmedDamage => IsDamage && !IsUnconfirmed;
 }
 
 /// <summary>

@@ -5,6 +5,7 @@ using Chronik.Model;
 using Chronik.Server.Tests.Metrics;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
+using Chronik.Storage.Tests;
 
 namespace Chronik.Server.Tests;
 
@@ -20,6 +21,8 @@ public sealed class LostSectorTests : IAsyncLifetime
     private readonly MemoryDisk[] _disks = [new(), new(), new()];
     private readonly StringWriter _log = new();
     private TestCluster _cluster = null!;
+    private volatile string? _unopenable; // The path of a file.
+    private volatile string? _unreadableFolder;
 
     private string Log
     {
@@ -28,9 +31,11 @@ public sealed class LostSectorTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = new TestCluster { Disks = id => _disks[id - 1] };
-        for (int id = 1; id <= Nodes; id++)
-            await _cluster.BeginAsync(id, Nodes, new LockedWriter(_log), more: ("chronik.broker.replica.lag.time.max.ms", "500"));
+        _cluster = new TestCluster
+        {
+            Disks = id => new HookedDisk(_disks[id - 1]) { Opening = FailIfUnopenable, Reading = (file, _, _) => FailIfUnreadable(file) },
+        };
+        for (int id = 1; id <= Nodes; id++) await BeginAsync(id, FreePort.Next());
         foreach (ChronikHost host in _cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         await Eventually.TrueAsync(() => _cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == Nodes));
         await TestCluster.CreateTopicAsync(_cluster[1].Node!, "t", partitions: 1, Nodes);
@@ -81,6 +86,60 @@ public sealed class LostSectorTests : IAsyncLifetime
         foreach (ChronikHost host in _cluster.Hosts) LoseSector(host, position: null);
         foreach (ChronikHost host in _cluster.Hosts) await Eventually.TrueAsync(async () => !await ShowsDamageAsync(host));
         Assert.Equal(replicas, _cluster.Hosts.Select(ReplicaOf));
+    }
+
+    [Fact]
+    public async Task A_replica_that_cannot_open_a_file_at_its_start_keeps_its_records()
+    {
+        Partition replica = ReplicaOf(_cluster[Nodes])!;
+        replica.Replica.Tell(StartCheckpoint.Instance, sender: null); // Otherwise the start writes the file anew, from the WAL.
+        await Eventually.TrueAsync(() => replica.View.Log.DurableTo > 0);
+        string file = replica.View.Log.Segments[0].LogPath;
+        int? port = _cluster[Nodes].AkkaPort;
+        await _cluster.StopAsync(Nodes);
+        _unopenable = file.WithSlashes();
+        await (await BeginAsync(Nodes, port)).Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => Log.Contains("cannot be opened: Input/output error", StringComparison.Ordinal));
+        await _cluster.StopAsync(Nodes);
+
+        Assert.DoesNotContain("it is dropped", Log);
+        Assert.True(_disks[Nodes - 1].FileExists(file));
+
+        _unopenable = null;
+        await (await BeginAsync(Nodes, port)).Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => IsWhole(_cluster[Nodes]));
+        Assert.Null(Read(_cluster[Nodes]));
+    }
+
+    [Fact]
+    public async Task A_node_follows_the_metadata_again_after_their_read_errors_have_passed()
+    {
+        ChronikHost controller = await TestCluster.ControllerAsync(_cluster.Hosts);
+        int[] others = [.. _cluster.Hosts.Where(host => host != controller).Select(host => host.Node!.Id.Value)];
+        ChronikHost ill = _cluster[others[0]];
+        await _cluster.StopAsync(others[1]); // So the damaged replica cannot be replaced.
+        _unreadableFolder = Path.Combine(_cluster.FolderOf(others[0]), "logs", $"{PartitionId.Metadata}").WithSlashes();
+        await TestCluster.CreateTopicAsync(controller.Node!, "later", partitions: 1, replicas: 1);
+        await Eventually.TrueAsync(() => ShowsDamageAsync(ill));
+
+        _unreadableFolder = null;
+        await TestCluster.CreateTopicAsync(controller.Node!, "last", partitions: 1, replicas: 1);
+
+        await Eventually.TrueAsync(() => ill.Node!.Metadata.Topics.ContainsKey("last"));
+    }
+
+    private void FailIfUnreadable(IDiskFile file)
+    {
+        if (_unreadableFolder is { } folder && file.Path.WithSlashes().StartsWith(folder, StringComparison.Ordinal))
+            throw new IOException("Input/output error", 5);
+    }
+
+    private Task<ChronikHost> BeginAsync(int id, int? port) => _cluster.BeginAsync(
+        id, Nodes, new LockedWriter(_log), more: [("chronik.broker.replica.lag.time.max.ms", "500"), TestCluster.AkkaAt(port)]);
+
+    private void FailIfUnopenable(string path)
+    {
+        if (path == _unopenable) throw new IOException("Input/output error", 5);
     }
 
     private static async Task<bool> ShowsDamageAsync(ChronikHost host) =>

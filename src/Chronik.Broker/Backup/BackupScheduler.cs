@@ -144,7 +144,7 @@ internal sealed class BackupScheduler
             if (lane.Failures == 1 || lane == _ownership.Lane) _ownership.Invalidate();
         }
         else if (lane.Partition is not { } partition) _context.Logger.Error(failure, "object store: {0}", failure.Message);
-        else if (failure is StorageException { IsDamage: true }) _context.Replicas.ReportDamage(partition, failure.Message);
+        else if (failure is StorageException { IsConfirmedDamage: true }) _context.Replicas.ReportDamage(partition, failure.Message);
         else if (failure is InvalidDataException) _context.Logger.Error("{0}", failure.Message);
         else if (partition.HasStopped) return;
         else if (IsExpected(failure)) _context.Logger.Warning("{0}: {1}", partition.Name, failure.Message);

@@ -3,6 +3,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;
 
@@ -22,6 +23,7 @@ internal enum DamageVerdict
     Remains,
     Repairable, // It remains, and the leader knows of no damage in its own log.
     Gone,
+    Unknown, // The check must be repeated.
 }
 
 /// <summary>To /partitions: the checks of a damaged replica have ended.</summary>
@@ -32,9 +34,9 @@ internal sealed record DamageChecked(Partition Replica, string Reason, ReplicaSu
 /// <summary>
 /// Checks whether a disk's errors have passed, and whether a leader is intact. Both take time, so /partitions does not wait for them.
 /// </summary>
-internal sealed class DamageChecks(NodeContext node)
+internal sealed class DamageChecks(NodeContext node, ILoggingAdapter logger)
 {
-    private Task _lastRetry = Task.CompletedTask;
+    private readonly ReadRetries _retries = new(node.Time, logger);
 
     /// <summary>Asks a leader. False if it does not answer. A leader of an older version cannot tell, and is trusted.</summary>
     public static async Task<bool> AskLeaderAsync(NodeRpcClient rpc, NodeId leader, PartitionId id) =>
@@ -44,20 +46,10 @@ internal sealed class DamageChecks(NodeContext node)
     /// <param name="leader">The leader to ask if the damage remains; none if the replica must stay anyway.</param>
     public async Task<DamageVerdict> RunAsync(Partition replica, NodeId leader)
     {
-        if (await HaveErrorsPassedAsync(replica).ConfigureAwait(false)) return DamageVerdict.Gone;
+        LogCondition condition = await _retries.RunAsync(replica.Name, replica.PublishedView.Log).ConfigureAwait(false);
+        if (condition == LogCondition.Intact) return DamageVerdict.Gone;
+        if (condition == LogCondition.Unknown) return DamageVerdict.Unknown;
         bool isRepairable = leader.IsSome && await node.IsLeaderIntact(leader, replica.Id).ConfigureAwait(false);
         return isRepairable ? DamageVerdict.Repairable : DamageVerdict.Remains;
-    }
-
-    /// <summary>
-    /// Returns true if reads of a replica had failed, and its log is intact now. The replicas take turns, because a failing disk may
-    /// hold each read for long, and must not take all threads.
-    /// </summary>
-    private Task<bool> HaveErrorsPassedAsync(Partition replica)
-    {
-        if (!replica.PublishedView.Log.FailedReads.Exist) return Task.FromResult(false);
-        Task<bool> retry = _lastRetry.ContinueWith(_ => replica.PublishedView.Log.FailedReads.Retry(), TaskScheduler.Default);
-        _lastRetry = retry;
-        return retry;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class DamagedReplicas(
     private readonly HashSet<PartitionId> _toDropWhenEnded = [];
     private readonly HashSet<PartitionId> _suspected = []; // Damaged replicas that had to stay; the damage is logged once.
     private readonly HashSet<Partition> _beingChecked = [];
-    private readonly DamageChecks _checks = new(node);
+    private readonly DamageChecks _checks = new(node, logger);
 
     // Replicas whose fate waits for the metadata, which say whether other nodes have the records.
     // The value is the report of the damage, or null for a replica that was lost with a disk and has not started.
@@ -111,6 +111,7 @@ internal sealed class DamagedReplicas(
             // The replica stays damaged if another read has failed during the check.
             repairs.RetryLater(check.Replica.Id, check.Reason, RetryInterval);
         }
+        else if (check.Verdict == DamageVerdict.Unknown) repairs.RetryLater(check.Replica.Id, check.Reason, RetryInterval);
         else if (check.Suspect is { } suspect) Decide(suspect, check.Verdict);
         else replica.Tell(new ReportDamage(check.Reason));
     }

@@ -59,6 +59,7 @@ internal sealed class BatchChunk(Partition partition, BatchSource source, Memory
         Bytes = bytes[..walk.Bytes].ToArray();
         if (walk.Damage is not { } damage) return;
         string reason = $"the log of {partition.Name} is damaged, {damage}";
+        partition.View.Log.Distrust(from);
         partition.ReportDamage(reason); // Other replicas have these records.
         if (_batches.Count == 0) throw new StorageException(reason) { IsDamage = true };
     }

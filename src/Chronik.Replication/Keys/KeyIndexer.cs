@@ -161,7 +161,7 @@ internal sealed class KeyIndexer(
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {
-            if (failure.IsDamage) _unreportedDamage = failure.Message;
+            if (failure.IsConfirmedDamage) _unreportedDamage = failure.Message;
             return failure.Message;
         }
         catch (UnreadableRecordsException failure)

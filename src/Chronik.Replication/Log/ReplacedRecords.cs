@@ -53,7 +53,7 @@ internal sealed class ReplacedRecords(GroupContext group, StateMachine machine)
             if (findFirst() is { } first && group.Node.Storage.SetAside.CopyEntries(group.Id, first) is { } folder)
                 group.Effects.Report(new RecordsReplaced(group.Name, $"they are set aside in {folder}"));
         }
-        catch (StorageException failure) when (failure.IsShortage || failure.IsDamage)
+        catch (StorageException failure) when (failure.IsShortage || failure.IsConfirmedDamage)
         {
             // The replica must not wait: on a full disk, only the leader's next entries can delete records.
             group.Effects.Report(new RecordsReplaced(group.Name, $"they could not be set aside ({failure.Message})"));

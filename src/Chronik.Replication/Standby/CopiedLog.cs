@@ -22,7 +22,7 @@ public static class CopiedLog
             PartitionLog log = storage.OpenLog(group, LogOptions.Default);
             log.Walk(log.LogStartOffset, log.NextOffset, ReadBytes, reader);
         }
-        catch (StorageException damage) when (damage.IsDamage && skipsDamage)
+        catch (StorageException damage) when (damage.IsConfirmedDamage && skipsDamage)
         {
             // No other replica can repair the damage, so the rest of the segments is skipped.
         }

@@ -125,6 +125,7 @@ public static class LogReading
     {
         if (log.Acquire(offset.Value, out _) is not { } segment) return;
         segment.Intact.Distrust();
+        log.FailedReads.OnDamageFound();
         segment.Release();
     }
 

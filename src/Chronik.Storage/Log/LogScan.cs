@@ -26,6 +26,9 @@ public sealed class LogScan : IDisposable
         _pool = pool;
     }
 
+    /// <summary>The first offset that is not checked yet.</summary>
+    internal KafkaOffset Next => _next;
+
     /// <summary>Checks the next piece. Returns the size of its batches in bytes, and 0 at the end of the log.</summary>
     /// <param name="bytes">Bytes to read. A larger batch is read as a whole.</param>
     /// <exception cref="StorageException">

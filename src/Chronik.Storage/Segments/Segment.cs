@@ -315,9 +315,8 @@ internal sealed class Segment
         }
         catch (IOException e) when (ReadErrors.IsLoss(e))
         {
-            // The report leads to a repair that tries again first. IsDamage would delete a starting or writing replica at once.
             OnReadFailed(new FailedRead(path == IndexPath, Position: 0, Length: 0, e.Message));
-            throw;
+            throw new StorageException($"{path} cannot be opened: {e.Message}", e) { IsDamage = true, IsUnconfirmed = true };
         }
     }
 }

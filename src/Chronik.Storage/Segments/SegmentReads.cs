@@ -49,7 +49,7 @@ internal static class SegmentReads
             IDiskFile file = failed.IsIndex ? segment.IndexFile : segment.Log;
             return file.Read(stackalloc byte[failed.Length], failed.Position) == failed.Length;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is (IOException and not StorageException { IsShortage: true }) or UnauthorizedAccessException)
         {
             return false;
         }

@@ -113,6 +113,7 @@ internal static class SegmentWalk
     public static StorageException DamageException(this Segment segment, long position, BatchDamage damage)
     {
         if (damage.IsCutOff && segment.FailedRead is { IsIndex: false } failed) damage = damage with { Why = failed.Why };
+        segment.LogFailures?.OnDamageFound();
         string separator = damage.First == KafkaOffset.Unknown ? ":" : ",";
         string message = $"{segment.LogPath} is damaged at position {position + damage.Position}{separator} {damage}";
         return new StorageException(message) { IsDamage = true };

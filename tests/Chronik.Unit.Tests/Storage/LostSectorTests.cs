@@ -104,7 +104,7 @@ public sealed class LostSectorTests : IDisposable
         _disk.LoseSector($"{File}.index", 0);
 
         Assert.Contains(Cause, Assert.Throws<StorageException>(() => Fetch(new KafkaOffset(BadBatch))).Message);
-        Assert.False(_log.FailedReads.Retry());
+        Assert.False(IsCured());
     }
 
     [Theory]
@@ -114,11 +114,12 @@ public sealed class LostSectorTests : IDisposable
     public void An_unopenable_file_is_reported_only_for_an_error_of_the_disk_and_may_recover(int error, bool isDamage)
     {
         _hooks.Opening = _ => throw new IOException("cannot open", error);
-        Assert.Throws<IOException>(Scan); // With IsDamage, a starting replica would be deleted after one error.
+        IOException failure = Assert.ThrowsAny<IOException>(Scan);
+        Assert.Equal(isDamage, failure is StorageException { IsDamage: true, IsConfirmedDamage: false });
         Assert.Equal(isDamage, _reports.Count > 0);
-        Assert.False(_log.FailedReads.Retry());
+        Assert.False(IsCured());
         _hooks.Opening = null;
-        Assert.Equal(isDamage, _log.FailedReads.Retry());
+        Assert.Equal(isDamage, IsCured());
     }
 
     [Fact]
@@ -139,15 +140,15 @@ public sealed class LostSectorTests : IDisposable
     [InlineData(true)]
     public void A_retry_succeeds_once_the_sector_is_back_or_deleted(bool isDeleted)
     {
-        Assert.False(_log.FailedReads.Retry()); // Damage of another kind must not pass for cured.
+        Assert.False(IsCured()); // Damage of another kind must not pass for cured.
         Lose(hitsHeader: false);
         Assert.Throws<StorageException>(Scan);
-        Assert.False(_log.FailedReads.Retry());
+        Assert.False(IsCured());
 
         if (isDeleted) _log.DeleteBefore(_log.NextOffset);
         else _disk.LoseSector($"{File}.log", position: null);
 
-        Assert.True(_log.FailedReads.Retry());
+        Assert.True(IsCured());
         Assert.False(_log.FailedReads.Exist);
     }
 
@@ -161,9 +162,56 @@ public sealed class LostSectorTests : IDisposable
         _disk.LoseSector($"{File}.log", isAnotherSector ? _batchBytes / 2 : null);
         if (!isAnotherSector) _disk.FlipBit($"{File}.log", _batchBytes / 2, bit: 0);
 
-        Assert.False(_log.FailedReads.Retry());
-        Assert.False(_log.FailedReads.Retry());
+        Assert.False(IsCured());
+        Assert.False(IsCured());
     }
+
+    [Fact]
+    public void A_check_that_lacks_file_handles_decides_nothing_and_can_be_repeated()
+    {
+        FailOnce();
+        _disk.LacksFileHandles = true;
+
+        Assert.True(_log.FailedReads.Retry());
+        Assert.Equal(LogCondition.Unknown, _log.FailedReads.CheckLog(_ => { }));
+
+        _disk.LacksFileHandles = false;
+        Assert.True(IsCured());
+    }
+
+    [Fact]
+    public void Damage_that_a_reader_finds_behind_a_running_check_is_not_forgotten()
+    {
+        FailOnce();
+        Assert.True(_log.FailedReads.Retry());
+        Assert.Equal(LogCondition.Damaged, _log.FailedReads.CheckLog(_ =>
+        {
+            _disk.FlipBit($"{File}.log", _batchBytes / 2, bit: 0);
+            Assert.Throws<StorageException>(Scan);
+        }));
+    }
+
+    [Fact]
+    public void A_check_ends_although_the_log_keeps_growing()
+    {
+        FailOnce();
+        Assert.True(_log.FailedReads.Retry());
+        int next = Batches;
+        Assert.Equal(LogCondition.Intact, _log.FailedReads.CheckLog(_ =>
+        {
+            Assert.InRange(next, Batches, 2 * Batches);
+            Make.AppendTo(_log, _pool, Make.Batch(next++, 1, 2000, valueBytes: 100));
+        }));
+    }
+
+    private void FailOnce()
+    {
+        Lose(hitsHeader: false);
+        Assert.Throws<StorageException>(Scan);
+        _disk.LoseSector($"{File}.log", position: null);
+    }
+
+    private bool IsCured() => _log.FailedReads.Retry() && _log.FailedReads.CheckLog(_ => { }) == LogCondition.Intact;
 
     private void Lose(bool hitsHeader) => _disk.LoseSector($"{File}.log", (BadBatch * _batchBytes) + (hitsHeader ? 0 : _batchBytes / 2));
 

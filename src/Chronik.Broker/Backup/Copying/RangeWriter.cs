@@ -115,7 +115,11 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
                 }
 
                 if (walk.Damage is { } damage)
+                {
+                    view.Log.Distrust(next);
                     throw new StorageException($"the log of {backup.Partition.Name} is damaged, {damage}") { IsDamage = true };
+                }
+
                 Add(batches.Span[..walk.Bytes]);
                 next = walk.Next;
             }
