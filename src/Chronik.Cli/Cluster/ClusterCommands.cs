@@ -34,7 +34,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         Description = "Change nothing: only show what would happen",
     };
 
-    private readonly Option<bool> _cancel = new("--cancel") { Description = "Use the broker again; for balance, cancel all moves" };
+    private readonly Option<bool> _cancel = new("--cancel") { Description = "Undo this command: use the broker as before" };
+
+    private readonly Option<bool> _cancelMoves = new("--cancel") { Description = "Cancel all moves, and pause the balancer" };
 
     private readonly Option<string> _from = new("--from")
     {
@@ -103,7 +105,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             run => run.DrainBrokerAsync(), _node, _cancel),
         Verb("standby", "Makes a broker a standby: it copies every partition, but never leads and has no vote",
             run => run.DrainBrokerAsync(), _node, _cancel),
-        Verb("balance", "Balances replicas and leaders, even if chronik.balancer.enabled is off", run => run.BalanceAsync(), _dry, _cancel),
+        Verb("balance", "Balances replicas and leaders, even if chronik.balancer.enabled is off",
+            run => run.BalanceAsync(), _dry, _cancelMoves),
         Restore(),
         new BackupCommands(this, terminal).BackUp(),
         new BackupCommands(this, terminal).Verify(),
@@ -164,7 +167,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
                     Verb = name,
                     Node = parsed.GetValue(_node) ?? parsed.GetValue(_newNode),
                     IsDry = parsed.GetValue(_dry),
-                    Cancels = parsed.GetValue(_cancel),
+                    Cancels = parsed.GetValue(_cancel) || parsed.GetValue(_cancelMoves),
                     IsJson = parsed.GetValue(common.Json),
                     Waits = lastWaitFlag is null ? waitsByDefault : lastWaitFlag == WaitFlag,
                     Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,

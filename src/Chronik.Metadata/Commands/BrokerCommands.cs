@@ -76,7 +76,8 @@ internal static class BrokerCommands
         if (RefuseDemotionAt(draft.Image.Level) is { } refusal) return refusal;
         if (!draft.Image.Brokers.TryGetValue(demote.Id, out BrokerImage? broker))
             return new ItemResult(KafkaError.BrokerIdNotRegistered, $"No broker has the id {demote.Id}.");
-        if (broker.IsDemoted == demote.IsDemoted) return new ItemResult(KafkaError.None, null);
+        if (broker.IsDemoted == demote.IsDemoted)
+            return new ItemResult(KafkaError.None, broker.IsDemoted ? "It was demoted already." : "It was not demoted.");
         if (demote.IsDemoted && !draft.Image.Brokers.Values.Any(other => other.Id != demote.Id && other.IsOpen && !other.IsDemoted))
         {
             string message = $"No other broker can lead in place of broker {demote.Id}: all are down, draining or demoted.";

@@ -59,6 +59,7 @@ public sealed class UnfitNodeTests : IAsyncLifetime
         Assert.Equal(2, _cluster[1].Node!.Metadata.ReplicaCounts[new NodeId(3)]);
 
         Assert.Equal((0, "Broker 3 may lead again.\n"), await RunAsync("demote", "3", "--cancel"));
+        Assert.Equal((0, "Broker 3 may lead again. It was not demoted.\n"), await RunAsync("demote", "3", "--cancel"));
         await Eventually.TrueAsync(async () => !(await RunAsync("status")).Text.Contains("demoted", StringComparison.Ordinal));
     }
 

@@ -66,7 +66,8 @@ public sealed class DemotionTests
         {
             Assert.Single(world.Do(new DemoteBroker(One, isDemoted)).Records);
             Decision again = world.Do(new DemoteBroker(One, isDemoted));
-            World.Granted(again.Results.Single());
+            ItemResult result = again.Results.Single();
+            Assert.Equal((KafkaError.None, isDemoted ? "It was demoted already." : "It was not demoted."), (result.Error, result.Message));
             Assert.Empty(again.Records);
         }
     }

@@ -10,8 +10,8 @@ using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
 
-/// <summary>Nodes with real replicas and pings, of which the first has a slow disk.</summary>
-public sealed class SlowDiskTransferTests
+/// <summary>Nodes with real replicas and pings, of which the first has a slow disk or is demoted.</summary>
+public sealed class UnfitTransferTests
 {
     private static readonly NodeId One = new(1);
     private static readonly NodeId Two = new(2);
