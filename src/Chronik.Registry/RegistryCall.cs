@@ -47,7 +47,14 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         return subject;
     }
 
-    public Task<JsonElement> BodyAsync() => RequestLimits.ReadBodyAsync(http, _quota);
+    /// <summary>Unknown fields are allowed, because newer clients add some. But a change must not overlook a dry run.</summary>
+    public async Task<JsonElement> BodyAsync()
+    {
+        JsonElement body = await RequestLimits.ReadBodyAsync(http, _quota).ConfigureAwait(false);
+        if (http.Features.Get<HttpRoute>() is not { IsChange: true } || !DryRun.IsAskedIn(body)) return body;
+        HttpRefusal refusal = DryRun.Refusal(routeHasDryRun: false);
+        throw new RegistryException(refusal.Status, refusal.Reason);
+    }
 
     public async Task<JsonNode?> ReadAsync(Func<RegistryImage, JsonNode> read) =>
         await RunAsync(read, await CurrentAsync().ConfigureAwait(false)).ConfigureAwait(false);

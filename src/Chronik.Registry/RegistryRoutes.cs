@@ -18,7 +18,7 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     public override IEnumerable<HttpRoute> Routes =>
     [
         Route("GET", "/", _ => new JsonObject()),
-        Route("POST", "/", _ => new JsonObject()),
+        Route("POST", "/", _ => new JsonObject()) with { IsChange = false },
         Route("GET", "/v1/metadata/id", _ => ClusterIds()),
         Route("GET", "/v1/metadata/version", _ => Version()),
 
@@ -26,17 +26,17 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
         Route("GET", "/associations/resources/{namespace}/{name}", _ => new JsonArray()),
 
         Route("GET", "/subjects", SubjectsApi.ListAsync),
-        Route("POST", "/subjects/{subject}", SubjectsApi.LookUpAsync),
-        Route("DELETE", "/subjects/{subject}", SubjectsApi.DeleteAsync),
+        Route("POST", "/subjects/{subject}", SubjectsApi.LookUpAsync) with { IsChange = false },
+        Change("DELETE", "/subjects/{subject}", SubjectsApi.DeleteAsync, "permanent"),
         Route("GET", "/subjects/{subject}/metadata", SubjectsApi.WithMetadataAsync),
         Route("GET", "/subjects/{subject}/versions", SubjectsApi.VersionsAsync),
-        Route("POST", "/subjects/{subject}/versions", SubjectsApi.RegisterAsync),
+        Change("POST", "/subjects/{subject}/versions", SubjectsApi.RegisterAsync, "normalize", "format", "referenceFormat"),
         Route("GET", "/subjects/{subject}/versions/{version}", SubjectsApi.VersionAsync),
-        Route("DELETE", "/subjects/{subject}/versions/{version}", SubjectsApi.DeleteVersionAsync),
+        Change("DELETE", "/subjects/{subject}/versions/{version}", SubjectsApi.DeleteVersionAsync, "permanent"),
         Route("GET", "/subjects/{subject}/versions/{version}/schema", SubjectsApi.VersionAsync, isTextOnly: true),
         Route("GET", "/subjects/{subject}/versions/{version}/referencedby", SubjectsApi.ReferrersAsync),
-        Route("POST", "/compatibility/subjects/{subject}/versions", SubjectsApi.CheckAsync),
-        Route("POST", "/compatibility/subjects/{subject}/versions/{version}", SubjectsApi.CheckAsync),
+        Route("POST", "/compatibility/subjects/{subject}/versions", SubjectsApi.CheckAsync) with { IsChange = false },
+        Route("POST", "/compatibility/subjects/{subject}/versions/{version}", SubjectsApi.CheckAsync) with { IsChange = false },
 
         Route("GET", "/schemas", SchemasApi.ListAsync),
         Route("GET", "/schemas/types", _ => new JsonArray("AVRO", "JSON", "PROTOBUF")),
@@ -50,7 +50,7 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
         .. SettingsRoutes(""),
         .. SettingsRoutes("/{subject}"),
         Route("GET", "/contexts", SettingsApi.ContextsAsync),
-        Route("DELETE", "/contexts/{context}", SettingsApi.DeleteContextAsync),
+        Change("DELETE", "/contexts/{context}", SettingsApi.DeleteContextAsync),
     ];
 
     public override RouteAccess AccessWithoutRoute => Access;
@@ -118,12 +118,15 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     private HttpRoute[] SettingsRoutes(string scope) =>
     [
         Route("GET", $"/config{scope}", SettingsApi.ConfigAsync),
-        Route("PUT", $"/config{scope}", SettingsApi.SetConfigAsync),
-        Route("DELETE", $"/config{scope}", SettingsApi.DeleteConfigAsync),
+        Change("PUT", $"/config{scope}", SettingsApi.SetConfigAsync),
+        Change("DELETE", $"/config{scope}", SettingsApi.DeleteConfigAsync),
         Route("GET", $"/mode{scope}", SettingsApi.ModeAsync),
-        Route("PUT", $"/mode{scope}", SettingsApi.SetModeAsync),
-        Route("DELETE", $"/mode{scope}", SettingsApi.DeleteModeAsync),
+        Change("PUT", $"/mode{scope}", SettingsApi.SetModeAsync, "force"),
+        Change("DELETE", $"/mode{scope}", SettingsApi.DeleteModeAsync, "recursive"),
     ];
+
+    private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters) =>
+        Route(method, pattern, answer) with { Input = new() { Parameters = parameters, HasBody = method != "DELETE" } };
 
     private HttpRoute Route(string method, string pattern, Func<RegistryCall, JsonNode?> answer) =>
         Route(method, pattern, call => Task.FromResult(answer(call)));

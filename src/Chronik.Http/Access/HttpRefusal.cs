@@ -5,5 +5,7 @@ internal sealed record HttpRefusal(int Status, string Reason)
 {
     public static HttpRefusal Starting { get; } = new(StatusCodes.Status503ServiceUnavailable, "the node is starting");
 
+    public static HttpRefusal BadRequest(string reason) => new(StatusCodes.Status400BadRequest, reason);
+
     public static HttpRefusal Forbidden(string reason) => new(StatusCodes.Status403Forbidden, reason);
 }

@@ -10,4 +10,9 @@ internal sealed record HttpRoute(string Method, string Pattern, RouteAccess Acce
 
     /// <summary>What a path must satisfy besides the pattern; null for nothing.</summary>
     public Func<PathString, bool>? Condition { get; init; }
+
+    public RouteInput Input { get; init; } = RouteInput.None;
+
+    /// <summary>True if the route may change something. It then honours a dry run, or refuses it.</summary>
+    public bool IsChange { get; init; } = Method is not ("GET" or AnyMethod);
 }

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Http;
 
-/// <summary>Answers all requests of an HTTP port: finds the route, has the guard check the route's access, and serves it.</summary>
+/// <summary>Answers all requests of an HTTP port: finds the route, has its access and its input checked, and serves it.</summary>
 /// <remarks>
 /// Each family gets its matcher at its first request. So a start builds none, and a health check does not wait for the routes of the API.
 /// </remarks>
@@ -38,6 +38,13 @@ internal sealed class RouteTable
         return family.MethodNotAllowedAsync(context, allowed);
     }
 
+    private static async Task ServeAsync(RouteFamily family, HttpRoute route, HttpContext context)
+    {
+        context.Features.Set(route);
+        HttpRefusal? refusal = await InputCheck.FindRefusalAsync(context, route).ConfigureAwait(false);
+        await (refusal is null ? route.ServeAsync(context) : family.RefuseAsync(context, refusal)).ConfigureAwait(false);
+    }
+
     private async Task RouteAsync(Branch branch, HttpContext context)
     {
         RouteFamily family = branch.Family;
@@ -52,7 +59,7 @@ internal sealed class RouteTable
         }
 
         request.RouteValues = match.Values;
-        RequestDelegate answer = route?.ServeAsync ?? (_ => AnswerWithoutRouteAsync(family, ofPath, context));
+        RequestDelegate answer = _ => route is null ? AnswerWithoutRouteAsync(family, ofPath, context) : ServeAsync(family, route, context);
         await family.AfterChecksAsync(context, answer).ConfigureAwait(false);
     }
 

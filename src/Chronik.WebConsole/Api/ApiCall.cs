@@ -35,7 +35,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public MetadataImage Metadata => api.Node.Metadata;
 
     /// <summary>True if a change is only to be described.</summary>
-    public bool IsDry => Flag("dry-run");
+    public bool IsDry => context.IsFlagSet(DryRun.Name);
 
     /// <summary>Connects on first use. Its work ends when the caller goes away.</summary>
     public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Timeout, context.RequestAborted);
@@ -72,9 +72,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public T NumberInPath<T>(string name)
         where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, this[name]);
 
-    /// <summary>
-    /// A boolean parameter; false if it is missing. An empty value is refused, so that "?dry-run" cannot make a real change.
-    /// </summary>
+    /// <summary>A boolean parameter; false if it is missing. An empty value is refused.</summary>
     public bool Flag(string name) => context.Request.Query.ContainsKey(name) && Choice(name, otherwise: null, "true", "false") == "true";
 
     /// <summary>A parameter with one of a few values.</summary>

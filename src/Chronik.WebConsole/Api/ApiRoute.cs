@@ -43,11 +43,7 @@ internal sealed record ApiRoute(HttpAudience Audience, string Method, string Pat
     {
         return Get(audience, path, summary, ApiJson.Default.Change, ServeAsync, [DryRun, .. more]) with { Method = method };
 
-        async Task<Change> ServeAsync(ApiCall call)
-        {
-            bool isDry = call.IsDry; // A wrong value is refused before anything changes.
-            return await change(call) with { IsDone = !isDry };
-        }
+        async Task<Change> ServeAsync(ApiCall call) => await change(call) with { IsDone = !call.IsDry };
     }
 
     public static ApiRoute Change<T>(

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Chronik.Admin;
 using Chronik.Client;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
@@ -50,7 +51,8 @@ internal static class RecordsApi
         TopicImage image = call.RequireTopic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
             throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
-        NewRecord unencoded = Read(body);
+        NewRecord unencoded = Read(body); // It allows unknown fields, unlike all other bodies.
+        if (!call.IsDry && DryRun.IsAskedIn(body)) throw ApiException.BadRequest(DryRun.Refusal(routeHasDryRun: true).Reason);
         SchemaEncoder? keys = await CallerSchemas.EncoderAsync(call, image.Name, isKey: true);
         NewRecord record = SchemaEncoder.Encode(unencoded, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
         DeliverAt? deliverAt = DeliverAt.Of(call, image);

@@ -10,7 +10,10 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
     private const string Nodes = $"{ApiV1.Prefix}nodes";
 
     public override IEnumerable<HttpRoute> Routes => ApiV1.Routes.Select(route =>
-        new HttpRoute(route.Method, ApiV1.Prefix + route.Path, new RouteAccess(route.Audience), context => ServeAsync(route, context)));
+        new HttpRoute(route.Method, ApiV1.Prefix + route.Path, new RouteAccess(route.Audience), context => ServeAsync(route, context))
+        {
+            Input = InputOf(route),
+        });
 
     public override RouteAccess AccessWithoutRoute => new(HttpAudience.Anybody, CrossSiteCheck.None);
 
@@ -57,18 +60,16 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
         return ApiCall.WriteAsync(context, refusal.Answer, ClusterJson.Default.OperationAnswer);
     }
 
-    /// <summary>A misspelt dry-run must not make the change.</summary>
-    private static void RequireKnownParameters(ApiRoute route, HttpRequest request)
+    private static RouteInput InputOf(ApiRoute route) => new()
     {
-        string? unknown = request.Query.Keys.FirstOrDefault(key => !route.Parameters.Any(known => known.Name == key));
-        if (unknown is null) return;
-        string all = string.Join(", ", route.Parameters.Select(one => one.Name).DefaultIfEmpty("none"));
-        throw ApiException.BadRequest($"{unknown} is not a parameter here; there are: {all}");
-    }
+        Parameters = [.. route.Parameters.Select(one => one.Name).Where(name => name != DryRun.Name)],
+        Flags = route.IsChange ? [DryRun.Name] : [],
+        IsStrict = true,
+        HasBody = route.Body is not null,
+    };
 
     private async Task ServeAsync(ApiRoute route, HttpContext context)
     {
-        RequireKnownParameters(route, context.Request);
         ConsoleApi started = api() ?? throw new ApiException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
         using ApiCall call = new(started, context) { Timeout = route.IsChange ? ApiCall.ChangeTimeout : ApiCall.ReadTimeout };
         await route.ServeAsync(call);

@@ -10,7 +10,6 @@ using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
-using Microsoft.Extensions.Primitives;
 
 namespace Chronik.WebConsole;
 
@@ -29,32 +28,36 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private const string Prefix = "/cluster";
 
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
+    private static readonly RouteInput AllTopics = new() { Refused = ["topic", "topics", "partition", "partitions"] };
+    private static readonly RouteInput WholeCluster = new() { Refused = [.. AllTopics.Refused, "node", "nodes", "broker", "brokers"] };
+    private static readonly RouteInput OnlyDryRun = new() { Flags = [DryRun.Name], IsStrict = true };
+    private static readonly RouteInput OnlyCount = new() { Parameters = ["count"], IsStrict = true };
 
     public override IEnumerable<HttpRoute> Routes =>
     [
         new("GET", "/cluster/status", Operators, StatusAsync),
         new("GET", "/cluster/nodes/{node}/can-stop", Operators, context => WithBrokerAsync(context, CanStopAsync)),
-        new("POST", "/cluster/nodes/{node}/demote", Operators, context => WithBrokerAsync(context, DemoteAsync)),
-        new("DELETE", "/cluster/nodes/{node}/demote", Operators, context => WithBrokerAsync(context, DemoteAsync)),
-        new("POST", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, DrainAsync)),
-        new("POST", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, RemoveAsync)),
-        new("POST", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, MakeStandbyAsync)),
-        new("DELETE", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
-        new("DELETE", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
-        new("DELETE", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
-        new("POST", "/cluster/balance", Operators, context => WithDryRunAsync(context, BalanceAsync)),
-        new("POST", "/cluster/replicas", Operators, context => WithDryRunAsync(context, ChangeFactorAsync)),
-        new("POST", "/cluster/topics/{topic}/replicas", Operators, context => WithDryRunAsync(context, ChangeFactorAsync)),
-        new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
-        new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
-        new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
+        BrokerChange("POST", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
+        BrokerChange("POST", "/cluster/nodes/{node}/drain", DrainAsync, AllTopics),
+        BrokerChange("POST", "/cluster/nodes/{node}/remove", RemoveAsync, AllTopics),
+        BrokerChange("POST", "/cluster/nodes/{node}/standby", MakeStandbyAsync, AllTopics),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/drain", UseAgainAsync, AllTopics),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/remove", UseAgainAsync, AllTopics),
+        BrokerChange("DELETE", "/cluster/nodes/{node}/standby", UseAgainAsync, AllTopics),
+        WithDryRun("/cluster/balance", BalanceAsync, WholeCluster),
+        WithDryRun("/cluster/replicas", ChangeFactorAsync, OnlyCount),
+        WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount),
+        new("DELETE", "/cluster/moves", Operators, CancelMovesAsync) { Input = WholeCluster },
+        WithDryRun("/cluster/level", RaiseLevelAsync, WholeCluster with { Parameters = ["level"] }),
+        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest"] }),
         // A trial has its own route. An older node would ignore a parameter, run a real restore, and become the store's owner.
-        new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, RestoreTrialAsync)),
+        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest"] }),
         new("POST", "/cluster/backup", Operators, BackUpAsync),
-        new("POST", "/cluster/backup/verify", Operators, context => WithFlagAsync(context, "quick", quick => VerifyAsync(context, quick))),
+        new("POST", "/cluster/backup/verify", Operators, VerifyAsync) { Input = new() { Flags = ["quick"] } },
         new("GET", "/cluster/backup/topics", Operators, ListBackedUpTopicsAsync),
         new("GET", "/cluster/backup/topics/{topic}", Operators, ListBackedUpTopicsAsync),
-        new("POST", "/cluster/backup/topics/{topic}/restore", Operators, context => WithDryRunAsync(context, RestoreTopicAsync)),
+        WithDryRun("/cluster/backup/topics/{topic}/restore", RestoreTopicAsync, TopicRestoreQuery.Input),
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -113,16 +116,15 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{text} is not the id of a broker");
     }
 
-    private static Task WithDryRunAsync(HttpContext context, Func<HttpContext, bool, Task> command) =>
-        WithFlagAsync(context, "dry-run", isDry => command(context, isDry));
+    private static HttpRoute BrokerChange(string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput input) =>
+        new(method, pattern, Operators, context => WithBrokerAsync(context, command)) { Input = input };
 
-    private static Task WithFlagAsync(HttpContext context, string name, Func<bool, Task> command)
-    {
-        string text = context.Request.Query[name].ToString();
-        return text is "" or "false" or "true"
-            ? command(text == "true")
-            : FailAsync(context, StatusCodes.Status400BadRequest, $"{name} is true or false");
-    }
+    /// <summary>A POST whose command learns whether it is a dry run.</summary>
+    private static HttpRoute WithDryRun(string pattern, Func<HttpContext, bool, Task> command, RouteInput input) =>
+        new("POST", pattern, Operators, context => command(context, context.IsFlagSet(DryRun.Name)))
+        {
+            Input = input with { Flags = [.. input.Flags, DryRun.Name] },
+        };
 
     /// <param name="granted">The message if the command succeeds. A note of the controller follows it.</param>
     private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
@@ -173,8 +175,6 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     /// <summary>Changes the replication factor of one topic, or of all topics if the route names none.</summary>
     private Task ChangeFactorAsync(HttpContext context, bool isDry)
     {
-        if (context.Request.Query.Keys.FirstOrDefault(name => name is not ("count" or "dry-run")) is { } unknown)
-            return FailAsync(context, StatusCodes.Status400BadRequest, $"{unknown} is not a parameter here; there are count and dry-run");
         string text = context.Request.Query["count"].ToString();
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             return FailAsync(context, StatusCodes.Status400BadRequest, $"count={text} is not a number of replicas; such as ?count=3");
@@ -185,24 +185,16 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     /// <summary>POST demotes a broker, and DELETE ends that.</summary>
     private Task DemoteAsync(HttpContext context, NodeId id)
     {
-        if (context.Request.Query.Keys.FirstOrDefault(name => name != "dry-run") is { } unknown)
-            return FailAsync(context, StatusCodes.Status400BadRequest, $"{unknown} is not a parameter here; there is only dry-run");
-
-        // A bare ?dry-run must not count as false, and change the cluster.
-        if (context.Request.Query.TryGetValue("dry-run", out StringValues flag) && flag.ToString().Length == 0)
-            return FailAsync(context, StatusCodes.Status400BadRequest, "dry-run is true or false");
         bool demotes = HttpMethods.IsPost(context.Request.Method);
-        return WithFlagAsync(context, "dry-run", isDry =>
+        bool isDry = context.IsFlagSet(DryRun.Name);
+        string granted = (demotes, isDry) switch
         {
-            string granted = (demotes, isDry) switch
-            {
-                (true, false) => $"Broker {id.Value} is demoted.",
-                (true, true) => $"Broker {id.Value} would be demoted.",
-                (false, false) => $"Broker {id.Value} may lead again.",
-                (false, true) => $"Broker {id.Value} would be allowed to lead again.",
-            };
-            return AnswerAsync(context, Node.Operator.DemoteAsync(new DemoteBroker(id, demotes, isDry)), granted);
-        });
+            (true, false) => $"Broker {id.Value} is demoted.",
+            (true, true) => $"Broker {id.Value} would be demoted.",
+            (false, false) => $"Broker {id.Value} may lead again.",
+            (false, true) => $"Broker {id.Value} would be allowed to lead again.",
+        };
+        return AnswerAsync(context, Node.Operator.DemoteAsync(new DemoteBroker(id, demotes, isDry)), granted);
     }
 
     private Task DrainAsync(HttpContext context, NodeId id) =>
@@ -248,18 +240,16 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
     private Task RestoreAsync(HttpContext context, bool isDry) => context.Request.Query.ContainsKey("from")
         ? FailAsync(context, StatusCodes.Status400BadRequest, "from belongs to /cluster/restore/trial")
-        : WithFlagAsync(context, "force", isForced => RestoreWithLatestFlagAsync(context, new RestoreRequest(isDry, isForced)));
+        : AnswerRestoreAsync(context, new RestoreRequest(isDry, context.IsFlagSet("force")));
 
     /// <summary>Restores the topics of another cluster as a trial, which only reads the object store.</summary>
     private Task RestoreTrialAsync(HttpContext context, bool isDry) => context.Request.Query["from"] is [{ Length: > 0 } store]
-        ? RestoreWithLatestFlagAsync(context, new RestoreRequest(isDry, From: store))
+        ? AnswerRestoreAsync(context, new RestoreRequest(isDry, From: store))
         : FailAsync(context, StatusCodes.Status400BadRequest, "from names one store, as chronik.remote.store does");
-
-    private Task RestoreWithLatestFlagAsync(HttpContext context, RestoreRequest request) =>
-        WithFlagAsync(context, "latest", isLatest => AnswerRestoreAsync(context, request with { IsLatest = isLatest }));
 
     private async Task AnswerRestoreAsync(HttpContext context, RestoreRequest request)
     {
+        request = request with { IsLatest = context.IsFlagSet("latest") };
         RestoreAnswer answer = (await Node.Restore.RestoreAsync(request).ConfigureAwait(false)).ToAnswer();
         await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
     }
@@ -267,8 +257,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private Task BackUpAsync(HttpContext context) =>
         WriteLinesAsync(context, Node.Backup.BackUp(context.RequestAborted), ClusterJson.Default.BackupAnswer);
 
-    private Task VerifyAsync(HttpContext context, bool isQuick) =>
-        WriteLinesAsync(context, Node.Backup.Verify(readsRecords: !isQuick, context.RequestAborted), ClusterJson.Default.VerifyAnswer);
+    private Task VerifyAsync(HttpContext context) => WriteLinesAsync(
+        context, Node.Backup.Verify(readsRecords: !context.IsFlagSet("quick"), context.RequestAborted), ClusterJson.Default.VerifyAnswer);
 
     /// <summary>The work can take hours, so the answer has a line of JSON for each second. The last one is the result.</summary>
     private static async Task WriteLinesAsync<T>(HttpContext context, (Task<T> Result, Func<T> Progress) work, JsonTypeInfo<T> type)

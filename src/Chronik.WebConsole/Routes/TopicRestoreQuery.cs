@@ -1,18 +1,17 @@
 using System.Globalization;
 using Chronik.Broker.Backup;
+using Chronik.Http;
 
 namespace Chronik.WebConsole;
 
 /// <summary>Reads the parameters of /cluster/backup/topics/NAME/restore.</summary>
 internal static class TopicRestoreQuery
 {
-    private static readonly string[] Known = ["as", "id", "until", "until-offset", "dry-run"];
+    public static RouteInput Input { get; } = new() { Parameters = ["as", "id", "until", "until-offset"], IsStrict = true };
 
-    /// <exception cref="FormatException">A parameter is unknown, missing or wrong.</exception>
+    /// <exception cref="FormatException">A parameter is missing or wrong.</exception>
     public static TopicRestoreRequest Read(string topic, IQueryCollection query)
     {
-        if (query.Keys.Except(Known).FirstOrDefault() is { } unknown)
-            throw new FormatException($"there is no parameter {unknown}, but {string.Join(", ", Known)}");
         if (query["as"] is not [{ Length: > 0 } name]) throw new FormatException("as names the new topic");
         return new TopicRestoreRequest(topic, name)
         {

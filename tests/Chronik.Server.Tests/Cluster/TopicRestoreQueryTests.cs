@@ -8,7 +8,6 @@ public sealed class TopicRestoreQueryTests
 {
     [Theory]
     [InlineData("as=", "as names the new topic")]
-    [InlineData("as=b&untill=1", "there is no parameter untill")]
     [InlineData("as=b&id=7", "7 is not the id of a topic")]
     [InlineData("as=b&until=", "is not a time")]
     [InlineData("as=b&until=999999999999999999", "is not a time")]

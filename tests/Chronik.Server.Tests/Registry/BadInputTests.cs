@@ -27,6 +27,8 @@ public sealed class BadInputTests(RestBroker broker)
     [InlineData(42202, "GET /subjects/bad/versions/0", null)]
     [InlineData(40403, "GET /schemas/ids/99999999999", null)]
     [InlineData(400, "DELETE /subjects/bad?permanent=yes", null)]
+    [InlineData(400, "DELETE /subjects/bad?dry-run=true", null)]
+    [InlineData(400, "PUT /config/bad", """{"compatibility":"NONE","dryRun":true}""")]
     [InlineData(404, "DELETE /subjects//versions", null)]
     [InlineData(405, "PUT /subjects", null)]
     public async Task Bad_input_gets_its_error_code(int code, string request, string? body)

@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Primitives;
+
+namespace Chronik.Http;
+
+/// <summary>Compares a request with its route's <see cref="RouteInput"/>.</summary>
+/// <remarks>
+/// Input that the route would ignore is refused if the change could then be larger than its sender expects. Other such input gets the
+/// header Warning, because scripts may have sent it for years.
+/// </remarks>
+internal static class InputCheck
+{
+    private const int BodyCharsMax = 16 << 10; // Options fill a few lines. The rest of a body that no route needs stays unread.
+
+    /// <summary>Why the request must not be served; null if it may.</summary>
+    public static async Task<HttpRefusal?> FindRefusalAsync(HttpContext context, HttpRoute route)
+    {
+        RouteInput input = route.Input;
+        if (!route.IsChange && !input.IsStrict) return null;
+        foreach ((string name, StringValues value) in context.Request.Query)
+        {
+            if (CheckParameter(context, input, name, value.ToString()) is { } refusal) return refusal;
+        }
+
+        if (!route.IsChange || context.IsFlagSet(DryRun.Name)) return null;
+        bool isAskedElsewhere = context.Request.Headers.Any(header => DryRun.IsNamedBy(header.Key, header.Value))
+            || DryRun.IsNamedBy($"{context.Request.Headers["Prefer"]}", null)
+            || (!input.HasBody && await DoesBodyAskForDryRunAsync(context).ConfigureAwait(false));
+        return isAskedElsewhere ? RefuseDryRun(input) : null;
+    }
+
+    /// <summary>The value of one of the route's <see cref="RouteInput.Flags"/>.</summary>
+    public static bool IsFlagSet(this HttpContext context, string name) => context.Request.Query[name].ToString() == "true";
+
+    private static HttpRefusal? CheckParameter(HttpContext context, RouteInput input, string name, string value)
+    {
+        StringComparer names = input.IsStrict ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
+        if (input.Flags.Contains(name, names)) return CheckFlag(context, name, value);
+        if (input.Parameters.Contains(name, names)) return null;
+        string reason = $"is not a parameter here; there are: {string.Join(", ", input.Names.DefaultIfEmpty("none"))}";
+        if (input.IsStrict || input.Refused.Contains(name, names)) return HttpRefusal.BadRequest($"{name} {reason}");
+        if (DryRun.IsAskedBy(name, value)) return RefuseDryRun(input);
+        Warn(context, $"{Uri.EscapeDataString(name)} was ignored: it {reason}");
+        return null;
+    }
+
+    private static HttpRefusal? CheckFlag(HttpContext context, string name, string value)
+    {
+        if (value is "true" or "false") return null;
+        if (value.Length > 0 || DryRun.IsNamedBy(name, value)) return HttpRefusal.BadRequest($"{name} is true or false");
+        Warn(context, $"{Uri.EscapeDataString(name)} has no value, so it counts as false");
+        return null;
+    }
+
+    private static async Task<bool> DoesBodyAskForDryRunAsync(HttpContext context)
+    {
+        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }) return false;
+        using StreamReader reader = new(context.Request.Body, leaveOpen: true);
+        char[] buffer = new char[BodyCharsMax];
+        string body = new(buffer, 0, await reader.ReadBlockAsync(buffer, context.RequestAborted).ConfigureAwait(false));
+        if (body.Trim() is "" or "{}") return false;
+        Warn(context, "this route reads no body");
+        try
+        {
+            using JsonDocument json = JsonDocument.Parse(body);
+            return DryRun.IsAskedAnywhereIn(json.RootElement);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            // A form, or JSON whose quotes a shell has removed. A multipart form has the names of its fields behind "name=".
+            return QueryHelpers.ParseQuery(body).Any(one => DryRun.IsAskedBy(one.Key, one.Value) || DryRun.IsNamedBy($"{one.Value}", null));
+        }
+    }
+
+    private static HttpRefusal RefuseDryRun(RouteInput input) => DryRun.Refusal(input.Flags.Contains(DryRun.Name));
+
+    // 299 is the code for a warning that lasts, as Kubernetes sends it for an unknown field.
+    private static void Warn(HttpContext context, string text) => context.Response.Headers.Append("Warning", $"299 - \"{text}\"");
+}
