@@ -89,6 +89,22 @@ public sealed class LostSectorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_leader_whose_reader_has_silently_met_wrong_bytes_counts_as_damaged_before_a_repair()
+    {
+        ChronikHost leader = await _cluster.LeaderAsync("t");
+        PartitionLog log = ReplicaOf(leader)!.View.Log;
+        _disks[leader.Node!.Id.Value - 1].FlipBit(log.Segments[0].LogPath, Batch.Length / 2, bit: 0);
+        Assert.Throws<StorageException>(() => log.Walk(KafkaOffset.Zero, log.NextOffset, Batch.Length, (in _) => { }));
+        Partition[] replicas = [.. _cluster.Hosts.Select(host => ReplicaOf(host)!)];
+
+        foreach (ChronikHost follower in _cluster.Hosts.Where(host => host != leader)) ReplicaOf(follower)!.ReportDamage("by a test");
+
+        await Eventually.TrueAsync(() => Log.Split("so it stays").Length > Nodes);
+        Assert.True(await ShowsDamageAsync(leader));
+        Assert.Equal(replicas, _cluster.Hosts.Select(ReplicaOf));
+    }
+
+    [Fact]
     public async Task A_replica_that_cannot_open_a_file_at_its_start_keeps_its_records()
     {
         Partition replica = ReplicaOf(_cluster[Nodes])!;

@@ -125,7 +125,7 @@ internal sealed class MetadataFollower(
         if (_damage is null) return;
         if (Log!.Statistics.IsDamaged)
         {
-            if (Log.View.IsLeader) Log.ReportDamage(_damage);
+            if (Log.View.IsLeader) Log.Replica.Tell(new ReportDamage(_damage, IsReminder: true), ActorRefs.NoSender);
             return;
         }
 

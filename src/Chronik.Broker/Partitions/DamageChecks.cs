@@ -13,9 +13,17 @@ internal sealed record CanRepair(TopicId Topic, int Partition) : IRpcMessage;
 /// <param name="IsIntact">True if the node leads the partition, and knows of no damage in its log.</param>
 internal sealed record RepairAnswer(bool IsIntact) : IRpcMessage
 {
-    public static RepairAnswer Of(LocalPartitions partitions, CanRepair request) =>
-        new(partitions.Find(new PartitionId(request.Topic, request.Partition)) is
-        { PublishedView: { IsLeader: true, Log.FailedReads.Exist: false }, Statistics.IsDamaged: false });
+    public static RepairAnswer Of(LocalPartitions partitions, CanRepair request)
+    {
+        Partition? replica = partitions.Find(new PartitionId(request.Topic, request.Partition));
+        if (replica is not { PublishedView: { IsLeader: true, Log.FailedReads: var reads }, Statistics.IsDamaged: false })
+            return new(IsIntact: false);
+        if (!reads.HasNewFindings) return new(IsIntact: true);
+
+        // Not every reader reports what it meets. The check that follows this report confirms the finding, or clears it.
+        reads.Add("a reader has met bytes that it could not use");
+        return new(IsIntact: false);
+    }
 }
 
 internal enum DamageVerdict

@@ -113,7 +113,7 @@ internal sealed class DamagedReplicas(
         }
         else if (check.Verdict == DamageVerdict.Unknown) repairs.RetryLater(check.Replica.Id, check.Reason, RetryInterval);
         else if (check.Suspect is { } suspect) Decide(suspect, check.Verdict);
-        else replica.Tell(new ReportDamage(check.Reason));
+        else replica.Tell(new ReportDamage(check.Reason, IsReminder: true));
     }
 
     private TimeSpan RetryInterval => RepairSchedule.Length(node.Limits.ReplicaLagMax) / 8;

@@ -7,7 +7,8 @@ namespace Chronik.Broker.Partitions;
 /// <summary>Finds out whether a log is intact after all, because the disk's errors have passed. Thread-safe.</summary>
 /// <remarks>
 /// The logs take turns, because a failing disk may hold each read for long, and must not take all threads. Checks of whole logs have
-/// their own queue, so that a long one does not delay the repair of a log whose reads still fail.
+/// their own queue, so that a long one does not delay the repair of a log whose reads still fail. The metadata's log is short, and the
+/// whole node needs it, so it does not join that queue.
 /// </remarks>
 internal sealed class ReadRetries(TimeProvider time, ILoggingAdapter logger)
 {
@@ -24,7 +25,8 @@ internal sealed class ReadRetries(TimeProvider time, ILoggingAdapter logger)
         try
         {
             if (!await Enqueue(ref _lastRetry, damaged.FailedReads.Retry).ConfigureAwait(false)) return LogCondition.Damaged;
-            return await Enqueue(ref _lastCheck, () => Check(name, damaged)).ConfigureAwait(false);
+            ref Task queue = ref damaged.Group == PartitionId.Metadata ? ref _lastRetry : ref _lastCheck;
+            return await Enqueue(ref queue, () => Check(name, damaged)).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

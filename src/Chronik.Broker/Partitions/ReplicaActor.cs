@@ -218,7 +218,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
 
                 break;
             case ReportDamage suspect:
-                _replica.ReportDamage(suspect.Reason);
+                if (!suspect.IsReminder || _replica.Statistics.IsDamaged) _replica.ReportDamage(suspect.Reason);
                 break;
             case ForgetDamage:
                 _replica.ForgetDamage();

@@ -110,7 +110,8 @@ internal sealed record CompactionEnded(CleaningResult Result) : IDeadLetterSuppr
 /// To a replica, from the readers of its log: some bytes are damaged. The replica is filled again from the others when they are all in
 /// sync.
 /// </summary>
-internal sealed record ReportDamage(string Reason) : IDeadLetterSuppression;
+/// <param name="IsReminder">True for a repeated report. It does not count if the damage has been found gone meanwhile.</param>
+internal sealed record ReportDamage(string Reason, bool IsReminder = false) : IDeadLetterSuppression;
 
 /// <summary>
 /// To a damaged replica, from /partitions: the others can fill it again. The replica stops, unless it leads by now or knows no leader.

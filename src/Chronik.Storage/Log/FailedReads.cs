@@ -28,7 +28,7 @@ internal sealed class FailedReads(PartitionLog log)
 
     public void OnDamageFound() => _hasNewDamage = true;
 
-    /// <summary>A retry or a check has ended without a result, so the next one must begin anew.</summary>
+    /// <summary>Makes the next <see cref="Retry()"/> run again, after a retry or a check that has proved nothing.</summary>
     public void KeepForRetry() => _exist = true;
 
     public void Add(string reason)
@@ -63,7 +63,13 @@ internal sealed class FailedReads(PartitionLog log)
                 int bytes = scan.CheckNext(ScanBytes);
                 done += bytes;
                 progress(done);
-                if (bytes == 0 || scan.Next >= end) return HasNewFindings ? LogCondition.Damaged : LogCondition.Intact;
+                if (HasNewFindings)
+                {
+                    KeepForRetry(); // The finding may be a late one of the error that has passed.
+                    return LogCondition.Damaged;
+                }
+
+                if (bytes == 0 || scan.Next >= end) return LogCondition.Intact;
             }
 
             return LogCondition.Unknown;

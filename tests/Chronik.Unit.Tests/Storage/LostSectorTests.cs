@@ -192,6 +192,15 @@ public sealed class LostSectorTests : IDisposable
     }
 
     [Fact]
+    public void A_finding_that_the_next_check_does_not_confirm_is_cleared()
+    {
+        FailOnce();
+        Assert.True(_log.FailedReads.Retry());
+        Assert.Equal(LogCondition.Damaged, _log.FailedReads.CheckLog(_ => _log.Distrust(KafkaOffset.Zero)));
+        Assert.True(IsCured());
+    }
+
+    [Fact]
     public void A_check_ends_although_the_log_keeps_growing()
     {
         FailOnce();
