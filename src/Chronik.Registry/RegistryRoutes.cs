@@ -125,8 +125,14 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
         Change("DELETE", $"/mode{scope}", SettingsApi.DeleteModeAsync, "recursive"),
     ];
 
-    private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters) =>
-        Route(method, pattern, answer) with { Input = new() { Parameters = parameters, HasBody = method != "DELETE" } };
+    private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters)
+    {
+        // Outside the path, a subject or a version would not narrow the change.
+        bool isDelete = method == "DELETE";
+        string[] scopes = isDelete ? ["subject", "version"] : ["subject"];
+        string[] refused = [.. scopes.Where(name => !pattern.Contains($"{{{name}}}", StringComparison.Ordinal))];
+        return Route(method, pattern, answer) with { Input = new() { Parameters = parameters, Refused = refused, HasBody = !isDelete } };
+    }
 
     private HttpRoute Route(string method, string pattern, Func<RegistryCall, JsonNode?> answer) =>
         Route(method, pattern, call => Task.FromResult(answer(call)));

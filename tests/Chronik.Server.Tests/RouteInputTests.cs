@@ -42,6 +42,7 @@ public sealed class RouteInputTests
     [InlineData("amp;dry-run=true")]
     [InlineData("dyr-run=true")]
     [InlineData("dry")]
+    [InlineData("validate=true")]
     [InlineData("validate_only=true")]
     [InlineData("WhatIf")]
     [InlineData("mode=dry-run")]
@@ -72,6 +73,10 @@ public sealed class RouteInputTests
     [InlineData("/cluster/moves", "topic=orders", "topic is not a parameter here; there are: none")]
     [InlineData("/cluster/balance", "node=2", "node is not a parameter here; there are: dry-run")]
     [InlineData("/cluster/backup/topics/{topic}/restore", "as=b&untill=1", "untill is not a parameter here; there are: as, id, until,")]
+    [InlineData("/cluster/moves", "nodeId=3", "nodeId is not a parameter")]
+    [InlineData("/cluster/nodes/{node}/drain", "cancel=true", "cancel is not a parameter")]
+    [InlineData("/subjects/{subject}", "version=7", "version is not a parameter")]
+    [InlineData("/config", "subject=orders", "subject is not a parameter")]
     [InlineData("/cluster/restore", "latest=yes", "latest is true or false")]
     public async Task A_parameter_that_should_limit_a_change_is_not_ignored(string pattern, string query, string reason) =>
         Assert.StartsWith(reason, (await InputCheck.FindRefusalAsync(Request(query), RouteOf(pattern)))?.Reason);
@@ -81,6 +86,7 @@ public sealed class RouteInputTests
     [InlineData("/cluster/nodes/{node}/drain", "dry-run=false", "", "dry-run was ignored")]
     [InlineData("/cluster/nodes/{node}/drain", "gr%C3%BCn%0A", "", "gr%C3%BCn%0A was ignored")]
     [InlineData("/cluster/nodes/{node}/drain", "", """{"dryRun": false, "reason": "after the dry run"}""", "reads no body")]
+    [InlineData("/cluster/moves", "cancel=true", "", "cancel was ignored")]
     [InlineData("/cluster/backup/verify", "quick", "", "quick has no value")]
     [InlineData("/subjects/{subject}/versions", "normalize=true&verbose=true", "", "verbose was ignored")]
     public async Task Harmless_input_gets_a_warning(string pattern, string query, string body, string warning)
@@ -89,6 +95,12 @@ public sealed class RouteInputTests
         Assert.Null(await InputCheck.FindRefusalAsync(context, RouteOf(pattern)));
         Assert.Contains(warning, Assert.Single(context.Response.Headers.Warning.ToArray()));
     }
+
+    [Theory]
+    [InlineData("/cluster/moves", """{"topic": "orders"}""")]
+    [InlineData("/cluster/nodes/{node}/demote", """{"cancel": true}""")]
+    public Task A_field_that_should_limit_a_change_is_not_ignored(string pattern, string body) =>
+        AssertRefusedAsync([RouteOf(pattern)], () => Request("", body));
 
     private static HttpRoute RouteOf(string pattern) => Changes.First(route => route.Pattern == pattern);
 

@@ -109,6 +109,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
     public async Task<int> BalanceAsync()
     {
+        if (IsDry && Cancels) await errors.WriteLineAsync("--cancel has no dry run: nothing is cancelled, and this is the plan to balance");
         if (IsDry) await ShowAsync(await client.PlanAsync(stop), ClusterJson.Default.PlanAnswer, ClusterText.Of);
         else if (Cancels) await SendAndPrintAsync(HttpMethod.Delete, "/cluster/moves");
         else await SendAndPrintAsync(HttpMethod.Post, "/cluster/balance");

@@ -12,7 +12,8 @@ internal static class DryRun
 
     // What Kafka, PowerShell, Puppet, Ansible and other tools call it. The synonyms count only as whole names.
     private static readonly string[] Words = [Letters, "validateonly", "whatif"];
-    private static readonly string[] Synonyms = ["dry", "noop", "check", "checkonly", "preview", "simulate", "pretend", "plan", "test"];
+    private static readonly string[] Synonyms =
+        ["dry", "validate", "noop", "check", "checkonly", "preview", "simulate", "pretend", "plan", "test"];
 
     /// <summary>True if a parameter or a field asks for a dry run, also by another or a mistyped name.</summary>
     public static bool IsAskedBy(string name, string? value)

@@ -25,10 +25,10 @@ internal static class InputCheck
         }
 
         if (!route.IsChange || context.IsFlagSet(DryRun.Name)) return null;
-        bool isAskedElsewhere = context.Request.Headers.Any(header => DryRun.IsNamedBy(header.Key, header.Value))
-            || DryRun.IsNamedBy($"{context.Request.Headers["Prefer"]}", null)
-            || (!input.HasBody && await DoesBodyAskForDryRunAsync(context).ConfigureAwait(false));
-        return isAskedElsewhere ? RefuseDryRun(input) : null;
+        bool isAskedByHeader = context.Request.Headers.Any(header => DryRun.IsNamedBy(header.Key, header.Value))
+            || DryRun.IsNamedBy($"{context.Request.Headers["Prefer"]}", null);
+        if (isAskedByHeader) return RefuseDryRun(input);
+        return input.HasBody ? null : await CheckUnreadBodyAsync(context, input).ConfigureAwait(false);
     }
 
     /// <summary>The value of one of the route's <see cref="RouteInput.Flags"/>.</summary>
@@ -40,7 +40,7 @@ internal static class InputCheck
         if (input.Flags.Contains(name, names)) return CheckFlag(context, name, value);
         if (input.Parameters.Contains(name, names)) return null;
         string reason = $"is not a parameter here; there are: {string.Join(", ", input.Names.DefaultIfEmpty("none"))}";
-        if (input.IsStrict || input.Refused.Contains(name, names)) return HttpRefusal.BadRequest($"{name} {reason}");
+        if (input.IsStrict || input.Refuses(name)) return HttpRefusal.BadRequest($"{name} {reason}");
         if (DryRun.IsAskedBy(name, value)) return RefuseDryRun(input);
         Warn(context, $"{Uri.EscapeDataString(name)} was ignored: it {reason}");
         return null;
@@ -49,28 +49,33 @@ internal static class InputCheck
     private static HttpRefusal? CheckFlag(HttpContext context, string name, string value)
     {
         if (value is "true" or "false") return null;
-        if (value.Length > 0 || DryRun.IsNamedBy(name, value)) return HttpRefusal.BadRequest($"{name} is true or false");
+        if (value.Length > 0 || DryRun.IsNamedBy(name, value)) return HttpRefusal.BadRequest($"{name} is true or false, in lower case");
         Warn(context, $"{Uri.EscapeDataString(name)} has no value, so it counts as false");
         return null;
     }
 
-    private static async Task<bool> DoesBodyAskForDryRunAsync(HttpContext context)
+    private static async Task<HttpRefusal?> CheckUnreadBodyAsync(HttpContext context, RouteInput input)
     {
-        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }) return false;
+        if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }) return null;
         using StreamReader reader = new(context.Request.Body, leaveOpen: true);
         char[] buffer = new char[BodyCharsMax];
         string body = new(buffer, 0, await reader.ReadBlockAsync(buffer, context.RequestAborted).ConfigureAwait(false));
-        if (body.Trim() is "" or "{}") return false;
+        if (body.Trim() is "" or "{}") return null;
         Warn(context, "this route reads no body");
         try
         {
             using JsonDocument json = JsonDocument.Parse(body);
-            return DryRun.IsAskedAnywhereIn(json.RootElement);
+            if (json.RootElement.ValueKind != JsonValueKind.Object) return null;
+            if (DryRun.IsAskedAnywhereIn(json.RootElement)) return RefuseDryRun(input);
+            string? refused = json.RootElement.EnumerateObject().Select(one => one.Name).FirstOrDefault(input.Refuses);
+            return refused is null ? null : HttpRefusal.BadRequest($"{refused} has no effect here: this route reads no body");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             // A form, or JSON whose quotes a shell has removed. A multipart form has the names of its fields behind "name=".
-            return QueryHelpers.ParseQuery(body).Any(one => DryRun.IsAskedBy(one.Key, one.Value) || DryRun.IsNamedBy($"{one.Value}", null));
+            bool isAsked = QueryHelpers.ParseQuery(body)
+                .Any(one => DryRun.IsAskedBy(one.Key, one.Value) || DryRun.IsNamedBy($"{one.Value}", null));
+            return isAsked ? RefuseDryRun(input) : null;
         }
     }
 

@@ -14,10 +14,12 @@ internal sealed record RouteInput
     /// <summary>True to refuse every other parameter. A released route that has ignored them only warns.</summary>
     public bool IsStrict { get; init; }
 
-    /// <summary>Parameters that are never ignored, because their sender expects a smaller change than the route makes.</summary>
+    /// <summary>Beginnings of names that are never ignored, because their sender expects a smaller or another change.</summary>
     public IReadOnlyList<string> Refused { get; init; } = [];
 
     public bool HasBody { get; init; }
 
     public IEnumerable<string> Names => Parameters.Concat(Flags);
+
+    public bool Refuses(string name) => Refused.Any(start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 }

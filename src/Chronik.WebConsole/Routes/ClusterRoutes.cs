@@ -28,10 +28,10 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     private const string Prefix = "/cluster";
 
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
-    private static readonly RouteInput AllTopics = new() { Refused = ["topic", "topics", "partition", "partitions"] };
-    private static readonly RouteInput WholeCluster = new() { Refused = [.. AllTopics.Refused, "node", "nodes", "broker", "brokers"] };
-    private static readonly RouteInput OnlyDryRun = new() { Flags = [DryRun.Name], IsStrict = true };
-    private static readonly RouteInput OnlyCount = new() { Parameters = ["count"], IsStrict = true };
+    private static readonly RouteInput AllTopics = new() { Refused = ["topic", "partition"] };
+    private static readonly RouteInput WholeCluster = new() { Refused = [.. AllTopics.Refused, "node", "broker"] };
+    private static readonly RouteInput OnlyDryRun = AllTopics with { Flags = [DryRun.Name], IsStrict = true };
+    private static readonly RouteInput OnlyCount = AllTopics with { Parameters = ["count"], IsStrict = true };
 
     public override IEnumerable<HttpRoute> Routes =>
     [
@@ -117,13 +117,16 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     }
 
     private static HttpRoute BrokerChange(string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput input) =>
-        new(method, pattern, Operators, context => WithBrokerAsync(context, command)) { Input = input };
+        new(method, pattern, Operators, context => WithBrokerAsync(context, command)) { Input = method == "POST" ? NoCancel(input) : input };
+
+    /// <summary>The commands' --cancel is the method DELETE. A POST that ignored it would do the opposite.</summary>
+    private static RouteInput NoCancel(RouteInput input) => input with { Refused = [.. input.Refused, "cancel"] };
 
     /// <summary>A POST whose command learns whether it is a dry run.</summary>
     private static HttpRoute WithDryRun(string pattern, Func<HttpContext, bool, Task> command, RouteInput input) =>
         new("POST", pattern, Operators, context => command(context, context.IsFlagSet(DryRun.Name)))
         {
-            Input = input with { Flags = [.. input.Flags, DryRun.Name] },
+            Input = NoCancel(input) with { Flags = [.. input.Flags, DryRun.Name] },
         };
 
     /// <param name="granted">The message if the command succeeds. A note of the controller follows it.</param>
@@ -194,6 +197,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             (false, false) => $"Broker {id.Value} may lead again.",
             (false, true) => $"Broker {id.Value} would be allowed to lead again.",
         };
+        if (!demotes && Node.Metadata.Brokers.GetValueOrDefault(id) is { IsDraining: true })
+            granted += " While it is drained, it still leads nothing.";
         return AnswerAsync(context, Node.Operator.DemoteAsync(new DemoteBroker(id, demotes, isDry)), granted);
     }
 
@@ -208,8 +213,11 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         context, Node.Operator.DrainAsync(id, drains: true, asStandby: true),
         $"Broker {id.Value} is being drained, and copies every partition as a standby.");
 
-    private Task UseAgainAsync(HttpContext context, NodeId id) =>
-        AnswerAsync(context, Node.Operator.DrainAsync(id, drains: false), $"Broker {id.Value} is in normal use.");
+    private Task UseAgainAsync(HttpContext context, NodeId id)
+    {
+        string demotion = Node.Metadata.Brokers.GetValueOrDefault(id) is { IsDemoted: true } ? " It stays demoted." : "";
+        return AnswerAsync(context, Node.Operator.DrainAsync(id, drains: false), $"Broker {id.Value} is in normal use.{demotion}");
+    }
 
     /// <summary>Balances replicas and leaders. A dry run lists the moves.</summary>
     private async Task BalanceAsync(HttpContext context, bool isDry)
