@@ -117,7 +117,10 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     }
 
     private static HttpRoute BrokerChange(string method, string pattern, Func<HttpContext, NodeId, Task> command, RouteInput input) =>
-        new(method, pattern, Operators, context => WithBrokerAsync(context, command)) { Input = method == "POST" ? NoCancel(input) : input };
+        new(method, pattern, Operators, context => WithBrokerAsync(context, command))
+        {
+            Input = method == "POST" ? NoCancel(input) : input,
+        };
 
     /// <summary>The commands' --cancel is the method DELETE. A POST that ignored it would do the opposite.</summary>
     private static RouteInput NoCancel(RouteInput input) => input with { Refused = [.. input.Refused, "cancel"] };
