@@ -39,7 +39,7 @@ public sealed record PartitionLimits
 
     /// <summary>
     /// Snapshots that a node sends at once; others wait their turn. Four keep a disk and a link busy while one receiver syncs its data;
-    /// more would only share them.
+    /// more would only share them. A peer that has none of them gets one more.
     /// </summary>
     public int SnapshotsAtOnce { get; init; } = 4;
 

@@ -5,8 +5,8 @@ namespace Chronik.Replication;
 
 /// <summary>Shared by all snapshot transfers of a node: turns, rate limit, progress and metrics. Thread-safe.</summary>
 /// <remarks>
-/// A node sends only a few snapshots at once. The others wait for their turn, oldest first. The window is the limit for the bytes that are
-/// sent to one peer and not yet acknowledged.
+/// A node sends only a few snapshots at once. The others wait for their turn, oldest first. Each peer can always have one, because a peer
+/// whose disk hangs keeps its turns for ever. The window is the limit for the bytes that are sent to one peer and not yet acknowledged.
 /// </remarks>
 internal sealed class SnapshotTransfers : IDisposable
 {
@@ -87,7 +87,7 @@ internal sealed class SnapshotTransfers : IDisposable
     {
         SnapshotProgress progress = new(this, partition, to, turn);
         lock (_lock) _all.Add(progress);
-        GiveTurns();
+        GiveTurns(to);
         return progress;
     }
 
@@ -136,10 +136,11 @@ internal sealed class SnapshotTransfers : IDisposable
             _duration.Record(progress.Status.Elapsed.TotalSeconds, progress.IsSending ? Sent : Received);
         }
 
-        GiveTurns();
+        if (progress.IsSending) GiveTurns(progress.Peer);
     }
 
-    private void GiveTurns()
+    /// <param name="peer">The peer whose transfers have changed.</param>
+    private void GiveTurns(NodeId peer)
     {
         List<SnapshotProgress> begun = [];
         lock (_lock)
@@ -147,14 +148,21 @@ internal sealed class SnapshotTransfers : IDisposable
             foreach (SnapshotProgress progress in _all)
             {
                 if (_sending.Count >= _maxSending) break;
-                if (!progress.IsWaiting) continue;
-                progress.Begin();
-                _sending.Add(progress);
-                begun.Add(progress);
+                if (progress.IsWaiting) Begin(progress);
             }
+
+            bool hasTurn = _sending.Exists(one => one.Peer == peer);
+            if (!hasTurn && _all.Find(one => one.Peer == peer && one.IsWaiting) is { } oldest) Begin(oldest);
         }
 
         foreach (SnapshotProgress progress in begun) progress.Turn!();
+
+        void Begin(SnapshotProgress progress)
+        {
+            progress.Begin();
+            _sending.Add(progress);
+            begun.Add(progress);
+        }
     }
 
     private CounterSeries Counter(bool isSending, bool isDone) =>

@@ -12,12 +12,24 @@ public sealed class SnapshotTransfersTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
+    public void A_peer_that_keeps_all_turns_does_not_stop_the_others()
+    {
+        using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits { SnapshotsAtOnce = 2 }, _time);
+        List<int> begun = [];
+        int[] peers = [2, 2, 2, 3, 3, 3];
+        SnapshotProgress[] all = [.. peers.Select((peer, i) => transfers.RegisterOutgoing(Name, new NodeId(peer), () => begun.Add(i)))];
+        Assert.Equal([0, 1, 3], begun);
+        all[3].Dispose();
+        Assert.Equal([0, 1, 3, 4], begun);
+    }
+
+    [Fact]
     public void A_limited_number_of_transfers_runs_and_the_others_wait_in_order()
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits { SnapshotsAtOnce = 2 }, _time);
         List<int> begun = [];
         List<SnapshotProgress> all =
-            [.. Enumerable.Range(0, 4).Select(i => transfers.RegisterOutgoing(Name, new NodeId(i), () => begun.Add(i)))];
+            [.. Enumerable.Range(0, 4).Select(i => transfers.RegisterOutgoing(Name, new NodeId(2), () => begun.Add(i)))];
         transfers.RegisterIncoming(Name, new NodeId(9)); // It had its turn on another node.
         Assert.Equal([0, 1], begun);
         Assert.Equal([false, false, true, true, false], transfers.All.Select(transfer => transfer.IsWaiting));
@@ -109,7 +121,7 @@ public sealed class SnapshotTransfersTests
         listener.SetMeasurementEventCallback<double>((instrument, value, _, _) => Add(instrument, value));
         listener.Start();
         SnapshotProgress first = transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
-        transfers.RegisterOutgoing(Name, new NodeId(3), () => { });
+        transfers.RegisterOutgoing(Name, new NodeId(2), () => { });
         first.SetRemaining(1_000);
         _time.Advance(TimeSpan.FromSeconds(1));
         first.Advance(250);
