@@ -12,5 +12,9 @@ public sealed class StoreTests
 
     [Fact]
     [Trait("Tier", "2")]
+    public void A_former_leader_ends_no_transaction_that_began_after_the_restore() => Scenario.Seeds(RunKind.Import, 1, first: 435624051);
+
+    [Fact]
+    [Trait("Tier", "2")]
     public void A_restore_has_whole_transactions_and_skips_no_work() => Scenario.Seeds(RunKind.Points, 10);
 }

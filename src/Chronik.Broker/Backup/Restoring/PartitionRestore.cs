@@ -242,6 +242,9 @@ internal sealed class PartitionRestore(
         foreach ((long producerId, short epoch) in transactions.Open.OrderBy(open => transactions.OpenSince(open.ProducerId).Value))
         {
             KafkaOffset first = transactions.OpenSince(producerId);
+            // Only clients write there. This node has lost its leadership while it waited for a commit.
+            if (first >= _plan.Resume) throw new OperationInterruptedException($"another leader has restored {partition.Name}");
+
             // The transactions are sorted by offset, so an object is read only when a transaction begins after the range read last.
             if (range.Next <= first && !areCutOff)
             {
