@@ -80,6 +80,9 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
         List<ReplicaHost> followers = [.. node.Replicas.Skip(1).OfType<ReplicaHost>().Where(replica => !replica.IsLeading)];
         if (followers.Count == 0 || sim.Parameters.MinInsyncReplicas >= ReplicationFactors.Safe) return;
         ReplicaHost follower = random.Pick(followers);
+
+        // The permission says nothing about the replicas of the node that may stop. One of them may still be filled after a lost disk.
+        if (sim.Nodes.Any(other => other.Replicas[follower.Group.Index] is { Core.IsRecovering: true })) return;
         follower.Hang();
         RequireWrite(follower.Group, "while a follower hangs");
     }

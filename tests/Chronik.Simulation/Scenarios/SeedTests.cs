@@ -15,6 +15,12 @@ public sealed class SeedTests
     [Trait("Tier", "2")]
     public void Further_seeds_of_each_kind_pass(string option) => Scenario.Seeds(KindOf(option), 3, first: 2);
 
+    [Theory]
+    [InlineData(854060068)] // Snapshots to a hung node keep all turns of a leader.
+    [InlineData(435624840)] // The node that may stop is still being filled.
+    [Trait("Tier", "2")]
+    public void Seeds_with_rare_states_pass(ulong seed) => Scenario.Seeds(RunKind.Default, 1, seed);
+
     [Fact]
     [Trait("Tier", "2")]
     public void A_single_node_recovers_from_all_disk_faults()
