@@ -21,6 +21,7 @@ internal enum ReplicaTask
     IndexKeys,
     IndexHeader,
     DeliverRecords,
+    CheckConfigured, // A leader has waited long enough for its topic's settings.
 }
 
 /// <summary>

@@ -129,7 +129,7 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
         Published.Set(image, next);
         if (!sim.Parameters.IsPlaced && !sim.Parameters.FollowsSettings) return;
         for (int group = 1; group < sim.Groups.Count; group++) Follow(image, sim.Groups[group]);
-        if (sim.Parameters.IsPlaced) FollowedTo = next;
+        FollowedTo = next;
     }
 
     private void Follow(MetadataImage image, Group group)

@@ -9,6 +9,9 @@ internal sealed class LeadershipTransfer(
     GroupContext group, Leadership leadership, FollowerMonitor followers, ReplicaStatistics statistics, AppendQueue appends,
     Deliveries deliveries, IStepper raft)
 {
+    /// <summary>How long a leader waits for its topic's settings. A node that starts usually has them much sooner.</summary>
+    public static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(3);
+
     private readonly RaftCore _core = group.Core;
 
     /// <summary>Starts a transfer; the view shows how it ends.</summary>
@@ -20,7 +23,7 @@ internal sealed class LeadershipTransfer(
     {
         target = to;
         if (!leadership.IsServing) return KafkaError.NotLeaderOrFollower;
-        NodeId best = to.IsSome ? to : Successor(avoid);
+        NodeId best = to.IsSome ? to : Successor(avoid, excluded: []);
         if (!best.IsSome || !CanLead(best, out _)) return KafkaError.PreferredLeaderNotAvailable;
         if (needsFitNode && !group.Node.Nodes.IsFit(best)) return KafkaError.PreferredLeaderNotAvailable;
         target = best;
@@ -32,7 +35,23 @@ internal sealed class LeadershipTransfer(
     public void TransferAway()
     {
         if (!_core.HasCommittedInTerm || _core.IsHandingOver) return;
-        NodeId successor = Successor([]);
+        NodeId successor = Successor(avoid: [], excluded: []);
+        if (successor.IsSome) TransferTo(successor);
+    }
+
+    /// <summary>
+    /// A restarted node that cannot reach the controller never learns its topics' settings, so its leaders serve nobody. Only a node that
+    /// knows more of the metadata takes over. So nothing moves while all nodes are starting.
+    /// </summary>
+    public void TransferIfUnconfigured()
+    {
+        if (group.IsConfigured || _core.Role != RaftRole.Leader) return;
+        group.Effects.Schedule(ReplicaTask.CheckConfigured, ConfigTimeout);
+        if (!_core.HasCommittedInTerm || _core.IsHandingOver) return;
+        INodes nodes = group.Node.Nodes;
+        KafkaOffset known = nodes.FollowedBy(group.Self);
+        ImmutableArray<NodeId> uninformed = [.. _core.Membership.Voters.Where(voter => nodes.FollowedBy(voter) <= known)];
+        NodeId successor = Successor(avoid: [], excluded: uninformed);
         if (successor.IsSome) TransferTo(successor);
     }
 
@@ -43,13 +62,13 @@ internal sealed class LeadershipTransfer(
     }
 
     /// <summary>The longest log wins, then the first voter. Unfit nodes come last, and voters to avoid before them.</summary>
-    private NodeId Successor(ImmutableArray<NodeId> avoid)
+    private NodeId Successor(ImmutableArray<NodeId> avoid, ImmutableArray<NodeId> excluded)
     {
         NodeId best = NodeId.None;
         (bool IsFit, bool IsPreferred, LogIndex Match) bestRank = default;
         foreach (NodeId voter in _core.Membership.Voters)
         {
-            if (!CanLead(voter, out LogIndex match)) continue;
+            if (excluded.Contains(voter) || !CanLead(voter, out LogIndex match)) continue;
             (bool IsFit, bool IsPreferred, LogIndex Match) rank = (group.Node.Nodes.IsFit(voter), !avoid.Contains(voter), match);
             if (best.IsSome && rank.CompareTo(bestRank) <= 0) continue;
             best = voter;

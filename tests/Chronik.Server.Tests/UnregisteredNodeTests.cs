@@ -1,0 +1,51 @@
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Tests;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Server.Tests;
+
+/// <summary>A restarted node that reaches a peer, but not the controller. So it does not learn the settings of its topics.</summary>
+[Trait("Tier", "2")]
+public sealed class UnregisteredNodeTests
+{
+    private static readonly TopicPartition Name = new("t", 0);
+
+    [Fact]
+    public async Task It_gives_up_a_leadership_that_it_cannot_serve()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(nodes: 3);
+        ChronikHost controller = await TestCluster.ControllerAsync(cluster.Hosts);
+        ChronikHost[] others = [.. cluster.Hosts.Where(host => host != controller)];
+        (NodeId id, int? port) = (others[1].Node!.Id, others[1].AkkaPort);
+        NodeId[] replicas = [others[0].Node!.Id, id, controller.Node!.Id];
+        NewTopic topic = new() { Name = "t", Assignments = [new PartitionAssignment(0, replicas)] };
+        await TestCluster.ApplyAsync(controller.Node!, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
+        await Eventually.TrueAsync(() => TakesWriteAsync(others[0]));
+        await Eventually.TrueAsync(() => others[1].Node!.Find(Name) is { View.HighWatermark.Value: > 0 });
+
+        TestCluster.SetLink(controller, others[1], isBroken: true);
+        await cluster.StopAsync(id.Value);
+        ChronikHost restarted =
+            await cluster.BeginAsync(id.Value, expect: 3, more: [TestCluster.AkkaAt(port), TestCluster.SeedAt(others[0].AkkaPort)]);
+        TestCluster.SetLink(controller, restarted, isBroken: true);
+
+        Partition peer = others[0].Node!.Find(Name)!;
+        await Eventually.TrueAsync(() =>
+        {
+            if (peer.View.Leader == id) return true;
+            peer.Replica.Tell(new TransferLeadership(id), sender: null);
+            return false;
+        });
+
+        await Eventually.TrueAsync(() => TakesWriteAsync(others[0]));
+        Assert.False(restarted.Ready.IsCompleted);
+    }
+
+    private static async Task<bool> TakesWriteAsync(ChronikHost host)
+    {
+        using KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]);
+        byte[] batch = KafkaClient.Batch("a");
+        return (await client.CallAsync(KafkaClient.Produce("t", batch), 9)).Responses[0].PartitionResponses[0].ErrorCode == 0;
+    }
+}
