@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
@@ -40,6 +41,10 @@ public sealed class UnregisteredNodeTests
 
         await Eventually.TrueAsync(() => TakesWriteAsync(others[0]));
         Assert.False(restarted.Ready.IsCompleted);
+
+        // An unfit node would not choose it either.
+        TransferLeadership back = new(id) { NeedsFitNode = true };
+        Assert.Equal(KafkaError.PreferredLeaderNotAvailable, (await peer.Replica.Ask<TransferAnswer>(back, Eventually.Timeout)).Error);
     }
 
     private static async Task<bool> TakesWriteAsync(ChronikHost host)

@@ -110,10 +110,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderTransfers t
     }
 
     private bool MayLead(NodeId node) =>
-        !setup.Node.Peers.IsStopping(node) && setup.Node.Peers.IsFit(node) && !IsStillStarting(node)
+        !setup.Node.Peers.IsStopping(node) && setup.Node.Peers.IsFit(node) && !setup.Node.Peers.IsStillStarting(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
-
-    /// <summary>True if this node has loaded the metadata and the other has not. Its leaders could not serve yet.</summary>
-    private bool IsStillStarting(NodeId node) =>
-        setup.Node.Peers.Followed != KafkaOffset.Unknown && setup.Node.Peers.FollowedBy(node) == KafkaOffset.Unknown;
 }

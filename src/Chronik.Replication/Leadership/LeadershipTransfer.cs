@@ -25,7 +25,7 @@ internal sealed class LeadershipTransfer(
         if (!leadership.IsServing) return KafkaError.NotLeaderOrFollower;
         NodeId best = to.IsSome ? to : Successor(avoid, excluded: []);
         if (!best.IsSome || !CanLead(best, out _)) return KafkaError.PreferredLeaderNotAvailable;
-        if (needsFitNode && !group.Node.Nodes.IsFit(best)) return KafkaError.PreferredLeaderNotAvailable;
+        if (needsFitNode && !IsFit(best)) return KafkaError.PreferredLeaderNotAvailable;
         target = best;
         appends.Propose(); // Earlier appends are proposed before the transfer begins.
         return TransferTo(target) ? KafkaError.None : KafkaError.NotLeaderOrFollower;
@@ -55,6 +55,9 @@ internal sealed class LeadershipTransfer(
         if (successor.IsSome) TransferTo(successor);
     }
 
+    /// <summary>A node that is still starting would pass a topic's leadership back.</summary>
+    private bool IsFit(NodeId node) => group.Node.Nodes.IsFit(node) && (group.IsMetadata || !group.Node.Nodes.IsStillStarting(node));
+
     private bool TransferTo(NodeId successor)
     {
         if (!group.Has(ReplicaFault.TransferWithoutLocks)) deliveries.Shares?.Propose();
@@ -69,7 +72,7 @@ internal sealed class LeadershipTransfer(
         foreach (NodeId voter in _core.Membership.Voters)
         {
             if (excluded.Contains(voter) || !CanLead(voter, out LogIndex match)) continue;
-            (bool IsFit, bool IsPreferred, LogIndex Match) rank = (group.Node.Nodes.IsFit(voter), !avoid.Contains(voter), match);
+            (bool IsFit, bool IsPreferred, LogIndex Match) rank = (IsFit(voter), !avoid.Contains(voter), match);
             if (best.IsSome && rank.CompareTo(bestRank) <= 0) continue;
             best = voter;
             bestRank = rank;
