@@ -100,6 +100,9 @@ public sealed record TopicConfig
     /// <summary>True if copying is off, and remote.log.delete.on.disable confirms that the copies may go.</summary>
     internal bool IsCopyDeleted { get; init; }
 
+    /// <summary>True until the node has reached a controller. It serves by these settings, but deletes nothing.</summary>
+    internal bool MayBeOutdated { get; init; }
+
     internal SchemaChecks SchemaChecks { get; init; }
 
     internal KeyIndexMode KeyIndex { get; init; }

@@ -48,6 +48,9 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
     /// <summary>True once the topic's settings are known. They decide how requests are handled, so they are never assumed.</summary>
     public bool IsConfigured => IsMetadata || !ReferenceEquals(Config, UntilConfigured);
 
+    /// <summary>False until this node has reached a controller.</summary>
+    public bool HasCurrentConfig => IsConfigured && !Config.MayBeOutdated;
+
     public bool IsMetadata => options.Group == PartitionId.Metadata;
 
     public bool Has(ReplicaFault fault) => options.PlantedFault == fault;

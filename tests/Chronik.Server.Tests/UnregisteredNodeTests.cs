@@ -6,11 +6,12 @@ using Chronik.Model;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>A restarted node that reaches a peer, but not the controller. So it does not learn the settings of its topics.</summary>
+/// <summary>A restarted node that does not reach a controller. So it does not learn the present settings of its topics.</summary>
 [Trait("Tier", "2")]
 public sealed class UnregisteredNodeTests
 {
     private static readonly TopicPartition Name = new("t", 0);
+    private static readonly TimeSpan SaveTime = TimeSpan.FromSeconds(13); // A node saves its metadata every 10 s.
 
     [Fact]
     public async Task It_gives_up_a_leadership_that_it_cannot_serve()
@@ -45,6 +46,34 @@ public sealed class UnregisteredNodeTests
         // An unfit node would not choose it either.
         TransferLeadership back = new(id) { NeedsFitNode = true };
         Assert.Equal(KafkaError.PreferredLeaderNotAvailable, (await peer.Replica.Ask<TransferAnswer>(back, Eventually.Timeout)).Error);
+    }
+
+    [Fact]
+    public async Task It_serves_by_its_saved_metadata_but_deletes_nothing()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(nodes: 3);
+        ChronikHost controller = await TestCluster.ControllerAsync(cluster.Hosts);
+        ChronikHost owner = cluster.Hosts.First(host => host != controller);
+        NodeId id = owner.Node!.Id;
+        NewTopic topic = new() { Name = "t", Assignments = [new PartitionAssignment(0, [id])], Configs = [new("retention.ms", "1")] };
+        await TestCluster.ApplyAsync(controller.Node!, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
+        await Eventually.TrueAsync(() => TakesWriteAsync(owner));
+        await Task.Delay(SaveTime);
+
+        Dictionary<int, int?> ports = cluster.Hosts.ToDictionary(host => host.Node!.Id.Value, host => host.AkkaPort);
+        foreach (int node in ports.Keys) await cluster.StopAsync(node);
+        ChronikHost alone = await RestartAsync(id.Value);
+        await alone.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => TakesWriteAsync(alone));
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        Partition partition = alone.Node!.Find(Name)!;
+        Assert.Equal(KafkaOffset.Zero, partition.View.LogStartOffset);
+
+        foreach (int node in ports.Keys.Except([id.Value])) await RestartAsync(node);
+        await Eventually.TrueAsync(() => partition.View.LogStartOffset > KafkaOffset.Zero);
+
+        Task<ChronikHost> RestartAsync(int node) =>
+            cluster.BeginAsync(node, expect: 3, more: [TestCluster.AkkaAt(ports[node]), ("chronik.retention-check-interval", "1 s")]);
     }
 
     private static async Task<bool> TakesWriteAsync(ChronikHost host)

@@ -266,9 +266,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     }
 
     /// <summary>
-    /// Compares a node's list of brokers with this node. Returns true when this node was removed while it served clients with old metadata;
-    /// then it stops. A node that has just started served no clients, so it registers again, and deletes its old replicas when it has the
-    /// metadata.
+    /// Compares a node's list of brokers with this node. Returns true when this node was removed while it ran; then it stops. A node that
+    /// has not reached a controller since its start registers again, and deletes its old replicas when it has the metadata.
     /// </summary>
     private bool StopIfRemoved(NodeInfo facts)
     {
@@ -280,7 +279,7 @@ internal sealed class NodeBootstrap : IFoundingEffects
         ClusterMembers newest = KnownNodes.NewerOf(own);
         if (newest.Has(self)) return false;
         bool hasSuccessor = newest.Find(self.Id) is not null;
-        bool hasJustStarted = _setup.Node.Metadata.Image.ClusterId.Length == 0;
+        bool hasJustStarted = !_setup.Node.Metadata.IsLoaded;
         if (hasJustStarted)
         {
             bool wasMember = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));

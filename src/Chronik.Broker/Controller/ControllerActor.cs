@@ -151,7 +151,8 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             _commands.RetryFirstRecords();
         }
 
-        _metadata.PublishWithoutLeader();
+        if (_metadata.IsLoaded) _metadata.CheckpointChanges();
+        else _metadata.PublishWithoutLeader();
     }
 
     private void LogControllerLossOrReturn(Partition log)

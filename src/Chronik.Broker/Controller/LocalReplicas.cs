@@ -90,9 +90,11 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         partitions.Tell(UpdateStandbyRoleAndListReplicas(image));
     }
 
-    public void ConfigureAll(MetadataImage image)
+    /// <summary>Gives the replicas the settings from before this node's start. An operator may have raised a retention since.</summary>
+    public void ConfigureOutdated(MetadataImage image)
     {
-        foreach (TopicImage topic in image.TopicsById.Values) partitions.Tell(new ConfigureTopic(topic.Id, ConfigOf(image, topic)));
+        foreach (TopicImage topic in image.TopicsById.Values)
+            partitions.Tell(new ConfigureTopic(topic.Id, ConfigOf(image, topic) with { MayBeOutdated = true, IsCopyDeleted = false }));
     }
 
     private ReconcileReplicas UpdateStandbyRoleAndListReplicas(MetadataImage image)

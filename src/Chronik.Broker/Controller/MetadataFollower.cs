@@ -12,9 +12,13 @@ namespace Chronik.Broker.Controller;
 internal sealed class MetadataFollower(
     ControllerSetup setup, LocalReplicas localReplicas, BrokerRegistration registration, IActorRef partitions, ControllerContext actor)
 {
+    private static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(10);
+
     private readonly LogWaiter _waiter = new(actor.Self);
     private string? _damage; // The damage in the log's bytes.
     private long _waitsSince; // When PublishWithoutLeader began to wait for a leader; 0 before that.
+    private KafkaOffset _checkpointedTo;
+    private long _checkpointedAt = setup.Node.Time.GetTimestamp();
 
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
@@ -56,6 +60,7 @@ internal sealed class MetadataFollower(
         }
 
         Log = log;
+        _checkpointedTo = KafkaOffset.Zero;
         Refusal = null;
         _damage = null;
     }
@@ -111,12 +116,24 @@ internal sealed class MetadataFollower(
     /// </summary>
     public void PublishWithoutLeader()
     {
-        if (IsLoaded || IsOfPredecessor || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
+        if (IsOfPredecessor || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
         long now = setup.Node.Time.GetTimestamp();
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
         setup.Published.Set(Image, NextOffset, isLoaded: false);
-        localReplicas.ConfigureAll(Image);
+        localReplicas.ConfigureOutdated(Image);
+    }
+
+    /// <summary>
+    /// Without a leader, a restarted node knows only the records up to its checkpoint. The WAL may not ask for one for months.
+    /// </summary>
+    public void CheckpointChanges()
+    {
+        if (setup.Node.StandsAlone || NextOffset == _checkpointedTo) return;
+        if (setup.Node.Time.GetElapsedTime(_checkpointedAt) < CheckpointInterval) return;
+        _checkpointedTo = NextOffset;
+        _checkpointedAt = setup.Node.Time.GetTimestamp();
+        Log!.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
     }
 
     /// <summary>Makes this node give up the leadership of a log that it cannot read. Reads on once the errors have passed.</summary>

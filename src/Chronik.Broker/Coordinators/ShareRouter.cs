@@ -67,9 +67,10 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
     private static ShareStatePartition ToMessage(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);
 
-    private KafkaError ErrorWithoutAnswer(SharePlace place) => node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
-        ? KafkaError.LeaderNotAvailable
-        : KafkaError.UnknownTopicOrPartition;
+    private KafkaError ErrorWithoutAnswer(SharePlace place) =>
+        !node.Metadata.IsLoaded || node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
+            ? KafkaError.LeaderNotAvailable
+            : KafkaError.UnknownTopicOrPartition;
 
     private async Task<ShareStateResult> ApplyAsync(ShareStateRequest request, ShareStatePartition target)
     {

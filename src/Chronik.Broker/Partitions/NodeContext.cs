@@ -90,5 +90,6 @@ internal sealed record NodeContext(
     /// <summary>In a cluster, false until the node knows the metadata.</summary>
     public bool IsOnlyLiveBroker =>
         StandsAlone
-        || (Metadata.Image.Brokers is { Count: > 0 } brokers && brokers.Values.All(broker => broker.Id == Self || !broker.IsLive));
+        || (Metadata is { IsLoaded: true, Image.Brokers: { Count: > 0 } brokers }
+            && brokers.Values.All(broker => broker.Id == Self || !broker.IsLive));
 }

@@ -19,7 +19,7 @@ internal sealed class LeadershipChanges(
         {
             leadership.Begin();
             lag.Begin();
-            if (!group.IsConfigured) group.Effects.Schedule(ReplicaTask.CheckConfigured, LeadershipTransfer.ConfigTimeout);
+            if (!group.HasCurrentConfig) group.Effects.Schedule(ReplicaTask.CheckConfigured, LeadershipTransfer.ConfigTimeout);
         }
 
         leadership.NoteLeader();

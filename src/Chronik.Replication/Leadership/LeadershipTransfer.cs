@@ -40,12 +40,12 @@ internal sealed class LeadershipTransfer(
     }
 
     /// <summary>
-    /// A restarted node that cannot reach the controller never learns its topics' settings, so its leaders serve nobody. Only a node that
+    /// A restarted node that cannot reach the controller lacks its topics' settings, or has outdated ones. Only a node that
     /// knows more of the metadata takes over. So nothing moves while all nodes are starting.
     /// </summary>
     public void TransferIfUnconfigured()
     {
-        if (group.IsConfigured || _core.Role != RaftRole.Leader) return;
+        if (group.HasCurrentConfig || _core.Role != RaftRole.Leader) return;
         group.Effects.Schedule(ReplicaTask.CheckConfigured, ConfigTimeout);
         if (!_core.HasCommittedInTerm || _core.IsHandingOver) return;
         INodes nodes = group.Node.Nodes;

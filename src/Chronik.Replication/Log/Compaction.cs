@@ -10,7 +10,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
     public CleaningTerms? FindCleaningTerms()
     {
         TopicConfig config = group.Config;
-        bool isWanted = group is { IsConfigured: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
+        bool isWanted = group is { HasCurrentConfig: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
         if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
         // A pass stores its time, and expires tombstones by it. A time that is too late would remove tombstones early in this pass, and one
         // that is too early would do so in a later pass.

@@ -18,13 +18,17 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
     public string? Topic => ConfigOf(group, groupId)?.Topic;
 
-    public bool IsGivenUp => Topic is null && group.Node.Time.GetElapsedTime(_begunAt) > MetadataGracePeriod;
+    public bool IsGivenUp => !MayBeWanted(group, groupId) && group.Node.Time.GetElapsedTime(_begunAt) > MetadataGracePeriod;
 
     public long Waiting => shares.DeadOf(groupId).Sum(range => range.Next - range.First);
 
     /// <summary>Null if the group writes no letters for this topic. A letter never gets a letter in its own topic.</summary>
     public static DeadLetterConfig? ConfigOf(GroupContext group, string groupId) =>
         group.Node.Targets.LettersOf(groupId) is { } config && config.Topic != group.Name.Topic ? config : null;
+
+    /// <summary>True if dead records must be kept. Outdated metadata may lack the group's setting.</summary>
+    public static bool MayBeWanted(GroupContext group, string groupId) =>
+        group.Config.MayBeOutdated || ConfigOf(group, groupId) is not null;
 
     public TimeSpan? DueIn() => shares.DeadOf(groupId).Any() ? TimeSpan.Zero : null;
 

@@ -155,7 +155,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     /// <summary>The setting also counts for the records that members hold already.</summary>
     private void RefreshDeadLetterSetting(GroupDelivery records) =>
-        records.Locks.Terms = records.Locks.Terms with { HasDeadLetters = DeadLetters.ConfigOf(group, records.GroupId) is not null };
+        records.Locks.Terms = records.Locks.Terms with { HasDeadLetters = DeadLetters.MayBeWanted(group, records.GroupId) };
 
     private void Take(ShareInput input, GroupDelivery records)
     {

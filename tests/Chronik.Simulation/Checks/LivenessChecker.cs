@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Replication;
 using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;
@@ -98,11 +99,17 @@ internal sealed class LivenessChecker(Simulation sim, SimRandom random)
         int minInSync = replicas.Max(replica => replica.View.Config.MinInsyncReplicas);
         Membership[] known =
             [.. sim.Nodes.Select(node => node.MembersOf(group.Index)).OfType<Membership>().Where(one => !one.Voters.IsEmpty)];
+        if (!group.IsMetadata && !known.All(members => CanGetSettings(group, members))) return false;
         return known.Length > 0 && known.All(members => AreEnough(members.Voters) && (!members.IsJoint || AreEnough(members.Outgoing)));
 
         bool AreEnough(ImmutableArray<NodeId> voters) => voters.Count(voter => IsHealthy(sim.Nodes[voter.Value], group))
             >= Math.Clamp(minInSync, (voters.Length / 2) + 1, voters.Length);
     }
+
+    /// <summary>A restarted node needs a controller for that. One healthy voter that has the settings must be enough.</summary>
+    private bool CanGetSettings(Group group, Membership members) => GoesOn(sim.Groups[0]) || sim.Nodes.Any(node =>
+        members.Voters.Contains(node.Self) && IsHealthy(node, group)
+        && !ReferenceEquals(node.Replicas[group.Index]!.View.Config, GroupContext.UntilConfigured));
 
     private bool IsHealthy(Node node, Group group) => !_illnesses.Exists(illness => illness.Node == node)
         && node.Replicas[group.Index] is not null && !node.Hosted.IsRecovering(group.Index) && !node.Disk.IsSuspect;

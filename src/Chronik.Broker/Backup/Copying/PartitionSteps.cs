@@ -67,6 +67,7 @@ internal sealed class PartitionSteps
     {
         PartitionView view = backup.Partition.View;
         if (!PartitionBackups.IsLed(view) || view.Epoch != backup.Epoch || backup.Partition.HasStopped) return null;
+        if (view.Config.MayBeOutdated) return null; // The settings decide which objects are deleted.
         Update(backup, view);
         if (_positions.NextWrite(backup) is { } write) return write;
         if (Choose(backup, view) is not { } step) return null;
