@@ -10,6 +10,7 @@ namespace Chronik.Cli;
 /// <summary>One run of a command of <c>chronik cluster</c>. Each command returns the exit code.</summary>
 internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWriter errors, CancellationToken stop)
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgressNoteDelay = TimeSpan.FromSeconds(5);
 
     public required string Verb { get; init; }
@@ -66,22 +67,17 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
     public async Task<int> CanStopAsync()
     {
-        long began = TimeProvider.System.GetTimestamp();
-        StopAnswer answer = await AskWhetherCanStopAsync();
         string? lastPrinted = null;
-        while (!answer.Ok && Waits && !HasTimedOut())
-        {
-            string text = RiskText.Of(answer);
-            if (text != lastPrinted) await errors.WriteLineAsync(text);
-            lastPrinted = text;
-            await Task.Delay(Following.Interval, stop);
-            answer = await AskWhetherCanStopAsync();
-        }
-
+        StopAnswer answer = await PollAsync(_ => AskWhetherCanStopAsync(), one => one.Ok || !Waits, ShowChangeAsync);
         await ShowAsync(answer, ClusterJson.Default.StopAnswer, RiskText.Of);
         return answer.Ok ? ExitCodes.Done : ExitCodes.NotDone;
 
-        bool HasTimedOut() => Timeout is { } timeout && TimeProvider.System.GetElapsedTime(began) >= timeout;
+        async Task ShowChangeAsync(StopAnswer refusal)
+        {
+            string text = RiskText.Of(refusal);
+            if (text != lastPrinted) await errors.WriteLineAsync(text);
+            lastPrinted = text;
+        }
     }
 
     /// <param name="topic">Null for all.</param>
@@ -181,6 +177,23 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         if (!answer.Ended) throw new CommandException("the node has stopped before the end of the check");
         await ShowAsync(answer, ClusterJson.Default.VerifyAnswer, BackupText.Of);
         return answer.FaultCount == 0 ? ExitCodes.Done : ExitCodes.Refused;
+    }
+
+    /// <summary>Asks once a second, until an answer is final or <see cref="Timeout"/> has passed. Returns the last answer.</summary>
+    /// <param name="ask">Gets the time that is left, but at least 1 s; null without a timeout.</param>
+    /// <param name="showProgress">Gets each answer but the last.</param>
+    public async Task<T> PollAsync<T>(Func<TimeSpan?, Task<T>> ask, Func<T, bool> isFinal, Func<T, Task> showProgress)
+    {
+        long began = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            T answer = await ask(Left() < PollInterval ? PollInterval : Left());
+            if (isFinal(answer) || Left() <= TimeSpan.Zero) return answer;
+            await showProgress(answer);
+            await Task.Delay(PollInterval, stop);
+        }
+
+        TimeSpan? Left() => Timeout - TimeProvider.System.GetElapsedTime(began);
     }
 
     /// <summary>Prints a result as JSON or as text.</summary>

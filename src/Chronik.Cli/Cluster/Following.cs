@@ -14,8 +14,6 @@ internal sealed record FollowLine(bool Ended, int? ExitCode, string Message);
 /// </remarks>
 internal sealed class Following(ClusterRun run, ClusterClient client, CancellationToken stop)
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30); // How long the node may fail to answer.
 
     /// <summary>Follows until a broker has no replicas and leads no partition, or is removed.</summary>
@@ -199,48 +197,46 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         Func<ClusterStatus, Step> step, Func<ClusterStatus, Step?>? whenUnanswered = null, string? topic = null)
     {
         if (!run.Waits) return ExitCodes.Done;
-        long began = TimeProvider.System.GetTimestamp();
-        long lastAnswerAt = began;
+        long lastAnswerAt = TimeProvider.System.GetTimestamp();
         ClusterStatus? last = null;
         Step? previous = null;
         try
         {
-            while (true)
-            {
-                Step current;
-                try
-                {
-                    TimeSpan? left = run.Timeout - TimeProvider.System.GetElapsedTime(began);
-                    ClusterStatus status = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
-                    lastAnswerAt = TimeProvider.System.GetTimestamp();
-                    // A starting node's status lacks brokers and partitions, which would look like finished work.
-                    bool isStarting = status.IsStarting || status.Nodes.Count == 0;
-                    if (isStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
-                    last = status;
-                    current = step(last);
-                }
-                catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(lastAnswerAt) < SilenceTimeout)
-                {
-                    Step? conclusion = last is null ? null : whenUnanswered?.Invoke(last);
-                    current = conclusion ?? new(ExitCode: null, e.Message);
-                }
-
-                if (!current.IsPrintedOnce || current != previous) await PrintAsync(current);
-                previous = current;
-                if (current.ExitCode is { } code) return code;
-                if (run.Timeout is { } timeout && TimeProvider.System.GetElapsedTime(began) >= timeout)
-                {
-                    await PrintAsync(new(ExitCodes.NotDone, $"not done in {timeout.TotalSeconds} s; {ContinuationHint}"));
-                    return ExitCodes.NotDone;
-                }
-
-                await Task.Delay(Interval, stop);
-            }
+            Step final = await run.PollAsync(AskAsync, one => one.ExitCode is not null, ShowAsync);
+            await ShowAsync(final);
+            if (final.ExitCode is { } code) return code;
+            await PrintAsync(new(ExitCodes.NotDone, $"not done in {run.Timeout?.TotalSeconds} s; {ContinuationHint}"));
+            return ExitCodes.NotDone;
         }
         catch (OperationCanceledException)
         {
             await PrintAsync(new(ExitCodes.Interrupted, ContinuationHint));
             return ExitCodes.Interrupted;
+        }
+
+        async Task<Step> AskAsync(TimeSpan? left)
+        {
+            try
+            {
+                ClusterStatus status = await client.StatusAsync(stop, left, topic);
+                lastAnswerAt = TimeProvider.System.GetTimestamp();
+                // A starting node's status lacks brokers and partitions, which would look like finished work.
+                bool isStarting = status.IsStarting || status.Nodes.Count == 0;
+                if (isStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
+                last = status;
+                return step(status);
+            }
+            catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(lastAnswerAt) < SilenceTimeout)
+            {
+                Step? conclusion = last is null ? null : whenUnanswered?.Invoke(last);
+                return conclusion ?? new(ExitCode: null, e.Message);
+            }
+        }
+
+        async Task ShowAsync(Step current)
+        {
+            if (!current.IsPrintedOnce || current != previous) await PrintAsync(current);
+            previous = current;
         }
     }
 
