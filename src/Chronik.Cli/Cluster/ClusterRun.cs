@@ -49,8 +49,9 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         ClusterStatus status = await client.StatusAsync(stop);
         if (status.Problem is not null) throw new CommandException(status.Problem);
         int node = Node ?? status.Nodes.Max(known => known.Id.Value) + 1;
-        if (!Waits && status.Nodes.Any(known => known.Id.Value == node))
-            throw new CommandException($"broker {node} is in the cluster already");
+        NodeStatus? joined = status.Nodes.FirstOrDefault(known => known.Id.Value == node);
+        string already = $"broker {node} is in the cluster already";
+        if (!Waits && joined is not null) throw new CommandException(already);
         string seeds = string.Concat(
             status.Nodes.Where(known => known.Akka is not null && known.IsReachable).Select(known => $" --seed {known.Akka}"));
         if (seeds.Length == 0)
@@ -61,7 +62,8 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
         string port = seeds[(seeds.LastIndexOf(':') + 1)..]; // Firewalls between the nodes already admit a seed's port.
         string command = $"chronik --node-id {node} --data DIR --kafka HOST:9092 --akka HOST:{port}{seeds}";
-        await SayAsync(command, $"On the new machine, with a folder and addresses of its own:\n\n  {command}\n");
+        if (joined is { IsReachable: true }) await SayAsync(already, already);
+        else await SayAsync(command, $"On the new machine, with a folder and addresses of its own:\n\n  {command}\n");
         return await Follow.JoinAsync(node);
     }
 

@@ -228,6 +228,15 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Waiting_for_a_running_node_prints_no_command_to_start_it()
+    {
+        _status = Status.Replace("\"state\":\"moving\"", "\"state\":\"balanced\"", StringComparison.Ordinal);
+        Assert.Equal(
+            (0, "broker 1 is in the cluster already\nbroker 1 has 3 replicas and leads 2; replicas and leaders are balanced\n", ""),
+            await RunAsync("add 1 --wait"));
+    }
+
+    [Fact]
     public async Task A_refusal_is_an_error()
     {
         Assert.Equal((1, "", "chronik: Told.\n"), await RunAsync("drain 7"));
