@@ -29,10 +29,11 @@ internal static class RestoreCommands
         List<KeyValuePair<string, string>> differingDefaults =
             [.. oldDefaults.Where(old => TopicConfigs.Find(old.Key) is not null && old.Value != ConfigCommands.DefaultOf(draft, old.Key))];
         int brokers = Math.Max(1, ReplicationFactors.UsableBrokers(draft.Image));
+        TopicChangeKind kind = isUndo ? TopicChangeKind.Undo : TopicChangeKind.Restore;
         foreach (TopicToRestore wanted in restore.Topics)
         {
             NewTopic topic = AdaptTopic(draft, wanted, brokers, differingDefaults, notes);
-            TopicResult created = TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id);
+            TopicResult created = TopicCommands.CreateOne(draft, kind, topic, () => wanted.Id);
             if (created.Error != KafkaError.None)
                 return new ItemResult(created.Error, $"The topic {topic.Name} cannot be restored: {created.Message}");
             draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount) { Source = wanted.Source });

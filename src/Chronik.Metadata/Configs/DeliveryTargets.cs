@@ -33,7 +33,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         return schedule is null
             ? null
             : $"{change.Name} is the {ScheduleConfigs.Target} of {schedule}, which cannot deliver to a topic that {flaw}. "
-                + $"Leave that setting out, or delete {schedule} first.";
+                + $"{WayOut(change)}, or delete {schedule} first.";
     }
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
         return group is null
             ? null
             : $"{change.Name} gets the dead letters of the group {group}, which cannot go to a topic that {flaw}. "
-                + $"Leave that setting out, or change the group's {DeadLetterConfigs.Topic} first.";
+                + $"{WayOut(change)}, or change the group's {DeadLetterConfigs.Topic} first.";
     }
 
     /// <summary>Why a setting cannot name a target; null if it can. The topic may be created later.</summary>
@@ -78,6 +78,9 @@ internal sealed class DeliveryTargets(MetadataImage image, NodeId node, BrokerSe
             ? target
             : DeliveryTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
     }
+
+    private static string WayOut(TopicChange change) =>
+        change.Kind == TopicChangeKind.Undo ? "Choose another name" : "Leave that setting out";
 
     /// <summary>Why a topic with these configs takes no deliveries; null if it does.</summary>
     private static string? Flaw(IReadOnlyDictionary<string, string> configs)

@@ -10,6 +10,9 @@ internal enum TopicChangeKind
     Restore = 2,
     Configure = 4,
     AddPartitions = 8,
+
+    /// <summary>The restore of one topic into a running cluster, under a name that the operator chooses.</summary>
+    Undo = 16,
 }
 
 /// <summary>A topic as a command wants it, for <see cref="TopicRules"/> to judge. The draft does not have the change yet.</summary>

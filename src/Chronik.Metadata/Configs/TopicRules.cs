@@ -16,6 +16,7 @@ internal sealed record TopicRule(
 internal static class TopicRules
 {
     // No rule applies to a restore: a change of the brokers' defaults can make a topic break a rule, and it must still be restorable.
+    // An undo keeps only the rules that follow from the topic's name, because the operator can choose another one.
     private const TopicChangeKind SetConfigs = Create | Configure;
 
     /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>
@@ -63,13 +64,15 @@ internal static class TopicRules
             ImportConfigs.RefuseUnchecked),
         new(Configure, "Only a new topic can get chronik.import.source. It can be removed, but not changed.",
             ImportConfigs.RefuseChange),
-        new(Create, "The registry's topic _schemas has one partition, cleanup.policy=compact, durability=fsync, and no key.index=versions.",
+        new(Create | Undo,
+            "The registry's topic _schemas has one partition, cleanup.policy=compact, durability=fsync, and no key.index=versions.",
             SchemasTopic.RefuseNew),
         new(Configure, "The registry's topic _schemas keeps cleanup.policy=compact, and cannot get durability=relaxed.",
             SchemasTopic.RefuseChange),
-        new(SetConfigs, "A schedule's target cannot get schedule.target, schema validation or key.index=versions.",
+        new(SetConfigs | Undo, "A schedule's target cannot get schedule.target, schema validation or key.index=versions.",
             DeliveryTargets.RefuseToStopSchedule),
-        new(SetConfigs, "A group's dead-letter topic cannot get compaction, schedule.target, schema validation or key.index=versions.",
+        new(SetConfigs | Undo,
+            "A group's dead-letter topic cannot get compaction, schedule.target, schema validation or key.index=versions.",
             DeliveryTargets.RefuseToStopLetters),
         new(AddPartitions, "The registry's topic _schemas keeps its one partition.",
             SchemasTopic.RefuseChange, KafkaError.PolicyViolation),

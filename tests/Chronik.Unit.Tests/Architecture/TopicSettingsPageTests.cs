@@ -62,15 +62,18 @@ public sealed partial class TopicSettingsPageTests
 
         ## Which settings go together
 
-        The broker refuses a request that breaks one of these rules, and says why. A [restore](backup.md) does not check them.
+        The broker refuses a request that breaks one of these rules, and says why. A cluster's [restore](backup.md) does not check them.
+        `chronik topic restore` checks only that the topic suits its new name: as a schedule's target, a dead-letter topic or `_schemas`.
 
-        {string.Join("\n\n", CurrentRules().GroupBy(rule => rule.Kinds).OrderByDescending(rules => rules.Count()).Select(RuleList))}
+        {string.Join("\n\n", CurrentRules().GroupBy(HeadingOf).OrderByDescending(rules => rules.Count()).Select(RuleList))}
 
         """;
 
     /// <summary>The rules for lower levels are in docs/upgrades.md, because a new cluster never meets them.</summary>
     private static IEnumerable<TopicRule> CurrentRules() =>
         TopicRules.All.Where(rule => !rule.Doc.StartsWith("Below level", StringComparison.Ordinal));
+
+    private static TopicChangeKind HeadingOf(TopicRule rule) => rule.Kinds & ~TopicChangeKind.Undo;
 
     private static string RuleList(IGrouping<TopicChangeKind, TopicRule> rules)
     {

@@ -126,6 +126,19 @@ public sealed class TopicRulesTests
         Granted(Set("dlq.t", $"{DeadLetterConfigs.Consent}=false {setting}"));
     }
 
+    [Theory]
+    [InlineData("due", Validates, "", "Choose another name, or delete later")]
+    [InlineData("dlq.t", $"{DeadLetterConfigs.Consent}=true {Validates}", "", "dead letters of the group g")]
+    [InlineData("_schemas", "cleanup.policy=delete", "cleanup.policy=compact", "The schema registry needs")]
+    public void An_undo_takes_a_name_that_is_in_use_only_if_the_topic_suits_it(string name, string unfit, string fit, string reason)
+    {
+        Granted(Create("later", "schedule.target=due"));
+        Granted(_world.Replace(ConfigResource.OfGroup("g"), (DeadLetterConfigs.Topic, "dlq.t")));
+        Refused(Undo(name, unfit), KafkaError.InvalidConfig, reason);
+        Granted(Undo("other", $"{unfit} min.compaction.lag.ms=9 max.compaction.lag.ms=8"));
+        Granted(Undo(name, fit));
+    }
+
     private static KeyValuePair<string, string?>[] Parse(string settings) =>
     [
         .. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => setting.Split('='))
@@ -139,6 +152,12 @@ public sealed class TopicRulesTests
 
     private ConfigResult Set(string topic, string settings) =>
         _world.Change(ConfigResource.OfTopic(topic), [.. Parse(settings).Select(one => (one.Key, ConfigOperation.Set, one.Value))]);
+
+    private ItemResult Undo(string name, string settings)
+    {
+        TopicToRestore topic = new(new(Guid.NewGuid()), Topic(name, settings)) { Source = new(null, new(Guid.NewGuid()), ["{}"]) };
+        return _world.Do(new RestoreTopics([topic], Epoch: 1, NextProducerId: 0)).Results.Single();
+    }
 
     /// <summary>Restores to another cluster, which has no topics.</summary>
     private ItemResult Restore(params (string Name, string Settings)[] topics)
