@@ -60,6 +60,16 @@ public sealed class FoundersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Nodes_name_the_way_to_a_cluster_without_a_lost_first_seed_node()
+    {
+        BootstrapNode[] nodes = [.. Enumerable.Range(2, 3).Select(id => _world.Start(id, seeds: [7001, 7002, 7003]))];
+        foreach (BootstrapNode node in nodes) await SaysAsync(node, "restart all nodes without it in their seed nodes");
+        foreach (BootstrapNode node in nodes) await _world.StopAsync(node);
+
+        await BootstrapWorld.FormedAsync([.. nodes.Select((node, i) => _world.Start(i + 2, disk: node.Disk.Crash(), seeds: [7002, 7003]))]);
+    }
+
+    [Fact]
     public async Task Nodes_find_each_other_without_one_of_the_seed_nodes()
     {
         BootstrapNode[] nodes = [.. Enumerable.Range(2, 3).Select(id => _world.Start(id, seeds: Seeds))];

@@ -25,8 +25,13 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes 
         string silent = string.Concat(SilentAddresses().Select(DescribeSilence));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}");
+        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{silent}{differing}{WayOut([self, .. others])}");
     }
+
+    /// <summary>No other node can stand in for the first seed node, so this wait may never end by itself.</summary>
+    private static string WayOut(List<NodeInfo> present) => Founding.LacksFirstSeed(present) && !present.Exists(facts => facts.IsFormed)
+        ? "; start the first seed node, or, if it is lost and no cluster exists yet, restart all nodes without it in their seed nodes"
+        : "";
 
     /// <summary>The known nodes that have not introduced themselves, then the contact points that have never answered.</summary>
     private IEnumerable<Address> SilentAddresses()

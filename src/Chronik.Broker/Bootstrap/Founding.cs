@@ -108,8 +108,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
         if (present.Any(LacksMostSeeds))
             return "waiting for more than half of the seed nodes";
         // A cluster that grows looks like a new one to its new nodes, until they reach an old one. Their first seed node is an old one.
-        if (present.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
-            return "waiting for the first seed node, which may belong to a cluster already";
+        if (LacksFirstSeed(present)) return "waiting for the first seed node, which may belong to a cluster already";
         if (TooFewReason(present.Select(facts => facts.Id)) is { } tooFew) return tooFew;
         if (knownNodes.All.Values.Any(node => node.Introduction is null && !knownNodes.HasTimedOut(node)))
             return "waiting for a node that was seen earlier";
@@ -119,6 +118,9 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
             ? WaitingFor(blocking)
             : null;
     }
+
+    public static bool LacksFirstSeed(List<NodeInfo> present) =>
+        present.Exists(facts => facts.Seeds is [var first, ..] && !present.Exists(other => other.Address == first));
 
     /// <summary>
     /// Checks the ids where the nodes share no list of seed nodes: n founders must have ids from 0 to n. So any two proposals share a node,
