@@ -46,7 +46,7 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
             foreach (DueAnswer one in answers) _jobs.OnLockLost(reader, one.Job);
         _jobs.OnLeaderLost(reader, answers.Key);
         consumer.FindLeaders();
-        if (!error.IsRetriable() || answers.Any(one => !one.Job.IsLockMovable))
+        if (!error.IsRetriable() || answers.Any(one => !one.Job.Lock.IsMovable))
             consumer.Warn($"{consumer.NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
     }
 

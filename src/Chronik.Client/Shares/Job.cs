@@ -18,8 +18,6 @@ internal readonly record struct JobKey(Guid Topic, int Partition, long Offset);
 /// <summary>A record that a member of a share group has acquired. Only its <see cref="JobQueue"/> changes it.</summary>
 internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 {
-    private const int RenewalsPerLock = 3;
-
     private CancellationTokenSource? _lockLost; // Without a timer, it needs no disposal.
 
     public ReadRecord Record => record;
@@ -42,27 +40,10 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     /// <summary>Cancelled when another member may get the record.</summary>
     public CancellationToken LockLost => LockLostSource.Token;
 
-    /// <summary>False once the member knows that no leader will take an answer.</summary>
-    public bool HasLock { get; set; }
-
-    /// <summary>True if the lock can go on with another connection or leader.</summary>
-    public bool IsLockMovable { get; set; }
-
-    /// <summary>The number of the delivery that gave the lock. It rises if the record comes again while the job runs.</summary>
-    public int LockDelivery { get; set; }
-
-    /// <summary>The reader that renews the lock and sends the answer; null if the lock is lost, or waits for the next reader.</summary>
-    public ShareLeaderReader? Holder { get; set; }
-
-    /// <summary>The reader whose leader last gave or renewed the lock. Closing its session would release the record.</summary>
-    public ShareLeaderReader? ConfirmedBy { get; set; }
+    public JobLock Lock { get; private init; } = new();
 
     /// <summary>True if the record was delivered again while the job ran.</summary>
     public bool HasComeAgain { get; set; }
-
-    public Deadline RenewAt { get; set; }
-
-    public Deadline LockEnd { get; set; }
 
     /// <summary>When the member gives the job back, or forgets an answer that it could not send.</summary>
     public Deadline GiveUpAt { get; set; }
@@ -72,25 +53,8 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
 
     private CancellationTokenSource LockLostSource => LazyInitializer.EnsureInitialized(ref _lockLost, () => new());
 
-    /// <summary>A job for the delivery that came while this one ran, with its lock.</summary>
-    public Job ForNewDelivery() => new(topicId, record, LockDelivery)
-    {
-        HasLock = HasLock,
-        IsLockMovable = IsLockMovable,
-        LockDelivery = LockDelivery,
-        Holder = Holder,
-        ConfirmedBy = ConfirmedBy,
-        RenewAt = RenewAt,
-        LockEnd = LockEnd,
-    };
-
-    /// <summary>A leader has given or renewed the lock.</summary>
-    public void ExtendLock(ShareLeaderReader reader, TimeSpan lockTime)
-    {
-        ConfirmedBy = reader;
-        RenewAt = Deadline.In(lockTime / RenewalsPerLock);
-        LockEnd = Deadline.In(lockTime);
-    }
+    /// <summary>A job for the delivery that came while this one ran, with a copy of its lock.</summary>
+    public Job ForNewDelivery() => new(topicId, record, Lock.Delivery) { Lock = Lock with { } };
 
     /// <summary>The application's callbacks run on another thread, outside the queue's lock.</summary>
     public void Cancel() => _ = LockLostSource.CancelAsync();

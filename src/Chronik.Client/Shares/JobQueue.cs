@@ -46,7 +46,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         get
         {
-            lock (_lock) return [.. _jobs.Values.Where(job => job.HasLock).Select(job => job.Key.Partition).Distinct()];
+            lock (_lock) return [.. _jobs.Values.Where(job => job.Lock.IsHeld).Select(job => job.Key.Partition).Distinct()];
         }
     }
 
@@ -55,7 +55,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         get
         {
-            lock (_lock) return _jobs.Values.Any(job => job is { HasLock: true, Answer: not null });
+            lock (_lock) return _jobs.Values.Any(job => job is { Lock.IsHeld: true, Answer: not null });
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         {
             _running--;
             // The failure belongs to the earlier delivery, so it must not use up the new one.
-            if (answer == JobAnswer.Release && job is { HasComeAgain: true, HasLock: true, Answer: null })
+            if (answer == JobAnswer.Release && job is { HasComeAgain: true, Lock.IsHeld: true, Answer: null })
             {
                 _jobs[job.Key] = job.ForNewDelivery();
                 Enqueue(_jobs[job.Key]);
@@ -126,7 +126,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             job.Answer = answer;
             job.Exception = exception;
             job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
-            if (!job.HasLock) LoseLock(job);
+            if (!job.Lock.IsHeld) LoseLock(job);
             _changed.Set();
         }
     }
@@ -142,7 +142,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 warn($"{options.Topic}: {PostponedMax} records cannot be deserialized at the moment, so this member takes no more");
             job.State = JobState.Postponed;
             job.PostponedFor += pause;
-            if (!job.HasLock) LoseLock(job);
+            if (!job.Lock.IsHeld) LoseLock(job);
             _changed.Set();
         }
 
@@ -167,17 +167,17 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 if (!isKnown && known is not null) Forget(known);
                 Job job = isKnown ? known! : fresh;
                 _jobs[fresh.Key] = job;
-                job.Holder = holder;
-                job.HasLock = true;
-                job.IsLockMovable = session.KeepsLocks;
-                job.LockDelivery = fresh.DeliveryCount;
+                job.Lock.Holder = holder;
+                job.Lock.IsHeld = true;
+                job.Lock.IsMovable = session.KeepsLocks;
+                job.Lock.Delivery = fresh.DeliveryCount;
                 job.HasComeAgain = job.State == JobState.Running;
-                job.ExtendLock(holder, session.LockTime);
+                job.Lock.Extend(holder, session.LockTime);
                 if (isKnown) continue;
                 if (session.KeepsLocks && FreePlaces <= 0)
                 {
                     job.Answer = JobAnswer.Return;
-                    job.GiveUpAt = job.LockEnd;
+                    job.GiveUpAt = job.Lock.End;
                     keepsAll = false;
                     continue;
                 }
@@ -211,11 +211,11 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             foreach (Job job in _jobs.Values)
             {
                 // Old metadata may have moved a lock away from its true leader, whose session must then stay open.
-                awaitsAnswers |= job.Holder == holder ? job.Answer is null : job.HasLock && job.ConfirmedBy == holder;
-                if (job.Holder != holder) continue;
-                if (job.Answer is null && !job.RenewAt.HasPassed) continue;
+                awaitsAnswers |= job.Lock.Holder == holder ? job.Answer is null : job.Lock.IsHeld && job.Lock.ConfirmedBy == holder;
+                if (job.Lock.Holder != holder) continue;
+                if (job.Answer is null && !job.Lock.RenewAt.HasPassed) continue;
                 JobAnswer type = job.Answer ?? JobAnswer.Renew;
-                due.Add(new(job, new(job.Key.Partition, job.Key.Offset, type, (short)job.LockDelivery, job.Exception), job.IsAnswerSent));
+                due.Add(new(job, new(job.Key.Partition, job.Key.Offset, type, (short)job.Lock.Delivery, job.Exception), job.IsAnswerSent));
                 job.IsAnswerSent = job.Answer is not null;
             }
 
@@ -231,7 +231,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             foreach (Job job in _jobs.Values)
             {
                 if (job.GiveUpAt.HasPassed) GiveUp(job);
-                if (job.State == JobState.Running && job.LockEnd.HasPassed) job.Cancel();
+                if (job.State == JobState.Running && job.Lock.End.HasPassed) job.Cancel();
             }
         }
     }
@@ -242,12 +242,13 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            foreach (Job job in _jobs.Values.Where(job => job.HasLock))
+            foreach (Job job in _jobs.Values.Where(job => job.Lock.IsHeld))
             {
                 if (job.Key.Topic != topicId) LoseLock(job); // Its topic was deleted.
-                if (!job.HasLock || !readers.TryGetValue(job.Key.Partition, out ShareLeaderReader? next) || next == job.Holder) continue;
-                if (job.IsLockMovable) job.Holder = next;
-                job.RenewAt = default;
+                if (!job.Lock.IsHeld || !readers.TryGetValue(job.Key.Partition, out ShareLeaderReader? next)) continue;
+                if (next == job.Lock.Holder) continue;
+                if (job.Lock.IsMovable) job.Lock.Holder = next;
+                job.Lock.RenewAt = default;
                 _changed.Set();
             }
         }
@@ -258,7 +259,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            if (type == JobAnswer.Renew) job.ExtendLock(reader, lockTime);
+            if (type == JobAnswer.Renew) job.Lock.Extend(reader, lockTime);
             else Forget(job);
         }
     }
@@ -266,7 +267,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     /// <summary>The group forbids renewals, so the lock holds until its end.</summary>
     public void StopRenewing(Job job)
     {
-        lock (_lock) job.RenewAt = Deadline.Never;
+        lock (_lock) job.Lock.RenewAt = Deadline.Never;
     }
 
     /// <summary>The leader has refused an answer or a renewal for good.</summary>
@@ -274,7 +275,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            if (job.Holder == holder) LoseLock(job);
+            if (job.Lock.Holder == holder) LoseLock(job);
         }
     }
 
@@ -284,10 +285,11 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         lock (_lock)
         {
-            foreach (Job job in _jobs.Values.Where(job => job.Holder == holder && (partition is null || job.Key.Partition == partition)))
+            foreach (Job job in _jobs.Values.Where(job => job.Lock.Holder == holder))
             {
-                job.Holder = null;
-                if (!job.IsLockMovable) LoseLock(job);
+                if (partition is not null && job.Key.Partition != partition) continue;
+                job.Lock.Holder = null;
+                if (!job.Lock.IsMovable) LoseLock(job);
             }
         }
     }
@@ -308,8 +310,8 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     {
         while (_waiting.TryDequeue(out Job? job))
         {
-            if (job.LockEnd.HasPassed) LoseLock(job);
-            if (!job.HasLock || job.Holder != job.ConfirmedBy) // The leader may have released the record.
+            if (job.Lock.End.HasPassed) LoseLock(job);
+            if (!job.Lock.IsHeld || job.Lock.Holder != job.Lock.ConfirmedBy) // The leader may have released the record.
             {
                 job.Answer ??= JobAnswer.Return;
                 _acquired--; // The job never runs, so another record may take its place.
@@ -329,7 +331,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     // For an overdue job: forgets it if no reader has it, and releases its record unless it has an answer or may still begin.
     private void GiveUp(Job job)
     {
-        if (job.Holder is null) Forget(job);
+        if (job.Lock.Holder is null) Forget(job);
         if (job.Answer is not null) return;
         bool mayStillBegin = job.State != JobState.Running && !_nextBeginDeadline.HasPassed;
         if (mayStillBegin) return;
@@ -342,16 +344,16 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     // Only work that has begun, or has a final answer, is worth remembering.
     private void LoseLock(Job job)
     {
-        job.Holder = null;
-        job.HasLock = false;
+        job.Lock.Holder = null;
+        job.Lock.IsHeld = false;
         job.Cancel();
         if (job.State is JobState.Waiting or JobState.Postponed || IsGivenBack(job)) Forget(job);
     }
 
     private void Forget(Job job)
     {
-        job.Holder = null;
-        job.HasLock = false;
+        job.Lock.Holder = null;
+        job.Lock.IsHeld = false;
         if (_jobs.GetValueOrDefault(job.Key) == job) _jobs.Remove(job.Key);
     }
 }

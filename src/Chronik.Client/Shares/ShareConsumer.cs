@@ -164,7 +164,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
                 connection = await cluster.Pool.BorrowAsync(cluster.AddressOf(leader));
                 await reader.RunAsync(new ShareFetcher(connection, member, topicId), stop);
             }
-            catch when (stop.IsCancellationRequested && Jobs.TakeDue(reader, out _, out _).Exists(one => !one.Job.IsLockMovable))
+            catch when (stop.IsCancellationRequested && Jobs.TakeDue(reader, out _, out _).Exists(one => !one.Job.Lock.IsMovable))
             {
                 WarnOfLastAnswers();
             }

@@ -74,8 +74,8 @@ public sealed class JobLockTests
         Task<Job> again = idle.NextAsync();
         busy.MayReconnect = again;
         broker.DropNextAnswer("ShareAcknowledge"); // The connection ends, and the waiting member gets the record.
-        job.LockEnd = Deadline.Never; // Only the leader's refusal may cancel the job.
-        job.RenewAt = default;
+        job.Lock.End = Deadline.Never; // Only the leader's refusal may cancel the job.
+        job.Lock.RenewAt = default;
         Assert.Equal(2, (await again).DeliveryCount);
         await Eventually.TrueAsync(() => job.LockLost.IsCancellationRequested);
     }
