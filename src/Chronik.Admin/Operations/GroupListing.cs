@@ -19,7 +19,6 @@ internal static class GroupListing
     private const short ListVersion = 4;
     private const short FetchVersion = 8; // The first one for several groups.
     private const short ShareOffsetsVersion = 1; // The first one with the lag.
-    private const short OffsetsVersion = 5;
     private const int GroupsPerRequest = 500;
 
     /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
@@ -129,32 +128,25 @@ internal static class GroupListing
         Dictionary<TopicPartition, long> offsets = [];
         foreach ((int leader, ILookup<string, int> led) in LeadersPartitions.Of(topics))
         {
-            ListOffsetsRequest request = new() { ReplicaId = -1 };
-            foreach (IGrouping<string, int> topic in led)
-            {
-                request.Topics.Add(new() { Name = topic.Key });
-                foreach (int index in topic) request.Topics[^1].Partitions.Add(new() { PartitionIndex = index, Timestamp = timestamp });
-            }
-
-            ListOffsetsResponse? answer = await TryAsync(cluster, leader, request, OffsetsVersion);
-            foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in answer?.Topics ?? [])
-            {
-                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse one in topic.Partitions.Where(one => one.ErrorCode == 0))
-                    offsets[new TopicPartition(topic.Name, one.PartitionIndex)] = one.Offset;
-            }
+            IEnumerable<TopicPartition> names = led.SelectMany(topic => topic, (topic, index) => new TopicPartition(topic.Key, index));
+            IEnumerable<ListedOffset> listed =
+                await TryAsync(cluster, leader, connection => PartitionOffsets.AskLeaderAsync(connection, names, timestamp)) ?? [];
+            foreach (ListedOffset one in listed.Where(one => one.ErrorCode == 0)) offsets[one.Name] = one.Offset;
         }
 
         return offsets;
     }
 
+    private static Task<TResponse?> TryAsync<TResponse>(KafkaCluster cluster, int broker, IRequestMessage<TResponse> request, short version)
+        where TResponse : class, IResponseMessage => TryAsync(cluster, broker, connection => connection.AskAsync(request, version));
+
     /// <summary>Null if the broker is down, or closes the connection because it is too old. The list is useful without the lag.</summary>
-    private static async Task<TResponse?> TryAsync<TResponse>(
-        KafkaCluster cluster, int broker, IRequestMessage<TResponse> request, short version)
-        where TResponse : class, IResponseMessage
+    private static async Task<T?> TryAsync<T>(KafkaCluster cluster, int broker, Func<ClientConnection, Task<T>> ask)
+        where T : class
     {
         try
         {
-            return await (await cluster.BrokerAsync(broker)).AskAsync(request, version);
+            return await ask(await cluster.BrokerAsync(broker));
         }
         catch (ConnectionLostException lost)
         {

@@ -3,6 +3,8 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
 
+internal readonly record struct ListedOffset(TopicPartition Name, short ErrorCode, long Offset);
+
 /// <summary>Finds the start and the end of partitions, or the offset at a time.</summary>
 internal static class PartitionOffsets
 {
@@ -29,32 +31,33 @@ internal static class PartitionOffsets
             Dictionary<int, long> offsets = [];
             foreach (IGrouping<int, int> led in (await cluster.TopicAsync(topic, partitions)).ByLeader(partitions))
             {
-                ListOffsetsResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(new ListOffsetsRequest
+                IEnumerable<TopicPartition> names = led.Select(partition => new TopicPartition(topic, partition));
+                foreach (ListedOffset one in await AskLeaderAsync(await cluster.BrokerAsync(led.Key), names, timestamp, isCommitted))
                 {
-                    ReplicaId = -1,
-                    IsolationLevel = isCommitted ? (sbyte)1 : (sbyte)0,
-                    Topics =
-                    [
-                        new()
-                        {
-                            Name = topic,
-                            Partitions = [.. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition
-                            {
-                                PartitionIndex = partition,
-                                Timestamp = timestamp,
-                            })],
-                        },
-                    ],
-                }, timestamp == LastCopied ? LastCopiedVersion : Version);
-                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse partition in answer.Topics.SelectMany(one => one.Partitions))
-                {
-                    if (partition.ErrorCode != 0) return (offsets, Refusal.OfLeader(partition.ErrorCode));
-                    offsets[partition.PartitionIndex] = partition.Offset;
+                    if (one.ErrorCode != 0) return (offsets, Refusal.OfLeader(one.ErrorCode));
+                    offsets[one.Name.Partition] = one.Offset;
                 }
             }
 
             return (offsets, KafkaError.None);
         });
+
+    /// <summary>Asks one leader once, as <see cref="ListAsync"/> does.</summary>
+    /// <param name="epochOf">The epoch that a partition's leader must have; null for any.</param>
+    public static async Task<IEnumerable<ListedOffset>> AskLeaderAsync(
+        ClientConnection leader, IEnumerable<TopicPartition> names, long timestamp, bool isCommitted = false,
+        Func<TopicPartition, int>? epochOf = null)
+    {
+        ListOffsetsRequest request = new() { ReplicaId = -1, IsolationLevel = isCommitted ? (sbyte)1 : (sbyte)0 };
+        foreach (IGrouping<string, TopicPartition> topic in names.GroupBy(name => name.Topic))
+            request.Topics.Add(new() { Name = topic.Key, Partitions = [.. topic.Select(QuestionFor)] });
+        ListOffsetsResponse answer = await leader.AskAsync(request, timestamp == LastCopied ? LastCopiedVersion : Version);
+        return answer.Topics.SelectMany(
+            topic => topic.Partitions, (topic, one) => new ListedOffset(new(topic.Name, one.PartitionIndex), one.ErrorCode, one.Offset));
+
+        ListOffsetsRequest.ListOffsetsPartition QuestionFor(TopicPartition name) =>
+            new() { PartitionIndex = name.Partition, Timestamp = timestamp, CurrentLeaderEpoch = epochOf?.Invoke(name) ?? -1 };
+    }
 
     /// <summary>
     /// True if the log of one of the partitions has reached an offset. Asking for <see cref="End"/> is not enough: brokers hide the offsets

@@ -11,7 +11,6 @@ namespace Chronik.Admin;
 /// </summary>
 internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<ImportRoute, PartitionLeader> leaderOf) : IDisposable
 {
-    private const short OffsetsVersion = 5;
     private const short ImportVersion = 0;
     private const sbyte ReadCommitted = 1;
 
@@ -28,26 +27,11 @@ internal sealed class LeaderRequests(KafkaCluster cluster, string place, Func<Im
         IEnumerable<PartitionCopy> copies, long timestamp, Action<PartitionCopy, long> take, bool isCommitted = false) =>
         AskAsync(copies, async (leader, led) =>
         {
-            ListOffsetsRequest request = new() { ReplicaId = -1, IsolationLevel = isCommitted ? ReadCommitted : default };
-            foreach (IGrouping<string, PartitionCopy> topic in led.GroupBy(copy => copy.Name.Topic))
-            {
-                request.Topics.Add(new() { Name = topic.Key });
-                foreach (PartitionCopy copy in topic)
-                {
-                    request.Topics[^1].Partitions.Add(
-                        new() { PartitionIndex = copy.Name.Partition, Timestamp = timestamp, CurrentLeaderEpoch = EpochOf(copy) });
-                }
-            }
-
             Dictionary<TopicPartition, PartitionCopy> asked = led.ToDictionary(copy => copy.Name);
-            foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in (await leader.AskAsync(request, OffsetsVersion)).Topics)
-            {
-                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse one in topic.Partitions)
-                {
-                    PartitionCopy copy = asked[new(topic.Name, one.PartitionIndex)];
-                    if (Succeeds(copy, one.ErrorCode)) take(copy, one.Offset);
-                }
-            }
+            IEnumerable<ListedOffset> listed =
+                await PartitionOffsets.AskLeaderAsync(leader, asked.Keys, timestamp, isCommitted, name => EpochOf(asked[name]));
+            foreach (ListedOffset one in listed)
+                if (Succeeds(asked[one.Name], one.ErrorCode)) take(asked[one.Name], one.Offset);
         });
 
     /// <summary>Fetches committed batches. A leader fills its answer in the order of the copies.</summary>
