@@ -7,15 +7,5 @@ namespace Chronik.Broker.Threads;
 internal sealed class ActorThreadsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    public override ExecutorService Produce(string id) => new Service(id);
-
-    private sealed class Service(string id) : ExecutorService(id)
-    {
-        public override void Execute(IRunnable run) => ActorThreads.Queue(run);
-
-        public override void Shutdown()
-        {
-            // The threads belong to the process.
-        }
-    }
+    public override ExecutorService Produce(string id) => new QueueingExecutor(id, ActorThreads.Queue);
 }

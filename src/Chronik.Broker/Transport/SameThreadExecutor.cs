@@ -50,17 +50,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
         }
     }
 
-    public override ExecutorService Produce(string id) => new Service(id);
-
-    private sealed class Service(string id) : ExecutorService(id)
-    {
-        public override void Execute(IRunnable run) => Queue(run);
-
-        public override void Shutdown()
-        {
-            // The threads belong to the process.
-        }
-    }
+    public override ExecutorService Produce(string id) => new QueueingExecutor(id, Queue);
 
     private sealed class FirstStep(IThreadPoolWorkItem step) : IThreadPoolWorkItem
     {

@@ -51,20 +51,20 @@ internal sealed class ShareChecker(string name)
 
     public void Renews(ShareMember member, IReadOnlyList<ShareRange> ranges, long until)
     {
-        foreach (long at in OffsetsOf(ranges)) _renewals[at] = (member, until);
+        foreach (long at in ranges.Offsets()) _renewals[at] = (member, until);
     }
 
     public void IsRenewed(ShareMember member) => _renewed.Add(member);
 
     public void EndsRenewed(IReadOnlyList<ShareRange> ranges)
     {
-        foreach (long at in OffsetsOf(ranges)) _renewals.Remove(at);
+        foreach (long at in ranges.Offsets()) _renewals.Remove(at);
     }
 
     /// <summary>Returned records have no pause.</summary>
     public void Returns(ReplicaHost leader, IReadOnlyList<ShareRange> ranges)
     {
-        foreach (long at in OffsetsOf(ranges)) _held.Remove((leader, leader.Core.Term, at));
+        foreach (long at in ranges.Offsets()) _held.Remove((leader, leader.Core.Term, at));
     }
 
     /// <param name="pause">For so long, the records still count as held.</param>
@@ -106,9 +106,6 @@ internal sealed class ShareChecker(string name)
             if (batch.First <= at && at < batch.Next) return batch.Next;
         throw Violation($"the start passes {at}");
     }
-
-    private static IEnumerable<long> OffsetsOf(IReadOnlyList<ShareRange> ranges) =>
-        ranges.SelectMany(range => Enumerable.Sequence(range.First.Value, range.Next.Value - 1, 1));
 
     private static void Add(HashSet<long> set, KafkaOffset first, KafkaOffset next)
     {

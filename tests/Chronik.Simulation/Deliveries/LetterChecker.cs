@@ -19,14 +19,14 @@ internal sealed class LetterChecker(Simulation sim, Group group)
     /// <summary>After a take-over, the letters of the records before this offset may be missing or repeated.</summary>
     public long UncertainTo { get; init; }
 
-    public void Delivered(IEnumerable<ShareRange> ranges) => _delivered.UnionWith(ranges.SelectMany(range => OffsetsOf(range)));
+    public void Delivered(IEnumerable<ShareRange> ranges) => _delivered.UnionWith(ranges.Offsets());
 
     public void Acknowledges(IEnumerable<Acknowledgement> all, bool isAnswered)
     {
         foreach (Acknowledgement one in all)
         {
             // A leader answers for deleted records without looking at them. But retention must keep a record that is dead already.
-            IEnumerable<long> kept = OffsetsOf(one).Where(at => at >= group.ProposedStart);
+            IEnumerable<long> kept = one.Offsets().Where(at => at >= group.ProposedStart);
             if (one.Type == AcknowledgeType.Accept) (isAnswered ? _accepted : _mayBeAccepted).UnionWith(kept);
             if (one.Type == AcknowledgeType.Reject && isAnswered) _rejected.UnionWith(kept);
         }
@@ -60,6 +60,4 @@ internal sealed class LetterChecker(Simulation sim, Group group)
     }
 
     private SimulationFailure Violation(string what) => new($"group {group.Check.Name}: {what}");
-
-    private static IEnumerable<long> OffsetsOf(IOffsetRange range) => Enumerable.Sequence(range.First.Value, range.Next.Value - 1, 1);
 }
