@@ -52,7 +52,7 @@ internal sealed record ControllerSetup(
     PublishedMetadata Published,
     Action<Exception> Failed)
 {
-    public NodeRpcClient Rpc => new(Node.Peers, Others);
+    public NodeRpcClient Rpc { get; } = new(Node.Peers, Others);
 
     /// <summary>An unreachable broker is recorded as down after this time.</summary>
     public TimeSpan FenceAfter { get; init; } = TimeSpan.FromSeconds(10);

@@ -1,6 +1,6 @@
-using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -81,8 +81,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     private async Task<KafkaError> WriteOffsetsAsync(MarkerRequest marker)
     {
         if (groups.Find(marker.Partition) is not { } coordinator) return KafkaError.NotCoordinator;
-        MarkerWritten written =
-            await coordinator.Ask<MarkerWritten>(new WriteMarker(marker), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        MarkerWritten written = await DirectAsk<MarkerWritten>.SendAsync(coordinator, new WriteMarker(marker)).ConfigureAwait(false);
         return written.Error;
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -83,8 +84,8 @@ internal sealed class TransactionRouter(
             ],
         };
         // RaisesSince is the request's version: the first in which the end of a transaction raises the producer's epoch (KIP-890).
-        AddPartitionsToTxnResponse answer = await coordinator.Ask<AddPartitionsToTxnResponse>(
-            new TransactionRequest(request, TransactionCoordinator.RaisesSince), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        AddPartitionsToTxnResponse answer = await DirectAsk<AddPartitionsToTxnResponse>.SendAsync(
+            coordinator, new TransactionRequest(request, TransactionCoordinator.RaisesSince)).ConfigureAwait(false);
         return new([
             .. answer.ResultsByTransaction[0].TopicResults.Select(topic => (KafkaError)topic.ResultsByPartition[0].PartitionErrorCode),
         ]);

@@ -180,7 +180,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 internal sealed record LeadershipsSetup(
     NodeContext Node, LocalPartitions Partitions, PartitionLocator Locator, PublishedMetadata Published, PeerRegistry Others)
 {
-    public NodeRpcClient Rpc => new(Node.Peers, Others);
+    public NodeRpcClient Rpc { get; } = new(Node.Peers, Others);
 
     /// <summary>A blocked replica still shows itself as the leader after another one has replaced it.</summary>
     public bool IsLedByAnother(PartitionId id) => Locator.LeaderOf(id) is { IsSome: true } leader && leader != Node.Self;
