@@ -92,7 +92,7 @@ public sealed class ClusterOperator
             Backup = BackupStatus.Aggregate(
                 facts.Values.Select(known => known?.Backup), image, RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
             Restores = restores,
-            AtRisk = new TopicRisks(image, _setup.Settings).All().FindAll(risk => topic is null || risk.Topic == topic),
+            AtRisk = [.. new TopicRisks(image, _setup.Settings).All().Where(risk => topic is null || risk.Topic == topic)],
             IsStarting = isStarting,
         };
 

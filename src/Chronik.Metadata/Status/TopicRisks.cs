@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Chronik.Model;
 
 namespace Chronik.Metadata;
@@ -11,24 +12,19 @@ internal sealed record TopicRisk(string Topic, string Loss, string Reason, strin
 /// <summary>Finds the topics that are at risk because of their placement and their settings. Pure.</summary>
 internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
 {
+    // Each status and each scrape asks, and the search visits all partitions. An entry lives as long as its image.
+    private static readonly ConditionalWeakTable<MetadataImage, Found> Cache = [];
+
     /// <summary>The replicas that a partition needs to have a leader, and to accept writes with acks=all.</summary>
     public static int RequiredReplicas(int replicas, int minInSync) => Math.Max(Majority(replicas), Math.Min(minInSync, replicas));
 
     /// <summary>The risks, sorted by topic. Empty for a single broker, whose operator knows that nothing works without it.</summary>
-    public List<TopicRisk> All()
+    public IReadOnlyList<TopicRisk> All()
     {
-        List<BrokerImage> brokers = [.. image.Brokers.Values.Where(broker => !broker.IsStandby)];
-        if (brokers.Count < 2) return [];
-        bool hasRacks = brokers.Exists(broker => broker.Rack is not null) && brokers.DistinctBy(broker => RackOf(broker.Id)).Count() > 1;
-        List<TopicRisk> risks = [];
-        foreach (TopicImage topic in image.Topics.Values)
-        {
-            TopicRisk? risk = FindNodeLossRisk(topic);
-            if (hasRacks) risk ??= OfRack(topic);
-            if (risk is not null) risks.Add(risk);
-        }
-
-        return [.. risks.OrderBy(risk => risk.Topic, StringComparer.Ordinal)];
+        if (Cache.TryGetValue(image, out Found? found) && ReferenceEquals(found.Settings, settings)) return found.Risks;
+        found = new Found(settings, FindAll());
+        Cache.AddOrUpdate(image, found);
+        return found.Risks;
     }
 
     /// <summary>Null if each partition of the topic works without any one node.</summary>
@@ -51,6 +47,22 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
         ConfigValues.Int(TopicConfigs.Value(image, topic, NodeId.None, settings, TopicConfigs.MinInsyncReplicas));
 
     private static int Majority(int replicas) => (replicas / 2) + 1;
+
+    private List<TopicRisk> FindAll()
+    {
+        List<BrokerImage> brokers = [.. image.Brokers.Values.Where(broker => !broker.IsStandby)];
+        if (brokers.Count < 2) return [];
+        bool hasRacks = brokers.Exists(broker => broker.Rack is not null) && brokers.DistinctBy(broker => RackOf(broker.Id)).Count() > 1;
+        List<TopicRisk> risks = [];
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            TopicRisk? risk = FindNodeLossRisk(topic);
+            if (hasRacks) risk ??= OfRack(topic);
+            if (risk is not null) risks.Add(risk);
+        }
+
+        return [.. risks.OrderBy(risk => risk.Topic, StringComparer.Ordinal)];
+    }
 
     private TopicRisk? OfRack(TopicImage topic)
     {
@@ -84,4 +96,6 @@ internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
     }
 
     private string RackOf(NodeId node) => Placement.RackOf(node, image.Brokers.GetValueOrDefault(node));
+
+    private sealed record Found(BrokerSettings Settings, IReadOnlyList<TopicRisk> Risks);
 }

@@ -122,7 +122,7 @@ internal sealed class ClusterView : IDisposable
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
         IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
         PartitionTally tally = new(_node, image, States);
-        List<TopicRisk> risks = new TopicRisks(image, _node.Settings).All();
+        IReadOnlyList<TopicRisk> risks = new TopicRisks(image, _node.Settings).All();
         return new ClusterReport
         {
             ClusterId = _node.ClusterId,

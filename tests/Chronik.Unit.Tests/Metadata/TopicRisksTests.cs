@@ -41,4 +41,16 @@ public sealed class TopicRisksTests
 
         Assert.Empty(new TopicRisks(world.Image, world.Context.Settings).All());
     }
+
+    [Fact]
+    public void An_image_is_searched_once()
+    {
+        World world = World.Operable(2);
+        BrokerSettings settings = world.Context.Settings;
+        IReadOnlyList<TopicRisk> before = new TopicRisks(world.Image, settings).All();
+        Assert.Same(before, new TopicRisks(world.Image, settings).All());
+
+        World.Granted(world.Create("t"));
+        Assert.Equal(before.Count + 1, new TopicRisks(world.Image, settings).All().Count);
+    }
 }
