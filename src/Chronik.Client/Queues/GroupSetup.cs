@@ -1,5 +1,6 @@
 using Chronik.Metadata;
 using Chronik.Model;
+using static Chronik.Model.QueueKeys;
 
 namespace Chronik.Client;
 
@@ -11,11 +12,6 @@ namespace Chronik.Client;
 /// <param name="user">For the commands in an error; null without a login.</param>
 internal sealed class GroupSetup(string topic, string group, IDictionary<string, string> own, string? user, Action<string> warn)
 {
-    public const string Reset = "share.auto.offset.reset";
-    public const string LetterTopic = "errors.deadletterqueue.topic.name";
-    private const string Backoff = "share.retry.backoff.ms";
-    private const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
-    private const string TakesLetters = "errors.deadletterqueue.group.enable";
     private const int LetterPartitions = 1;
 
     private static readonly Dictionary<string, string> LetterTopicSettings = new() { [TakesLetters] = "true", ["retention.ms"] = "-1" };

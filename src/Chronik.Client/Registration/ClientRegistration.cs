@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,11 +42,11 @@ internal sealed class ClientRegistration(string name)
         configure?.Invoke(options);
 
         // The default would copy one topic's records to the readers of the other topic's letters.
-        bool usesDefault = options.ConfigureGroup && !options.GroupSettings.ContainsKey(GroupSetup.LetterTopic);
+        bool usesDefault = options.ConfigureGroup && !options.GroupSettings.ContainsKey(QueueKeys.LetterTopic);
         if (!usesDefault || Groups.Count(other => other == group) == 1) return options;
         throw new ChronikStartException(
             $"The group {group} reads several topics, but can have only one topic for dead letters. "
-            + $"Give each queue its own group, or set {GroupSetup.LetterTopic} in their GroupSettings.");
+            + $"Give each queue its own group, or set {QueueKeys.LetterTopic} in their GroupSettings.");
     }
 
     private IConfigurationSection? SectionOf(IServiceProvider services) => services.GetService<IConfiguration>()?.GetSection(name);

@@ -11,7 +11,7 @@ namespace Chronik.Client;
 /// </remarks>
 internal sealed class NewGroupCheck(IDialer dialer, ShareOptions options, Action<string> warn)
 {
-    private const string Setting = GroupSetup.Reset;
+    private const string Setting = QueueKeys.Reset;
     private const short Version = 0;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // This timeout is short, because the first fetch waits.

@@ -5,10 +5,10 @@ namespace Chronik.Metadata;
 /// <summary>The configs for the dead letters of share groups, with the names of KIP-1191.</summary>
 internal static class DeadLetterConfigs
 {
-    public const string Topic = "errors.deadletterqueue.topic.name";
-    public const string Consent = "errors.deadletterqueue.group.enable";
+    public const string Topic = QueueKeys.LetterTopic;
+    public const string Consent = QueueKeys.TakesLetters;
     public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
-    public const string Copies = "errors.deadletterqueue.copy.record.enable";
+    public const string Copies = QueueKeys.LetterCopies;
 
     /// <summary>The last user to set the topic or copy.record.enable. Only brokers set this config, and clients do not see it.</summary>
     public const string Author = "chronik.letters.author";

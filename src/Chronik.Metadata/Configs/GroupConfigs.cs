@@ -11,10 +11,10 @@ public static class GroupConfigs
     internal const string ShareLockDuration = "share.record.lock.duration.ms";
     internal const string ShareDeliveryCount = "share.delivery.count.limit";
     internal const string ShareMaxLocks = "share.partition.max.record.locks";
-    internal const string ShareReset = "share.auto.offset.reset";
+    internal const string ShareReset = QueueKeys.Reset;
     internal const string ShareIsolation = "share.isolation.level";
     internal const string ShareRenewal = "share.renew.acknowledge.enable";
-    internal const string ShareBackoff = "share.retry.backoff.ms";
+    internal const string ShareBackoff = QueueKeys.Backoff;
     internal const string ShareBackoffMax = "share.retry.backoff.max.ms";
     internal const string StreamsStandbys = "streams.num.standby.replicas";
     internal const string StreamsDelay = "streams.initial.rebalance.delay.ms";

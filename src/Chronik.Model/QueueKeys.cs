@@ -1,0 +1,11 @@
+namespace Chronik.Model;
+
+/// <summary>The names of the settings of a queue that both the client and the broker use.</summary>
+internal static class QueueKeys
+{
+    public const string Reset = "share.auto.offset.reset";
+    public const string Backoff = "share.retry.backoff.ms";
+    public const string LetterTopic = "errors.deadletterqueue.topic.name";
+    public const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
+    public const string TakesLetters = "errors.deadletterqueue.group.enable";
+}
