@@ -12,6 +12,11 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     : RouteFamily
 {
     private static readonly RouteAccess Access = new(HttpAudience.KafkaClients) { IsRegistry = true };
+    private static readonly string[] Paging = ["offset", "limit"];
+    private static readonly string[] Listing = [.. Paging, "deleted", "deletedOnly"];
+    private static readonly string[] SchemaFilters = ["subjectPrefix", "latestOnly", "ruleType", "invalidOnly"];
+    private static readonly string[] OneVersion = ["deleted", "deletedOnly", "format", "referenceFormat"];
+    private static readonly string[] OneId = ["subject", "fetchMaxId", "format", "referenceFormat"];
 
     private readonly RequestLimits _limits = new();
 
@@ -25,31 +30,31 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
         // Serializers ask this first. Without associations, they use the subjects TOPIC-key and TOPIC-value.
         Route("GET", "/associations/resources/{namespace}/{name}", _ => new JsonArray()),
 
-        Route("GET", "/subjects", SubjectsApi.ListAsync),
-        Route("POST", "/subjects/{subject}", SubjectsApi.LookUpAsync) with { IsChange = false },
+        Lookup("GET", "/subjects", SubjectsApi.ListAsync, [.. Listing, "subjectPrefix"]),
+        Lookup("POST", "/subjects/{subject}", SubjectsApi.LookUpAsync, [.. OneVersion, "normalize"]),
         Change("DELETE", "/subjects/{subject}", SubjectsApi.DeleteAsync, "permanent"),
-        Route("GET", "/subjects/{subject}/metadata", SubjectsApi.WithMetadataAsync),
-        Route("GET", "/subjects/{subject}/versions", SubjectsApi.VersionsAsync),
+        Lookup("GET", "/subjects/{subject}/metadata", SubjectsApi.WithMetadataAsync, [.. OneVersion, "key", "value"]),
+        Lookup("GET", "/subjects/{subject}/versions", SubjectsApi.VersionsAsync, [.. Listing, "deletedAsNegative"]),
         Change("POST", "/subjects/{subject}/versions", SubjectsApi.RegisterAsync, "normalize", "format", "referenceFormat"),
-        Route("GET", "/subjects/{subject}/versions/{version}", SubjectsApi.VersionAsync),
+        Lookup("GET", "/subjects/{subject}/versions/{version}", SubjectsApi.VersionAsync, OneVersion),
         Change("DELETE", "/subjects/{subject}/versions/{version}", SubjectsApi.DeleteVersionAsync, "permanent"),
-        Route("GET", "/subjects/{subject}/versions/{version}/schema", SubjectsApi.VersionAsync, isTextOnly: true),
-        Route("GET", "/subjects/{subject}/versions/{version}/referencedby", SubjectsApi.ReferrersAsync),
-        Route("POST", "/compatibility/subjects/{subject}/versions", SubjectsApi.CheckAsync) with { IsChange = false },
-        Route("POST", "/compatibility/subjects/{subject}/versions/{version}", SubjectsApi.CheckAsync) with { IsChange = false },
+        Lookup("GET", "/subjects/{subject}/versions/{version}/schema", SubjectsApi.VersionAsync, OneVersion, isTextOnly: true),
+        Lookup("GET", "/subjects/{subject}/versions/{version}/referencedby", SubjectsApi.ReferrersAsync, Listing),
+        Lookup("POST", "/compatibility/subjects/{subject}/versions", SubjectsApi.CheckAsync, ["normalize", "verbose"]),
+        Lookup("POST", "/compatibility/subjects/{subject}/versions/{version}", SubjectsApi.CheckAsync, ["normalize", "verbose"]),
 
-        Route("GET", "/schemas", SchemasApi.ListAsync),
+        Lookup("GET", "/schemas", SchemasApi.ListAsync, [.. Listing, .. SchemaFilters, "referenceFormat"]),
         Route("GET", "/schemas/types", _ => new JsonArray("AVRO", "JSON", "PROTOBUF")),
-        Route("GET", "/schemas/ids/{id}", SchemasApi.GetAsync),
-        Route("GET", "/schemas/ids/{id}/schema", SchemasApi.GetAsync, isTextOnly: true),
-        Route("GET", "/schemas/ids/{id}/subjects", SchemasApi.SubjectsAsync),
-        Route("GET", "/schemas/ids/{id}/versions", SchemasApi.VersionsAsync),
-        Route("GET", "/schemas/guids/{guid}", SchemasApi.GetAsync),
-        Route("GET", "/schemas/guids/{guid}/ids", SchemasApi.IdsAsync),
+        Lookup("GET", "/schemas/ids/{id}", SchemasApi.GetAsync, OneId),
+        Lookup("GET", "/schemas/ids/{id}/schema", SchemasApi.GetAsync, OneId, isTextOnly: true),
+        Lookup("GET", "/schemas/ids/{id}/subjects", SchemasApi.SubjectsAsync, [.. Listing, "subject"]),
+        Lookup("GET", "/schemas/ids/{id}/versions", SchemasApi.VersionsAsync, [.. Listing, "subject"]),
+        Lookup("GET", "/schemas/guids/{guid}", SchemasApi.GetAsync, OneId),
+        Lookup("GET", "/schemas/guids/{guid}/ids", SchemasApi.IdsAsync, [.. Paging, "subject"]),
 
         .. SettingsRoutes(""),
         .. SettingsRoutes("/{subject}"),
-        Route("GET", "/contexts", SettingsApi.ContextsAsync),
+        Lookup("GET", "/contexts", SettingsApi.ContextsAsync, [.. Paging, "contextPrefix"]),
         Change("DELETE", "/contexts/{context}", SettingsApi.DeleteContextAsync),
     ];
 
@@ -117,13 +122,17 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
 
     private HttpRoute[] SettingsRoutes(string scope) =>
     [
-        Route("GET", $"/config{scope}", SettingsApi.ConfigAsync),
+        Lookup("GET", $"/config{scope}", SettingsApi.ConfigAsync, ["defaultToGlobal"]),
         Change("PUT", $"/config{scope}", SettingsApi.SetConfigAsync),
         Change("DELETE", $"/config{scope}", SettingsApi.DeleteConfigAsync),
-        Route("GET", $"/mode{scope}", SettingsApi.ModeAsync),
+        Lookup("GET", $"/mode{scope}", SettingsApi.ModeAsync, ["defaultToGlobal"]),
         Change("PUT", $"/mode{scope}", SettingsApi.SetModeAsync, "force"),
         Change("DELETE", $"/mode{scope}", SettingsApi.DeleteModeAsync, "recursive"),
     ];
+
+    private HttpRoute Lookup(
+        string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, string[] parameters, bool isTextOnly = false) =>
+        Route(method, pattern, answer, isTextOnly) with { IsChange = false, Input = new() { Parameters = parameters } };
 
     private HttpRoute Change(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, params string[] parameters)
     {

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>Walks the routes of the HTTP port and of the schema registry that change something.</summary>
+/// <summary>Walks the routes of the HTTP port and of the schema registry.</summary>
 public sealed class RouteInputTests
 {
     private static readonly AuditLog Audit = new(NullLogger.Instance, TimeProvider.System);
@@ -17,6 +17,8 @@ public sealed class RouteInputTests
     [
         .. NodeConsole.Routes(() => null, Audit).SelectMany(family => family.Routes),
         .. new RegistryRoutes(() => null, () => null, () => "", Audit).Routes,
+        .. new HealthRoutes(() => null, () => Task.FromResult<string?>(null), () => null, "").Routes,
+        .. new MetricsRoutes(_ => Task.CompletedTask).Routes,
     ];
 
     private static IEnumerable<HttpRoute> Changes => All.Where(route => route.IsChange);
@@ -87,6 +89,8 @@ public sealed class RouteInputTests
     [InlineData("/cluster/nodes/{node}/drain", "gr%C3%BCn%0A", "", "gr%C3%BCn%0A was ignored")]
     [InlineData("/cluster/nodes/{node}/drain", "", """{"dryRun": false, "reason": "after the dry run"}""", "reads no body")]
     [InlineData("/cluster/moves", "cancel=true", "", "cancel was ignored")]
+    [InlineData("/health/ready", "in-sync", "", "in-sync has no value")]
+    [InlineData("/cluster/status", "topic=a&dry-run", "", "dry-run was ignored")]
     [InlineData("/cluster/backup/verify", "quick", "", "quick has no value")]
     [InlineData("/subjects/{subject}/versions", "normalize=true&verbose=true", "", "verbose was ignored")]
     public async Task Harmless_input_gets_a_warning(string pattern, string query, string body, string warning)
@@ -102,7 +106,16 @@ public sealed class RouteInputTests
     public Task A_field_that_should_limit_a_change_is_not_ignored(string pattern, string body) =>
         AssertRefusedAsync([RouteOf(pattern)], () => Request("", body));
 
-    private static HttpRoute RouteOf(string pattern) => Changes.First(route => route.Pattern == pattern);
+    [Fact]
+    public Task No_route_is_silent_about_an_unknown_parameter() => Assert.AllAsync(All, async route =>
+    {
+        HttpContext context = Request("colour=red");
+        HttpRefusal? refusal = await InputCheck.FindRefusalAsync(context, route);
+        Assert.Equal(route.Input.IsStrict, refusal is not null);
+        Assert.Contains("colour", refusal?.Reason ?? $"{context.Response.Headers.Warning}");
+    });
+
+    private static HttpRoute RouteOf(string pattern) => Changes.Concat(All).First(route => route.Pattern == pattern);
 
     private static Task AssertRefusedAsync(IEnumerable<HttpRoute> routes, Func<HttpContext> request) =>
         Assert.AllAsync(routes, async route => Assert.Equal(400, (await InputCheck.FindRefusalAsync(request(), route))?.Status));

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>The route table of a node that is starting, with one more family. No test here opens a port.</summary>
+/// <summary>The route table of a node that is starting, with one more family.</summary>
 public sealed class RouteTableTests : IAsyncLifetime
 {
     private readonly WebApplication _app;
@@ -69,12 +69,28 @@ public sealed class RouteTableTests : IAsyncLifetime
     public async Task The_console_has_no_data_while_the_node_is_starting(string path) =>
         Assert.StartsWith("503", await SendAsync(AccessMode.Off, "GET", path));
 
-    private async Task<string> SendAsync(AccessMode mode, string method, string path, string host = "localhost", string? origin = null)
+    [Fact]
+    public async Task A_failing_route_says_its_cause()
+    {
+        _app.Urls.Add("http://127.0.0.1:0");
+        _app.Run(TableOf(AccessMode.Off).RespondAsync);
+        await _app.StartAsync();
+        using HttpClient client = new();
+        using HttpResponseMessage response = await client.GetAsync(new Uri($"{_app.Urls.Single()}/shop/broken"));
+        Assert.Equal(HttpStatusCode.InternalServerError, response.StatusCode);
+        Assert.Contains("IOException: the shelf fell", await response.Content.ReadAsStringAsync());
+    }
+
+    private RouteTable TableOf(AccessMode mode)
     {
         HttpLogins logins = new(new AccessSettings { Mode = mode }, new NodeEndpoints(ChronikOptions.Load()).HttpPolicy);
         AuditLog audit = new(NullLogger.Instance, TimeProvider.System);
         HttpGuard guard = new(new HostNames([], _ => { }), logins);
-        RouteTable table = new(guard, [new ShopRoutes(), .. NodeConsole.Routes(() => null, audit)], "no family", _app.Services);
+        return new(guard, [new ShopRoutes(), .. NodeConsole.Routes(() => null, audit)], "no family", _app.Services);
+    }
+
+    private async Task<string> SendAsync(AccessMode mode, string method, string path, string host = "localhost", string? origin = null)
+    {
         using MemoryStream body = new();
         DefaultHttpContext context = new();
         context.Connection.RemoteIpAddress = IPAddress.Loopback;
@@ -83,7 +99,7 @@ public sealed class RouteTableTests : IAsyncLifetime
         context.Request.Host = new HostString(host);
         if (origin is not null) context.Request.Headers.Origin = origin;
         context.Response.Body = body;
-        await table.RespondAsync(context);
+        await TableOf(mode).RespondAsync(context);
         return $"{context.Response.StatusCode} {Encoding.UTF8.GetString(body.ToArray()).TrimEnd()}";
     }
 
@@ -97,6 +113,7 @@ public sealed class RouteTableTests : IAsyncLifetime
             new("DELETE", "/shop/items/{item}", Operators, EchoAsync),
             new("GET", "/shop/items/{item}/price", Operators, EchoAsync),
             new("GET", "/shop/forgotten", default, EchoAsync),
+            new("GET", "/shop/broken", Operators, _ => throw new IOException("the shelf fell")),
         ];
 
         public override RouteAccess AccessWithoutRoute => Operators;

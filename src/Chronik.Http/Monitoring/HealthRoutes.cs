@@ -16,7 +16,7 @@ internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<Task<string?>
     public override IEnumerable<HttpRoute> Routes =>
     [
         new(HttpRoute.AnyMethod, "/health/live", Probes, context => PlainText.WriteAsync(context, StatusCodes.Status200OK, "live")),
-        new(HttpRoute.AnyMethod, "/health/ready", Probes, ReadyAsync),
+        new(HttpRoute.AnyMethod, "/health/ready", Probes, ReadyAsync) { Input = new() { Flags = ["in-sync"] } },
     ];
 
     public override RouteAccess AccessWithoutRoute => Probes;
@@ -27,15 +27,14 @@ internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<Task<string?>
 
     private async Task ReadyAsync(HttpContext context)
     {
-        (int status, string text) = await JudgeAsync(context.Request.Query["in-sync"].ToString()).ConfigureAwait(false);
+        (int status, string text) = await JudgeAsync(context.IsFlagSet("in-sync")).ConfigureAwait(false);
         await PlainText.WriteAsync(context, status, text).ConfigureAwait(false);
     }
 
-    private async Task<(int Status, string Text)> JudgeAsync(string inSync)
+    private async Task<(int Status, string Text)> JudgeAsync(bool inSync)
     {
-        if (inSync is not ("" or "false" or "true")) return (StatusCodes.Status400BadRequest, "in-sync is true or false");
         string? reason = whyNotReady();
-        if (reason is null && inSync == "true") reason = await whyNotCaughtUp().ConfigureAwait(false);
+        if (reason is null && inSync) reason = await whyNotCaughtUp().ConfigureAwait(false);
         if (reason is not null) return (StatusCodes.Status503ServiceUnavailable, reason);
         return (StatusCodes.Status200OK, remark() is { } problem ? $"ready, but {problem}" : "ready");
     }

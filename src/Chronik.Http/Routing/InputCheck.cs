@@ -13,15 +13,15 @@ namespace Chronik.Http;
 internal static class InputCheck
 {
     private const int BodyCharsMax = 16 << 10; // Options fill a few lines. The rest of a body that no route needs stays unread.
+    private const int WarningsMax = 10; // Proxies refuse an answer with large headers.
 
     /// <summary>Why the request must not be served; null if it may.</summary>
     public static async Task<HttpRefusal?> FindRefusalAsync(HttpContext context, HttpRoute route)
     {
         RouteInput input = route.Input;
-        if (!route.IsChange && !input.IsStrict) return null;
         foreach ((string name, StringValues value) in context.Request.Query)
         {
-            if (CheckParameter(context, input, name, value.ToString()) is { } refusal) return refusal;
+            if (CheckParameter(context, route, name, value.ToString()) is { } refusal) return refusal;
         }
 
         if (!route.IsChange || context.IsFlagSet(DryRun.Name)) return null;
@@ -34,14 +34,21 @@ internal static class InputCheck
     /// <summary>The value of one of the route's <see cref="RouteInput.Flags"/>.</summary>
     public static bool IsFlagSet(this HttpContext context, string name) => context.Request.Query[name].ToString() == "true";
 
-    private static HttpRefusal? CheckParameter(HttpContext context, RouteInput input, string name, string value)
+    /// <summary>Tells the sender about input without an effect. 299 is the code for a warning that lasts, as in Kubernetes.</summary>
+    public static void Warn(HttpContext context, string text)
     {
+        if (context.Response.Headers.Warning.Count < WarningsMax) context.Response.Headers.Append("Warning", $"299 - \"{text}\"");
+    }
+
+    private static HttpRefusal? CheckParameter(HttpContext context, HttpRoute route, string name, string value)
+    {
+        RouteInput input = route.Input;
         StringComparer names = input.IsStrict ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
         if (input.Flags.Contains(name, names)) return CheckFlag(context, name, value);
         if (input.Parameters.Contains(name, names)) return null;
         string reason = $"is not a parameter here; there are: {string.Join(", ", input.Names.DefaultIfEmpty("none"))}";
         if (input.IsStrict || input.Refuses(name)) return HttpRefusal.BadRequest($"{name} {reason}");
-        if (DryRun.IsAskedBy(name, value)) return RefuseDryRun(input);
+        if (route.IsChange && DryRun.IsAskedBy(name, value)) return RefuseDryRun(input);
         Warn(context, $"{Uri.EscapeDataString(name)} was ignored: it {reason}");
         return null;
     }
@@ -80,7 +87,4 @@ internal static class InputCheck
     }
 
     private static HttpRefusal RefuseDryRun(RouteInput input) => DryRun.Refusal(input.Flags.Contains(DryRun.Name));
-
-    // 299 is the code for a warning that lasts, as Kubernetes sends it for an unknown field.
-    private static void Warn(HttpContext context, string text) => context.Response.Headers.Append("Warning", $"299 - \"{text}\"");
 }

@@ -23,12 +23,29 @@ internal sealed class RouteTable
     /// <summary>The table that serves a request.</summary>
     public static RouteTable Of(HttpContext context) => context.Features.GetRequiredFeature<RouteTable>();
 
-    public Task RespondAsync(HttpContext context)
+    /// <summary>An unexpected failure is answered with its cause, and thrown again, so that the web server logs it.</summary>
+    public async Task RespondAsync(HttpContext context)
     {
         context.Features.Set(this);
         Branch branch = _branches.First(candidate => candidate.Family.Owns(context.Request.Path));
-        return branch.Family.AroundChecksAsync(context, _ => RouteAsync(branch, context));
+        try
+        {
+            await branch.Family.AroundChecksAsync(context, _ => RouteAsync(branch, context)).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (CanAnswer(context) && failure is not BadHttpRequestException)
+        {
+            context.Response.ContentLength = null;
+            context.Response.Headers.ContentEncoding = default;
+            context.Response.Headers.Connection = "close"; // The web server closes it after an exception.
+            await branch.Family.RefuseAsync(context, HttpRefusal.Failed(failure)).ConfigureAwait(false);
+            await context.Response.CompleteAsync().ConfigureAwait(false);
+            throw;
+        }
     }
+
+    /// <summary>A request has its route once it has passed the checks of access. Nobody else learns a cause.</summary>
+    private static bool CanAnswer(HttpContext context) =>
+        context.Features.Get<HttpRoute>() is not null && !context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested;
 
     private static Task AnswerWithoutRouteAsync(RouteFamily family, HttpRoute[] ofOtherMethods, HttpContext context)
     {

@@ -35,7 +35,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     public override IEnumerable<HttpRoute> Routes =>
     [
-        new("GET", "/cluster/status", Operators, StatusAsync),
+        new("GET", "/cluster/status", Operators, StatusAsync) { Input = new() { Parameters = ["topic"] } },
         new("GET", "/cluster/nodes/{node}/can-stop", Operators, context => WithBrokerAsync(context, CanStopAsync)),
         BrokerChange("POST", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
         BrokerChange("DELETE", "/cluster/nodes/{node}/demote", DemoteAsync, OnlyDryRun),
@@ -89,7 +89,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             Task answer = node() is null ? RefuseAsync(context, HttpRefusal.Starting) : next(context);
             await answer.ConfigureAwait(false);
         }
-        catch (ObjectStoreException refused)
+        catch (ObjectStoreException refused) when (!context.Response.HasStarted)
         {
             await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
         }
@@ -277,6 +277,14 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         context.Response.ContentType = "application/x-ndjson";
         while (await Task.WhenAny(work.Result, Task.Delay(TimeSpan.FromSeconds(1))).ConfigureAwait(false) != work.Result)
             await WriteLineAsync(work.Progress()).ConfigureAwait(false);
+        if (context.Response.HasStarted && work.Result.Exception?.InnerException is { } cause)
+        {
+            // The status is sent already. The exception then breaks the answer off, so that no client takes this line for a result.
+            OperationAnswer failed = new(false, nameof(KafkaError.UnknownServerError), HttpRefusal.Failed(cause).Reason);
+            string line = JsonSerializer.Serialize(failed, ClusterJson.Default.OperationAnswer);
+            await context.Response.WriteAsync(line + "\n", context.RequestAborted).ConfigureAwait(false);
+        }
+
         await WriteLineAsync(await work.Result.ConfigureAwait(false)).ConfigureAwait(false);
 
         Task WriteLineAsync(T line) => context.Response.WriteAsync(JsonSerializer.Serialize(line, type) + "\n", context.RequestAborted);

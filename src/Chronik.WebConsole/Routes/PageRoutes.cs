@@ -16,6 +16,7 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
 
     private static readonly RouteAccess Users = new(HttpAudience.OperatorsAndClients, CrossSiteCheck.None);
     private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.None);
+    private static readonly RouteInput ListInput = new() { Parameters = ["filter", "order", "offset", "limit"] };
 
     // AfterChecksAsync refuses all methods but GET, also for paths without a route.
     public override IEnumerable<HttpRoute> Routes =>
@@ -23,8 +24,11 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
         new(HttpRoute.AnyMethod, "/", Users, FirstView.SendAsync),
         new(HttpRoute.AnyMethod, Prefix + "{**file}", Users, SendFileAsync) { Condition = path => Path.HasExtension(path.Value) },
         new(HttpRoute.AnyMethod, Prefix + "cluster", Operators, context => WhenStartedAsync(context, SendClusterAsync)),
-        new(HttpRoute.AnyMethod, Prefix + "partitions", Operators, context => WhenStartedAsync(context, SendPartitionsAsync)),
-        new(HttpRoute.AnyMethod, Prefix + "groups", Operators, context => WhenStartedAsync(context, SendGroupsAsync)),
+        new(HttpRoute.AnyMethod, Prefix + "partitions", Operators, context => WhenStartedAsync(context, SendPartitionsAsync))
+        {
+            Input = ListInput with { Parameters = [.. ListInput.Parameters, "only", "internal"] },
+        },
+        new(HttpRoute.AnyMethod, Prefix + "groups", Operators, context => WhenStartedAsync(context, SendGroupsAsync)) { Input = ListInput },
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -60,27 +64,39 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
 
     private static Task SendPartitionsAsync(ClusterView view, HttpContext context)
     {
-        bool onlyProblems = Text(context, "only") == "problems";
-        bool withInternal = Text(context, "internal") != "";
-        Task<PartitionPage> page = view.PartitionsAsync(QueryOf(context), onlyProblems, withInternal, HttpCaller.Of(context).SeesTopic);
+        bool onlyProblems = Choice(context, "only", "problems") == "problems";
+        bool withInternal = Text(context, "internal").ToUpperInvariant() is not ("" or "FALSE" or "0" or "NO" or "OFF");
+        ListQuery query = QueryOf(context, "name", "state", "lag", "size");
+        Task<PartitionPage> page = view.PartitionsAsync(query, onlyProblems, withInternal, HttpCaller.Of(context).SeesTopic);
         return WriteAsync(page, StatusJson.Default.PartitionPage, context);
     }
 
     private static Task SendGroupsAsync(ClusterView view, HttpContext context)
     {
-        Task<GroupPage> page = view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees);
+        Task<GroupPage> page = view.Groups.PageAsync(QueryOf(context, "id", "lag", "condition"), topic: null, HttpCaller.Of(context).Sees);
         return WriteAsync(page, StatusJson.Default.GroupPage, context);
     }
 
-    private static ListQuery QueryOf(HttpContext context)
-    {
-        return new ListQuery(Text(context, "filter"), Text(context, "order"), Number("offset", 0), Number("limit", ListQuery.Rows));
+    private static ListQuery QueryOf(HttpContext context, params string[] orders) => new(
+        Text(context, "filter"), Choice(context, "order", orders), Number(context, "offset", 0), Number(context, "limit", ListQuery.Rows));
 
-        int Number(string name, int otherwise) => int.TryParse(Text(context, name), out int number) ? number : otherwise;
-    }
+    private static int Number(HttpContext context, string name, int otherwise) =>
+        int.TryParse(Read(context, name, text => int.TryParse(text, out _), "a whole number"), out int number) ? number : otherwise;
+
+    private static string Choice(HttpContext context, string name, params string[] choices) =>
+        Read(context, name, text => choices.Contains(text), string.Join(" or ", choices));
 
     private static string Text(HttpContext context, string name) =>
-        context.Request.Query[name].ToString() is { Length: <= ParameterLengthMax } text ? text : "";
+        Read(context, name, text => text.Length <= ParameterLengthMax, $"at most {ParameterLengthMax} characters long");
+
+    /// <summary>Empty for a wrong value. That gets only a warning, because released nodes have accepted it.</summary>
+    private static string Read(HttpContext context, string name, Func<string, bool> isValid, string expected)
+    {
+        string text = context.Request.Query[name].ToString();
+        if (text.Length == 0 || isValid(text)) return text;
+        InputCheck.Warn(context, $"{name} was ignored: it must be {expected}");
+        return "";
+    }
 
     private static Task SendStatusAsync(HttpContext context, int status)
     {

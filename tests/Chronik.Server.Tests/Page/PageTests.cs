@@ -85,6 +85,8 @@ public sealed class PageTests(ConsoleBroker broker)
             JsonElement folded = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&order={order}");
             Assert.Equal((2, 4), (folded.GetProperty("total").GetInt32(), folded.GetProperty("hidden").GetInt32()));
             Assert.Equal(2, folded.GetProperty("rows").GetArrayLength());
+            JsonElement declined = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&internal=false&order={order}");
+            Assert.Equal(2, declined.GetProperty("total").GetInt32());
             JsonElement whole = await broker.Api.GetAsync($"/page/partitions?filter=_offsets&internal=on&order={order}");
             Assert.Equal((6, 0), (whole.GetProperty("total").GetInt32(), whole.GetProperty("hidden").GetInt32()));
         }
