@@ -5,7 +5,7 @@ namespace Chronik.Metadata;
 /// <summary>How many replicas a topic should have.</summary>
 /// <remarks>
 /// A topic's <c>WantedFactor</c> is the number of replicas up to which the balancer adds some; 0 means that none is recorded. With 0, the
-/// internal topics and _schemas still "grow": they get up to 3 replicas as brokers join.
+/// internal topics and _schemas still "grow": they get up to 3 replicas as brokers join. So do topics with <see cref="FollowsCluster"/>.
 /// </remarks>
 internal static class ReplicationFactors
 {
@@ -13,14 +13,27 @@ internal static class ReplicationFactors
     public const int Safe = 3;
 
     /// <summary>
+    /// The wanted factor of a topic that got 3 replicas only because the cluster had grown. Version 0.5 treats it like 0, and replaces it
+    /// when an operator chooses a factor. So it needs no new level.
+    /// </summary>
+    public const int FollowsCluster = -1;
+
+    /// <summary>
     /// The number of replicas up to which the balancer extends a topic, if there are enough brokers; 0 to leave the topic as it is.
     /// </summary>
     /// <param name="settings">The controller's.</param>
     public static int Wanted(MetadataImage image, TopicImage topic, BrokerSettings settings)
     {
+        if (topic.WantedFactor == FollowsCluster) return Safe;
         if (topic.WantedFactor > 0 || !GrowsWithCluster(image, topic.Name)) return topic.WantedFactor;
-        string key = topic.Name == TopicNames.TransactionState ? InternalTopics.TransactionStateFactor : InternalTopics.OffsetsFactor;
-        return Math.Min(Safe, BrokerConfigs.IntValue(image, NodeId.None, settings, key));
+        return Math.Min(Safe, BrokerConfigs.IntValue(image, NodeId.None, settings, KeyOf(topic)));
+    }
+
+    /// <summary>Records that the cluster has chosen a new topic's factor, if no setting has. The client must have named none.</summary>
+    public static void NoteDefault(Draft draft, TopicImage topic)
+    {
+        if (topic.ReplicationFactor != Safe || !BrokerConfigs.BeganSmall(draft.Image) || GrowsWithCluster(draft.Image, topic.Name)) return;
+        if (!IsSet(draft, BrokerConfigs.DefaultReplicationFactor)) draft.Add(new FactorWanted(topic.Id, FollowsCluster));
     }
 
     /// <summary>Records that an operator has chosen a topic's replicas, so that the balancer adds none.</summary>
@@ -39,11 +52,28 @@ internal static class ReplicationFactors
 
     /// <summary>True if a topic has its replicas only because the cluster has grown. It gives them back when brokers leave.</summary>
     public static bool HasFollowedGrowth(MetadataImage image, TopicImage topic) =>
-        topic is { WantedFactor: 0, ReplicationFactor: <= Safe } && GrowsWithCluster(image, topic.Name)
-        && BrokerConfigs.BeganSmall(image);
+        topic.ReplicationFactor <= Safe && BrokerConfigs.BeganSmall(image)
+        && (topic.WantedFactor == FollowsCluster || (topic.WantedFactor == 0 && GrowsWithCluster(image, topic.Name)));
+
+    /// <summary>The fewest replicas that the operator's settings allow for a topic that has followed the cluster's growth.</summary>
+    /// <param name="isForGood">True for a removal or a standby, which the settings of internal topics do not hold up.</param>
+    public static int Fewest(Draft draft, TopicImage topic, bool isForGood)
+    {
+        BrokerSettings settings = draft.Context.Settings;
+        // With fewer replicas than min.insync.replicas, writes would be acknowledged with fewer copies than it promises.
+        if (topic.WantedFactor == FollowsCluster)
+            return ConfigValues.Int(TopicConfigs.Value(draft.Image, topic, NodeId.None, settings, TopicConfigs.MinInsyncReplicas));
+        return !isForGood && IsSet(draft, KeyOf(topic)) ? Wanted(draft.Image, topic, settings) : 1;
+    }
 
     /// <summary>The brokers that may get replicas, also those that are down.</summary>
     public static int UsableBrokers(MetadataImage image) => image.Brokers.Values.Count(broker => !broker.IsDraining);
+
+    private static string KeyOf(TopicImage internalTopic) =>
+        internalTopic.Name == TopicNames.TransactionState ? InternalTopics.TransactionStateFactor : InternalTopics.OffsetsFactor;
+
+    private static bool IsSet(Draft draft, string key) =>
+        BrokerConfigs.Synonyms(draft.Image, draft.Context.Self, draft.Context.Settings, key)[0].Source != ConfigSource.Default;
 
     /// <summary>
     /// True for the topics that get more replicas as brokers join. Not below level 6, which cannot record that an operator wants fewer.

@@ -123,6 +123,8 @@ public sealed class ClusterOperator
             .. from topic in Image.Topics.Values
                from partition in topic.Partitions.Select((partition, i) => (Image: partition, Number: i))
                where partition.Image.Removing.Contains(node)
+               // A move that only removes a replica cannot be cancelled. If the drain began it, the balancer adds the replica again.
+               where !partition.Image.Adding.IsEmpty || !ReplicationFactors.HasFollowedGrowth(Image, topic)
                select new Reassignment(topic.Name, partition.Number, Target: null), // A null target cancels the move.
         ];
         if (leaving.Count == 0) return result;

@@ -47,6 +47,7 @@ internal static class BrokerCommands
         return new ItemResult(KafkaError.None, null);
     }
 
+    /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
     public static ItemResult Drain(Draft draft, DrainBroker drain)
     {
         MetadataImage image = draft.Image;
@@ -56,19 +57,16 @@ internal static class BrokerCommands
         bool leaves = drain.IsDraining && (drain.ThenRemove || broker.IsLeaving); // A plain drain request does not cancel a removal.
         bool isStandby = drain.IsDraining && !leaves && (drain.AsStandby || broker.IsStandby); // Nor does it end a standby.
         if (isStandby && draft.RefuseBelowLevel(FeatureLevel.DataCenters, "A standby") is { } tooLow) return tooLow.ToResult();
-        if (broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == isStandby)
-            return new ItemResult(KafkaError.None, null);
-        if (drain.IsDraining)
-        {
-            // Internal topics that grew with the cluster shrink again. This changes draft.Image; 'image' is the state before.
-            if (leaves || isStandby) FactorCommands.UndoGrowth(draft, drain.Id);
-            string? reason = RefuseToDrain(image, drain.Id);
-            if (leaves) reason ??= RefuseToRemove(draft.Image, broker);
-            if (reason is not null) return new ItemResult(KafkaError.PolicyViolation, reason);
-        }
+        bool isRepeated = broker.IsDraining == drain.IsDraining && broker.IsLeaving == leaves && broker.IsStandby == isStandby;
+        if (!isRepeated) draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = isStandby });
+        if (!drain.IsDraining) return new ItemResult(KafkaError.None, null);
 
-        draft.Add(new BrokerDrainingChanged(drain.Id, drain.IsDraining, leaves) { IsStandby = isStandby });
-        return new ItemResult(KafkaError.None, null);
+        // A repeated command also lowers the factors, because a partition may have lacked a majority the first time.
+        string? note = FactorCommands.UndoGrowth(draft, isForGood: leaves || isStandby);
+        if (isRepeated) return new ItemResult(KafkaError.None, note);
+        string? reason = RefuseToDrain(image, drain.Id);
+        if (leaves) reason ??= RefuseToRemove(draft.Image, broker);
+        return reason is null ? new ItemResult(KafkaError.None, note) : new ItemResult(KafkaError.PolicyViolation, reason);
     }
 
     public static ItemResult Demote(Draft draft, DemoteBroker demote)

@@ -9,6 +9,8 @@ namespace Chronik.Metadata;
 /// </summary>
 internal static class FactorCommands
 {
+    private static readonly string TooFew = $" With fewer than {ReplicationFactors.Safe} replicas, the loss of one node stops a partition.";
+
     public static ItemResult Change(Draft draft, ChangeReplicationFactor change)
     {
         if (Refuse(draft, change) is { } refusal) return refusal.ToResult();
@@ -26,23 +28,33 @@ internal static class FactorCommands
     }
 
     /// <summary>
-    /// Removes a leaving broker's replicas of those internal topics that got more replicas only because the cluster grew. Otherwise the
-    /// third broker of a small cluster could neither leave nor become a standby. A partition that cannot move now keeps its replica.
+    /// Removes those replicas of draining brokers that no other broker can take, and that exist only because the cluster grew. Otherwise
+    /// the third broker of a small cluster could never become empty. A partition that cannot move now keeps its replicas.
     /// </summary>
-    public static void UndoGrowth(Draft draft, NodeId leaving)
+    /// <param name="isForGood">True for a removal or a standby.</param>
+    /// <returns>A note for the operator; null if nothing is lowered.</returns>
+    public static string? UndoGrowth(Draft draft, bool isForGood)
     {
         MetadataImage image = draft.Image;
-        int otherBrokers = image.Brokers.Values.Count(broker => !broker.IsDraining && broker.Id != leaving);
+        int factor = ReplicationFactors.UsableBrokers(image);
+        OperatorNotes notes = new();
         IEnumerable<TopicImage> grown = image.Topics.Values.Where(topic => ReplicationFactors.HasFollowedGrowth(image, topic));
         foreach (TopicImage topic in grown.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
+            if (factor < ReplicationFactors.Fewest(draft, topic, isForGood)) continue;
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 ImmutableArray<NodeId> replicas = topic.Partitions[i].Target;
-                if (replicas.Length <= otherBrokers || !replicas.Contains(leaving)) continue;
-                ReassignmentCommands.Move(draft, topic, new Reassignment(topic.Name, i, replicas.Remove(leaving)), allowFactorChange: true);
+                if (replicas.Length <= factor || replicas.Length > ReplicationFactors.Safe) continue;
+                IEnumerable<NodeId> surplus = replicas.Where(node => image.Brokers[node].IsDraining)
+                    .OrderBy(node => image.Brokers[node].IsLive).Take(replicas.Length - factor);
+                Reassignment move = new(topic.Name, i, replicas.RemoveRange(surplus));
+                if (ReassignmentCommands.Move(draft, topic, move, allowFactorChange: true).Error != KafkaError.None) continue;
+                notes.Add($"The replication factor is lowered to {factor} until {ReplicationFactors.Safe} brokers are in use", topic.Name);
             }
         }
+
+        return notes.Text is { } text ? text + TooFew : null;
     }
 
     private static Refusal? Refuse(Draft draft, ChangeReplicationFactor change)
@@ -87,9 +99,7 @@ internal static class FactorCommands
     {
         int[] factors = [.. topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Target.Length)];
         string would = change.ValidateOnly ? "would " : "";
-        string warning = change.Factor < ReplicationFactors.Safe
-            ? $" With fewer than {ReplicationFactors.Safe} replicas, the loss of one node stops a partition."
-            : "";
+        string warning = change.Factor < ReplicationFactors.Safe ? TooFew : "";
         return $"Of {factors.Length} partition(s) in {topics.Length} topic(s), {factors.Count(factor => factor < change.Factor)} " +
                $"{would}get more replicas, and {factors.Count(factor => factor > change.Factor)} fewer.{warning}";
     }

@@ -252,7 +252,7 @@ public sealed record ChangeLiveness(NodeId Id, bool IsLive) : MetadataCommand;
 
 /// <summary>
 /// Drains a broker before it is removed or gets another disk, or ends the draining. Returns one <see cref="ItemResult"/>: POLICY_VIOLATION
-/// names the data that would be lost. Repeating the command changes nothing.
+/// names the data that would be lost. A success names the topics that get fewer replicas. Repeating the command does no harm.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand

@@ -81,8 +81,9 @@ internal static class ReassignmentCommands
         }
 
         int factor = topic.Partitions[item.Partition].Target.Length;
-        int maxFactor = Math.Max(factor, ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings));
-        // The balancer may have planned this move before an operator lowered the replication factor.
+        int wanted = ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings);
+        int maxFactor = Math.Max(factor, Math.Min(wanted, ReplicationFactors.UsableBrokers(draft.Image)));
+        // The balancer may have planned this move before an operator lowered the replication factor, or drained a broker.
         if (alter.IsFromBalancer && item.Target?.Count > maxFactor)
             return new ItemResult(KafkaError.InvalidReplicationFactor, $"The replication factor of {item.Topic} has just been lowered.");
         ItemResult result = Move(draft, topic, item, alter.AllowFactorChange);

@@ -99,6 +99,7 @@ internal static class TopicCommands
         bool hasOwnFactor = !topic.HasDefaultFactor && (topic.ReplicationFactor > 0 || topic.Assignments.Count > 0);
         if (kind == TopicChangeKind.Create && hasOwnFactor && created.ReplicationFactor < possibleFactor)
             ReplicationFactors.StopGrowth(draft, id);
+        if (kind == TopicChangeKind.Create && !hasOwnFactor) ReplicationFactors.NoteDefault(draft, created);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
             PartitionCount = created.Partitions.Length,

@@ -29,7 +29,8 @@ public sealed record TopicImage
     public int ReplicationFactor => Partitions[0].Target.Length;
 
     /// <summary>
-    /// The balancer adds replicas up to this number. An operator has asked for it, or a recovery had to lower the factor. Otherwise 0.
+    /// The balancer adds replicas up to this number. An operator has asked for it, or a recovery had to lower the factor. Otherwise 0,
+    /// or <see cref="ReplicationFactors.FollowsCluster"/>.
     /// </summary>
     internal int WantedFactor { get; init; }
 

@@ -38,7 +38,7 @@ public static class MetadataSnapshot
                     records.Add(new IsrChanged(topic.Id, i, partition.IsrEpoch, partition.Isr));
             }
 
-            if (topic.WantedFactor > 0) records.Add(new FactorWanted(topic.Id, topic.WantedFactor));
+            if (topic.WantedFactor != 0) records.Add(new FactorWanted(topic.Id, topic.WantedFactor));
         }
 
         records.AddRange(ConfigsOf(ConfigResourceKind.Broker, image.BrokerConfigs));

@@ -40,14 +40,19 @@ internal static class ClusterApi
                 KafkaError.PolicyViolation);
         }
 
-        PartitionImage[] held = [.. image.Topics.Values.SelectMany(topic => topic.Partitions).Where(one => one.Replicas.Contains(id))];
+        DecisionContext context = new() { Self = call.Api.Node.Id, Settings = call.Api.Node.Settings, NewTopicId = () => TopicId.None };
+        Decision decision = MetadataMachine.Decide(image, new DrainBroker(id, IsDraining: true), context);
+        MetadataImage drained = decision.Records.Aggregate(image, (before, record) => before.Apply(record));
+        PartitionImage[] held = [.. drained.Topics.Values.SelectMany(topic => topic.Partitions).Where(one => one.Target.Contains(id))];
         int stuck = held.Count(partition => others.All(partition.Replicas.Contains));
+        List<string> warnings = stuck == 0 ? [] :
+            [$"{Words.Count(stuck, "replica")} cannot move until you add a node: all other nodes have these partitions already."];
+        if (decision.Results[0].Message is { } note) warnings.Add(note);
         return new Change(
             $"Drain node {id}. Other nodes take over its leaderships and its {Words.Count(held.Length, "replica")}. It gets no new ones, "
             + "and keeps running. Clients follow by themselves.", call.ClusterCommand("drain", $"{id}"))
         {
-            Warnings = stuck == 0 ? [] :
-                [$"{Words.Count(stuck, "replica")} cannot move until you add a node: all other nodes have these partitions already."],
+            Warnings = warnings,
         };
     }
 }

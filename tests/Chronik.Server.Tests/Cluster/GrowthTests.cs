@@ -54,6 +54,32 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    [Trait("Systems", "All")]
+    public async Task A_grown_cluster_gives_back_the_replicas_that_it_chose_and_says_so()
+    {
+        const string Lowered = "lowered to 2 until 3 brokers are in use: orders.";
+        await using TestCluster cluster = await TestCluster.StartAsync(1);
+        ChronikHost first = cluster[1];
+        foreach (int id in (int[])[2, 3]) await (await cluster.BeginAsync(id, expect: 1)).Ready.WaitAsync(Eventually.Timeout);
+        await TestCluster.CreateTopicAsync(first.Node!, "orders", partitions: 3, replicas: -1);
+        using HttpClient http = new() { BaseAddress = first.HttpAddress };
+        using HttpResponseMessage dry = await http.PostAsync("/api/v1/nodes/3/drain?dry-run=true", null);
+        string plan = await dry.Content.ReadAsStringAsync();
+        Assert.Contains(Lowered, plan, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot move", plan, StringComparison.Ordinal);
+
+        Assert.Contains(Lowered, (await RunAsync(first, "cluster", "drain", "3", "--no-wait")).Output, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync(first, "cluster", "drain", "3", "--cancel")).Code);
+        await Eventually.TrueAsync(() => first.Node!.Metadata.Topics["orders"].Partitions
+            .All(partition => partition is { IsMoving: false, Isr.Length: 3 }));
+
+        (int code, string output, string errors) = await RunAsync(first, ["cluster", "remove", "3", .. Wait]);
+        Assert.True(code == 0, output + errors);
+        Assert.Contains(Lowered, output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Mistakes_are_refused_with_their_cause()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1);

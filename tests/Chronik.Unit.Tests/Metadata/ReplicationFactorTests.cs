@@ -45,23 +45,88 @@ public sealed class ReplicationFactorTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_third_broker_of_a_small_cluster_can_leave_or_become_a_standby(bool leaves)
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void The_third_broker_of_a_small_cluster_can_drain_leave_or_become_a_standby(bool leaves, bool isStandby)
     {
         World world = World.Operable(2);
         World.Granted(world.Create(Offsets, 4, 2));
         world.Register(2);
+        World.Granted(world.Create("orders", 4));
+        Balance(world);
+        world.Apply(world.Image.ToRecords().Select(record => MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(record))));
+
+        ItemResult result = world.Do(new DrainBroker(new NodeId(2), true) { ThenRemove = leaves, AsStandby = isStandby }).Results.Single();
         Balance(world);
 
-        World.Granted(world.Do(new DrainBroker(new NodeId(2), true) { ThenRemove = leaves, AsStandby = !leaves }).Results.Single());
-        Balance(world);
-
+        Assert.Equal(KafkaError.None, result.Error);
+        Assert.Contains($"lowered to 2 until 3 brokers are in use: {Offsets}, orders.", result.Message);
         Assert.Equal(0, world.Image.ReplicaCounts.GetValueOrDefault(new NodeId(2)));
-        Assert.Equal([2], Factors(world, Offsets));
+        Assert.Equal([2], Factors(world, Offsets).Union(Factors(world, "orders")));
         world.Register(3);
         Balance(world);
-        Assert.Equal([3], Factors(world, Offsets));
+        Assert.Equal([3], Factors(world, Offsets).Union(Factors(world, "orders")));
+    }
+
+    [Theory]
+    [InlineData("t", "creation")]
+    [InlineData("t", "command")]
+    [InlineData("t", "founders")]
+    [InlineData("t", BrokerConfigs.DefaultReplicationFactor)]
+    [InlineData("t", TopicConfigs.MinInsyncReplicas)]
+    [InlineData(Offsets, InternalTopics.OffsetsFactor)]
+    public void A_drain_keeps_the_three_replicas_that_an_operator_chose(string topic, string way)
+    {
+        World world = World.Operable(3, BrokerConfigs.Find(way) is null ? null : new([new(way, "3")]));
+        if (way == "founders") world.Apply(BrokerConfigs.AtFounding(3));
+        World.Granted(world.Create(topic, 1, way == "creation" ? 3 : -1));
+        if (way == "command") Change(world, topic, 3);
+
+        World.Granted(Drain(world, 2));
+        Balance(world);
+
+        Assert.Equal([3], Factors(world, topic));
+    }
+
+    [Fact]
+    public void A_drain_lowers_no_factor_at_the_cost_of_a_majority_but_can_be_repeated()
+    {
+        World world = World.Operable(3);
+        world.Create("t");
+        world.Fence(1);
+        World.Granted(Drain(world, 2));
+        Assert.Equal(3, world.Image.Topics["t"].ReplicationFactor);
+
+        world.Register(1);
+        Drain(world, 2);
+
+        Assert.Equal(2, world.Image.Topics["t"].ReplicationFactor);
+    }
+
+    [Fact]
+    public void Two_brokers_that_drain_at_once_both_become_empty()
+    {
+        World world = World.Operable(4);
+        world.Create("t", 8);
+        World.Granted(Drain(world, 3));
+        Drain(world, 2);
+
+        Balance(world);
+
+        Assert.Equal([8, 8, 0, 0], World.Nodes(0, 1, 2, 3).Select(node => world.Image.ReplicaCounts[node]));
+    }
+
+    [Fact]
+    public void An_older_plan_of_the_balancer_does_not_grow_a_topic_after_a_drain()
+    {
+        World world = World.Operable(2);
+        world.Create(Offsets, 1, 2);
+        world.Register(2);
+        BalancerMove planned = Balancer.Plan(world.Image, new BalancerInput()).Moves.Single();
+        Drain(world, 2);
+
+        Assert.Empty(world.Do(new AlterReassignments([new(Offsets, 0, planned.To)]) { IsFromBalancer = true }).Records);
     }
 
     [Theory]
@@ -114,7 +179,7 @@ public sealed class ReplicationFactorTests
         Assert.Equal(1, world.Create("two").ReplicationFactor);
         world.Register(2);
         Assert.Equal(3, world.Create("three").ReplicationFactor);
-        World.Granted(world.Do(new DrainBroker(new NodeId(2), true) { AsStandby = true }).Results.Single());
+        Assert.Equal(KafkaError.None, world.Do(new DrainBroker(new NodeId(2), true) { AsStandby = true }).Results.Single().Error);
         Assert.Equal(1, world.Create("standby").ReplicationFactor);
     }
 
@@ -168,6 +233,8 @@ public sealed class ReplicationFactorTests
         World.Refused(Change(world, null, 1), KafkaError.InvalidReplicaAssignment, "b-0", "majority");
         Assert.Equal(0, world.Image.Topics["a"].WantedFactor);
     }
+
+    private static ItemResult Drain(World world, int id) => world.Do(new DrainBroker(new NodeId(id), true)).Results.Single();
 
     private static ItemResult Change(World world, string? topic, int factor) =>
         world.Do(new ChangeReplicationFactor(topic, factor)).Results.Single();
