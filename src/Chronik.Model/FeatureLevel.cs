@@ -67,6 +67,7 @@ public static class FeatureLevel
     internal const int ExtendedSchedules = Recoverable;
     internal const int ExtendedShares = Verifiable;
     internal const int Imports = Verifiable;
+    internal const int DamageNotes = Demotable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

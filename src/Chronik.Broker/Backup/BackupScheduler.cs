@@ -53,7 +53,8 @@ internal sealed class BackupScheduler
         _described = new DescribedPartitions(context);
         _controller = new ControllerBackup(context, heartbeat, deletions, delay);
         _positions = new PositionUpload(context, deletions);
-        _steps = new PartitionSteps(context, _described, _positions, new RangeCleaner(context, deletions, delay));
+        _steps = new PartitionSteps(
+            context, _described, _positions, new RangeCleaner(context, deletions, delay), new Reconciler(context, deletions));
         _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger) { OwnBackup = context };
         _storeLanes =
         [

@@ -8,7 +8,8 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Checks the store as a restore would use it: plans each topic from the objects alone, compares that with the leaders' logs, and reads the
-/// objects. First it asks the leaders to copy their last records, and afterwards to copy missing objects again. It blocks.
+/// objects, also those that only an undo needs. First it asks the leaders to copy their last records, and afterwards to copy missing
+/// objects again. It blocks.
 /// </summary>
 internal sealed class BackupVerification(
     PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
@@ -21,6 +22,7 @@ internal sealed class BackupVerification(
     private readonly Lock _lock = new();
     private readonly List<string> _faults = [];
     private readonly List<string> _damaged = [];
+    private readonly HashSet<PartitionRange> _checked = [];
     private volatile VerifyAnswer _progress = new();
 
     /// <summary>Thread-safe.</summary>
@@ -31,14 +33,8 @@ internal sealed class BackupVerification(
     /// <param name="readsRecords">False to compare only the objects' names.</param>
     public VerifyAnswer Run(bool readsRecords)
     {
-        try
-        {
-            CheckStore(readsRecords);
-        }
-        catch (ObjectStoreException failure)
-        {
-            _faults.Add(failure.Message);
-        }
+        Attempt(() => CheckStore(readsRecords));
+        if (_node.Level >= FeatureLevel.DamageNotes) Attempt(() => _damaged.ForEach(key => DamageNote.Write(_store, key, cancellation)));
 
         // This request asks about no topic. It tells the leaders of damaged objects, and after a fault makes them check their copies.
         replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);
@@ -77,6 +73,18 @@ internal sealed class BackupVerification(
             + (from >= after.LocalStart ? "The leader copies them again, unless copying is off." : "No broker has them: put them back.");
     }
 
+    private void Attempt(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (ObjectStoreException failure)
+        {
+            if (!_faults.Contains(failure.Message)) _faults.Add(failure.Message); // Two checks read the descriptions of the cluster.
+        }
+    }
+
     private void CheckStore(bool readsRecords)
     {
         MetadataImage image = _node.Metadata.Image;
@@ -109,6 +117,27 @@ internal sealed class BackupVerification(
         _faults.AddRange(uncopied.Where(mark => !reported.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
         _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
         CheckRestorePoint(owner, hasNewPoint);
+        CheckUndo(owner, readsRecords);
+    }
+
+    /// <summary>Checks the objects of deleted topics, of deleted records, and those that a rewrite has replaced.</summary>
+    private void CheckUndo(int owner, bool readsRecords)
+    {
+        TopicRestore undo = new(backups, replicas, options, owner, cancellation);
+        foreach ((KeptTopic topic, List<StoredObject> stored) in undo.Find(name: null))
+        {
+            ILookup<string, StoredObject> folders = stored.ToLookup(found => StoreKeys.FolderOf(found.Key));
+            IEnumerable<PartitionRange> objects =
+                from number in Enumerable.Range(0, topic.Latest.Partitions)
+                let id = new PartitionId(new TopicId(topic.Latest.Id), number)
+                from range in StoreKeys.RangesAmong(folders[StoreKeys.Partition(id)], id)
+                select new PartitionRange(id, range);
+            string need = topic.DeletedAt is null ? "An undo may need it" : "The undo of this deleted topic needs it";
+            foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(objects, readsRecords))
+                _faults.Add(
+                    $"{topic.Latest.Name}-{id.Partition}: {StoreKeys.Range(id, range)} cannot be used: {damage}. {need}. "
+                    + "Put an intact copy there, or move it out of the store to give up its records.");
+        }
     }
 
     /// <summary>Adds a fault if the next restore point is far too late, and reports the time of the store's newest point.</summary>
@@ -148,18 +177,26 @@ internal sealed class BackupVerification(
 
     private void CheckObjects(TopicImage topic, RestoredTopic planned, ILookup<int, CopyDescribed> copies, bool readsRecords)
     {
-        List<(int Partition, RemoteRange Range)> objects =
-            [.. planned.Partitions.SelectMany((partition, i) => partition.Chosen().Select(range => (i, range)))];
+        IEnumerable<PartitionRange> objects = planned.Partitions.SelectMany(
+            (partition, i) => partition.Chosen().Select(range => new PartitionRange(new PartitionId(topic.Id, i), range)));
+        foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(objects, readsRecords))
+            AddDamage(topic, id.Partition, range, damage, copies[id.Partition].FirstOrDefault());
+        _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
+    }
+
+    /// <summary>Skips the objects that an earlier call has checked.</summary>
+    private IEnumerable<(PartitionRange Object, string Damage)> FindDamage(IEnumerable<PartitionRange> candidates, bool readsRecords)
+    {
+        List<PartitionRange> objects = [.. candidates.Where(_checked.Add)];
         int readers = (int)Math.Clamp(options.TransferBytes / options.RangeBytes, 1, options.Transfers);
         string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, item =>
         {
-            string? damage = readsRecords ? Reconciler.FindDamage(_store, new(topic.Id, item.Partition), item.Range, cancellation) : null;
+            string? damage = readsRecords ? Reconciler.FindDamage(_store, item.Partition, item.Range, cancellation) : null;
             lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + item.Range.Bytes };
             return damage;
         });
-        foreach (((int partition, RemoteRange range), string? damage) in objects.Zip(damages))
-            if (damage is not null) AddDamage(topic, partition, range, damage, copies[partition].FirstOrDefault());
-        _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
+        foreach ((PartitionRange item, string? damage) in objects.Zip(damages))
+            if (damage is not null) yield return (item, damage);
     }
 
     private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
@@ -189,4 +226,6 @@ internal sealed class BackupVerification(
         _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage}. {advice}");
         if (_damaged.Count < FaultsMax) _damaged.Add(key);
     }
+
+    private readonly record struct PartitionRange(PartitionId Partition, RemoteRange Range);
 }

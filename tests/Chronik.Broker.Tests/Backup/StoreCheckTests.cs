@@ -76,6 +76,48 @@ public sealed class StoreCheckTests
     }
 
     [Theory]
+    [InlineData(true, "The undo of this deleted topic needs it")]
+    [InlineData(false, "An undo may need it")]
+    public async Task A_damaged_object_that_only_an_undo_needs_is_a_fault(bool deletesTopic, string need)
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await FillAsync(node, records: 10);
+        List<string> keys = RangeKeys(_store, partition);
+        await (deletesTopic ? DeleteTopicAsync(node) : partition.DeleteRecordsAsync(new KafkaOffset(9)));
+        await BackUpAsync(node);
+        VerifyAnswer before = await VerifyAsync(node);
+        Assert.Equal((0, (long)keys.Count), (before.FaultCount, before.Objects));
+
+        _store.Delete([keys[0]], default);
+        _store.TryCreate(keys[0], new byte[100], default);
+
+        string fault = Assert.Single((await VerifyAsync(node)).Faults);
+        Assert.StartsWith($"orders-0: {keys[0]} cannot be used", fault, StringComparison.Ordinal);
+        Assert.Contains(need, fault, StringComparison.Ordinal);
+        _store.Delete([keys[0]], default);
+        Assert.Empty((await VerifyAsync(node)).Faults);
+    }
+
+    [Fact]
+    public async Task A_new_leader_counts_a_damaged_object_until_it_is_repaired()
+    {
+        await using NodeFixture old = await StartWithAsync(Quick(_store));
+        Partition partition = await FillAsync(old, records: 1);
+        string key = RangeKeys(_store, partition)[0];
+        _store.Delete([key], default);
+        _store.TryCreate(key, new byte[100], default);
+        Assert.Single((await VerifyAsync(old)).Faults);
+
+        await using NodeFixture node = await old.CrashAsync(objectStore: Quick(_store));
+
+        await Eventually.TrueAsync(() => node.Node.Backup.Status is { LostObjects: 1 });
+        _store.Delete([key], default);
+        await VerifiedAsync(node);
+        await Eventually.TrueAsync(() => node.Node.Backup.Status is { LostObjects: 0 });
+        Assert.Empty(DamageNote.Among(_store.List(StoreKeys.Topics, default), partition.Id));
+    }
+
+    [Theory]
     [InlineData(0)]
     [InlineData(2)]
     public async Task A_restore_names_the_offsets_of_a_missing_object(int number)

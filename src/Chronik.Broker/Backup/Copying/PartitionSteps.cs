@@ -37,14 +37,15 @@ internal sealed class PartitionSteps
     private readonly RangeUpload _upload;
     private readonly CopyRewrite _rewrite;
 
-    public PartitionSteps(BackupContext context, DescribedPartitions described, PositionUpload positions, RangeCleaner cleaner)
+    public PartitionSteps(
+        BackupContext context, DescribedPartitions described, PositionUpload positions, RangeCleaner cleaner, Reconciler reconciler)
     {
         ObjectBuffers buffers = new(keptBytes: 3L * context.Options.RangeBytes);
         _context = context;
         _described = described;
         _positions = positions;
         _cleaner = cleaner;
-        _reconciler = new Reconciler(context);
+        _reconciler = reconciler;
         _upload = new RangeUpload(context, buffers);
         _rewrite = new CopyRewrite(context, buffers);
     }

@@ -15,7 +15,7 @@ namespace Chronik.Broker.Backup;
 /// A recovery (a restore or a take-over) leaves the objects of the replaced cluster in the store. Their epochs are at most the "former
 /// epoch". All objects with a higher epoch were written by this cluster.
 /// </remarks>
-internal sealed class Reconciler(BackupContext context)
+internal sealed class Reconciler(BackupContext context, StoreDeletions deletions)
 {
     // A listing may lack a few new objects, so up to this many are looked up one by one. A new store lacks too many for that.
     private const int UnlistedMax = 20;
@@ -68,13 +68,24 @@ internal sealed class Reconciler(BackupContext context)
         }
 
         LogMissing(backup.Partition, repairable, irreparable);
-        IEnumerable<RemoteRange> damaged = backup.DamagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>()
-            .Where(range => FindDamage(_store, id, range, cancellation) is not null);
-        ImmutableList<RemoteRange> lost = [.. irreparable, .. damaged];
+        ImmutableList<RemoteRange> lost = [.. irreparable, .. RecheckDamaged(backup, objects, cancellation)];
         backup.HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
         backup.AdvanceStoredStart(FindStoredStart(objects, id, view));
         backup.CompleteCheck(began, [.. repairable], lost);
         return true;
+    }
+
+    /// <summary>Returns the ranges that a verification has found damaged, and that still are. Deletes the notes of the others.</summary>
+    private List<RemoteRange> RecheckDamaged(PartitionBackup backup, List<StoredObject> objects, CancellationToken cancellation)
+    {
+        PartitionId id = backup.Partition.Id;
+        List<DamageNote> notes = [.. DamageNote.Among(objects, id)];
+        IEnumerable<RemoteRange> suspects =
+            backup.DamagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>().Union(notes.Select(note => note.Range));
+        List<RemoteRange> damaged = [.. suspects.Where(range => FindDamage(_store, id, range, cancellation) is not null)];
+        List<string> outdated = [.. notes.Where(note => !damaged.Contains(note.Range)).Select(note => note.Key)];
+        if (outdated.Count > 0) deletions.TryDelete(() => _store.Delete(outdated, cancellation));
+        return damaged;
     }
 
     /// <summary>

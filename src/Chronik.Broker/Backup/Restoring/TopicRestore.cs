@@ -154,7 +154,7 @@ internal sealed class TopicRestore(
     }
 
     /// <summary>The topics that have records in the store, each with its objects.</summary>
-    private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name)
+    public IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name)
     {
         foreach (KeptTopic topic in KeptTopics.Read(_store, owner, IsWanted, cancellation))
         {
