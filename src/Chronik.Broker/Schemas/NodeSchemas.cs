@@ -26,6 +26,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
 
     public SchemaMemory Memory { get; } = new(memory);
 
+    public DirectWrites DirectWrites { get; } = new(follower, memory);
+
     /// <summary>Parsing and checking can be slow. They get half of the processors at most, so that Raft is not held up.</summary>
     public SchemaWork Work { get; } = new(ProcessorsForWork());
 

@@ -206,6 +206,7 @@ internal sealed class ProduceOperation(
     private void CompletePending()
     {
         if (Interlocked.Decrement(ref _pending) > 0) return;
+        _rules.Finish(_slots);
         _toForward?.ReturnMemory();
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
         else _detached!.ReturnMemory(); // Expire has answered already, and has kept the frame for the partitions.

@@ -26,7 +26,7 @@ namespace Chronik.Gateway.Produce;
 internal struct ProduceRules(GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
 {
     private TransactionConfirmation? _transaction; // For a request with a transactional id.
-    private SchemaValidation? _schemas; // For a request with a topic that demands schemas.
+    private SchemaValidation? _schemas; // For a request with a topic that demands schemas, or with _schemas.
     private IdWrites? _scheduleIds; // For a request with a schedule of several partitions.
 
     /// <summary>True if a peer has sent the request on behalf of its client.</summary>
@@ -50,6 +50,9 @@ internal struct ProduceRules(GatewayServices services, ProduceRequest body, Requ
 
     /// <summary>Stops the checks of a request that has ended early.</summary>
     public readonly void Cancel() => _schemas?.Cancel();
+
+    /// <summary>Call it from any thread, once no batch awaits its result.</summary>
+    public readonly void Finish(List<ProduceSlot> slots) => _schemas?.Finish(slots);
 
     /// <summary>The error for all batches of the request, if there is one.</summary>
     public readonly KafkaError CheckRequest()

@@ -205,10 +205,12 @@ internal sealed class RegistryImage
                 if (value is not null) ForgetDeleted(subject);
                 break;
             case RecordKey.Context:
+                int contextsBefore = _declaredContexts.Count;
                 _declaredContexts = value is null ? _declaredContexts.Remove(subject) : _declaredContexts.Add(subject);
+                Bytes += (_declaredContexts.Count - contextsBefore) * SchemaMemory.SizeOf(subject);
                 break;
             case RecordKey.Noop: // Holds a context's highest id. Other registries ignore this type.
-                RaiseHighestId(subject, value?.NumberField("highestId") ?? 0);
+                RaiseHighestId(subject, Math.Max(0, value?.NumberField("highestId") ?? 0));
                 if (value is { } idRecord) _skippedIds = _skippedIds.SetItem(subject, idRecord.NumberField("skippedIds") ?? 0);
                 break;
             default:
@@ -273,7 +275,11 @@ internal sealed class RegistryImage
     private void RememberSpelling(RecordKey key, SchemaRecord record)
     {
         byte[][] others = [.. SpellingsOf(key).Where(known => !known.AsSpan().SequenceEqual(record.Key))];
-        if (others.Length > 0) _spellings = _spellings.SetItem(key, record.Value is null ? others : [.. others, record.Key]);
-        else if (record.Value is null) _spellings = _spellings.Remove(key);
+        if (others.Length == 0 && record.Value is not null) return;
+        byte[][] spellings = record.Value is null ? others : [.. others, record.Key];
+        if (_spellings.TryGetValue(key, out byte[][]? former)) Bytes -= SchemaMemory.SizeOf(former);
+        bool isUsual = spellings is [] || (spellings is [var only] && only.AsSpan().SequenceEqual(key.ToBytes()));
+        _spellings = isUsual ? _spellings.Remove(key) : _spellings.SetItem(key, spellings);
+        if (!isUsual) Bytes += SchemaMemory.SizeOf(spellings);
     }
 }

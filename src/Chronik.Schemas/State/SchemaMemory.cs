@@ -13,6 +13,7 @@ internal sealed class SchemaMemory(long limit)
     private const int EntryBytes = 600;
 
     private const int ReferenceBytes = 200;
+    private const long SpellingBytes = 80;
     private const int SmallConfigBytes = 1_000;
     private const long NameBytesPerChar = 4;
     private const long ConfigBytesPerChar = 3;
@@ -32,6 +33,8 @@ internal sealed class SchemaMemory(long limit)
 
     public static long SizeOf(SchemaContent content) =>
         2L * (content.Text.Length + (content.Metadata?.Length ?? 0) + (content.RuleSet?.Length ?? 0));
+
+    public static long SizeOf(byte[][] spellings) => spellings.Sum(key => SpellingBytes + key.Length);
 
     /// <summary>Small configs all count the same, so that a full registry can still change a compatibility level.</summary>
     public static long SizeOf(string scope, RegistryConfig? config)

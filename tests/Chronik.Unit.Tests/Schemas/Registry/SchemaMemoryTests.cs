@@ -24,6 +24,18 @@ public sealed class SchemaMemoryTests
         Assert.Equal(before, _log.Image.Bytes);
     }
 
+    [Theory]
+    [InlineData("""{"keytype":"CONTEXT","tenant":"default","context":".LONG","magic":0}""")]
+    [InlineData("""{"keytype":"MODE","subject":"a","other":"LONG"}""")]
+    public void Contexts_and_other_spellings_of_keys_count_until_they_are_deleted(string key)
+    {
+        key = key.Replace("LONG", new string('x', 500), StringComparison.Ordinal);
+        _log.Write(key, new { });
+        Assert.InRange(_log.Image.Bytes, 500, 5_000);
+        _log.Write(key, null);
+        Assert.Equal(0, _log.Image.Bytes);
+    }
+
     [Fact]
     public void Above_a_lowered_limit_only_growth_is_refused()
     {
