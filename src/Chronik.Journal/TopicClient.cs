@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Chronik.Client;
 using Chronik.Model;
+using Chronik.Protocol.Clients;
 
 namespace Chronik.Journal;
 
@@ -30,8 +31,12 @@ internal sealed class TopicClient : IDisposable
         _timeout = timeout;
         Cluster = new KafkaCluster(dialer, timeout / RequestsPerTimeout, stop);
         Keys = new KeyReader(Cluster, topic);
-        // A fetch waits for half of a request's timeout, so that an empty answer arrives in time.
-        _fetcher = new Fetcher(Cluster, topic) { PartitionBytes = FetchBytes, MaxWaitMs = Cluster.TimeoutMs / 2 };
+        _fetcher = new Fetcher(Cluster, topic)
+        {
+            PartitionBytes = FetchBytes,
+            MaxWaitMs = Cluster.TimeoutMs / 2, // So that an empty answer arrives in time.
+            WantedEnd = FetchEnd.Real, // A query learns its end from a read by key, and fetches until it is there.
+        };
     }
 
     public KafkaCluster Cluster { get; }

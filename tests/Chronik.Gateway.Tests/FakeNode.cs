@@ -233,9 +233,11 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     }
 
     /// <summary>Creates a topic with one partition on another broker, which announces itself as its leader.</summary>
-    public TopicImage CreateTopicOn(NodeId leader, string name, int epoch = 5)
+    public TopicImage CreateTopicOn(NodeId leader, string name, int epoch = 5, TopicId? id = null)
     {
+        _nextTopicId = id;
         Change(new CreateTopics([new NewTopic { Name = name, Assignments = [new PartitionAssignment(0, [leader])] }]));
+        _nextTopicId = null;
         TopicImage topic = Metadata.Topics[name];
         Leaders.Set(new PartitionId(topic.Id, 0), new LeaderLocation(leader, new LeaderEpoch(epoch), [leader]));
         return topic;

@@ -7,6 +7,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Tests;
 using Chronik.Protocol;
+using Chronik.Protocol.Clients;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
@@ -115,6 +116,30 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
         FetchResponse.PartitionData data = await FetchAsync(0, version: version);
 
         Assert.Equal((letters, end), (LettersOf(data, out _), data.HighWatermark));
+    }
+
+    [Theory]
+    [InlineData(12, (sbyte)FetchEnd.Real, -1, Gap + 1)]
+    [InlineData(13, (sbyte)FetchEnd.Shown, -1, 1)]
+    [InlineData(13, (sbyte)FetchEnd.Unsaid, -1, Gap + 1)]
+    [InlineData(13, (sbyte)FetchEnd.Unsaid, 0, 1)]
+    public async Task A_client_gets_the_end_that_it_asks_for_also_through_another_node(short version, sbyte wanted, int session, long end)
+    {
+        Append("rJ");
+        KeyIndex keys = new("t", hasVersions: true, new KeyMemory(1 << 20), hash: default, evicted: () => { });
+        _host.Node.Show("t", view => view with { Keys = keys });
+        await using GatewayHost near = await GatewayHost.StartAsync(settings: new() { Forward = true });
+        NodeId leader = near.Node.AddBroker(8, at: _host.Endpoint);
+        near.Node.Reachable.Add(leader);
+        near.Node.CreateTopicOn(leader, "t", id: Partition.Id.Topic);
+        using KafkaClient forwarded = await near.ConnectAsync();
+        FetchRequest fetch = KafkaClient.Fetch("t", 0);
+        fetch.Topics[0].TopicId = Partition.Id.Topic.Value;
+        fetch.WantedEnd = wanted;
+        fetch.SessionEpoch = session;
+
+        foreach (KafkaClient client in (KafkaClient[])[_client, forwarded])
+            Assert.Equal(end, (await client.CallAsync(fetch, version)).Responses[0].Partitions[0].HighWatermark);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Protocol.Clients;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
@@ -32,6 +33,8 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
 
     /// <summary>False also reads open transactions, but then no batch counts as aborted.</summary>
     public bool ReadsCommitted { get; init; } = true;
+
+    public FetchEnd WantedEnd { get; init; } = FetchEnd.Shown;
 
     /// <inheritdoc cref="TopicLeaders.TopicId"/>
     public Guid TopicId => _leaders.TopicId;
@@ -82,8 +85,9 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     }
 
     /// <summary>Sends one request, with topic ids if the broker knows them.</summary>
-    public static async Task<FetchResponse> SendAsync(ClientConnection leader, FetchRequest request)
+    public static async Task<FetchResponse> SendAsync(ClientConnection leader, FetchRequest request, FetchEnd end = FetchEnd.Shown)
     {
+        request.WantedEnd = (sbyte)end;
         bool hasIds = request.Topics.TrueForAll(one => one.TopicId != Guid.Empty) && await leader.ServesAsync(ApiKey.Fetch, VersionWithIds);
         return await leader.AskAsync(request, hasIds ? VersionWithIds : Version);
     }
@@ -114,7 +118,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         ClientConnection connection = await cluster.Pool.BorrowAsync(cluster.AddressOf(leader));
         try
         {
-            return (connection, await SendAsync(connection, request));
+            return (connection, await SendAsync(connection, request, WantedEnd));
         }
         catch
         {

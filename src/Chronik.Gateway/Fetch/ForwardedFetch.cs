@@ -108,6 +108,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
             MaxBytes = maxBytes,
             IsolationLevel = Body.IsolationLevel,
             RackId = Body.RackId,
+            WantedEnd = (sbyte)reader.WantedEnd,
         };
         foreach (int index in indexes)
         {
