@@ -30,6 +30,13 @@ public sealed partial class PrincipalMapper
         }
     }
 
+    /// <summary>
+    /// The numbers, from 1, of the rules that may miss a name. Kafka tries all matches of a pattern, and this class only the first. Trying
+    /// all would rename existing users, and so change their permissions.
+    /// </summary>
+    internal IEnumerable<int> DoubtfulRules() =>
+        _rules.Index().Where(rule => rule.Item.Pattern is { } regex && PatternEnds.MayStopEarly($"{regex}")).Select(rule => rule.Index + 1);
+
     /// <summary>The name of the user for the name of a certificate; null when no rule matches: such a client is refused.</summary>
     public string? Map(string distinguishedName)
     {

@@ -173,6 +173,25 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
         Assert.Equal([ClientCertificates.None, expected], ChronikOptions.Load(values).Kafka.Select(listener => listener.Tls!.Clients));
     }
 
+    [Theory]
+    [InlineData("CN=(shop|shop-eu)", true)]
+    [InlineData("^CN=shop|CN=shop-eu$", true)]
+    [InlineData("CN=(.*?)", true)]
+    [InlineData("CN=shop-?(-eu)?", true)]
+    [InlineData("^(?:CN=(shop|shop-eu))$", false)]
+    [InlineData("CN=(shop$|shop-eu$)", false)]
+    [InlineData("CN=(.*?)-(.*)", false)]
+    [InlineData(@"CN=(?<name>[\w|?-]+)", false)]
+    public void A_mapping_rule_that_misses_a_name_gets_a_warning(string pattern, bool misses)
+    {
+        const string Key = $"{Broker}ssl.principal.mapping.rules";
+        string rules = $"RULE:a/b/,RULE:{pattern}/user/,DEFAULT";
+        ChronikOptions options =
+            ChronikOptions.Load([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", "required"), (Key, rules)]);
+        Assert.Equal(misses ? "CN=shop-eu" : "user", options.Kafka[0].Info.Names!.Map("CN=shop-eu"));
+        Assert.Equal(misses, options.Warnings.Any(line => line.StartsWith($"{Key}: rule 2 is skipped", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task The_start_and_the_check_say_the_same_and_a_mechanism_has_its_own_limit()
     {
