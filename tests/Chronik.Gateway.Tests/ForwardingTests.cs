@@ -1,5 +1,9 @@
+using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol.Clients;
 using Chronik.Protocol.Messages;
+using Chronik.Security;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -38,6 +42,44 @@ public sealed class ForwardingTests
         for (int i = 0; i < 50; i++)
             Assert.Equal(i, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].BaseOffset);
         await Eventually.TrueAsync(() => pair.Far.Node.Find(new TopicPartition("t", 0))!.View.HighWatermark.Value == 51, "all are there");
+    }
+
+    [Fact]
+    public async Task A_link_logs_in_again_when_it_is_idle_or_busy_and_reports_a_refusal()
+    {
+        FakeTimeProvider time = new(DateTimeOffset.UtcNow);
+        await using Pair pair = await Pair.StartAsync(logins: new() { Mechanisms = ["SCRAM-SHA-512"], MaxReauthMs = 2_000 }, time: time);
+        pair.Far.Node.Apply(new LevelChanged(FeatureLevel.Secured));
+        await SetPasswordAsync("right");
+        using KafkaClient client = await pair.Near.ConnectAsync();
+        pair.Far.Node.Hold("t");
+        await client.SendAsync(pair.Produce("unanswered", acks: 1), 9);
+        await Eventually.TrueAsync(() => Volatile.Read(ref pair.Far.Node.Appends) == 1);
+
+        await SendAfterLoginEndAsync();
+        await BadInputTests.AssertServesAsync(pair.Near);
+        pair.Far.Node.LetGo("t");
+        Assert.Equal((0L, 1L), ((await AnswerAsync(client)).BaseOffset, (await AnswerAsync(client)).BaseOffset));
+        await SendAfterLoginEndAsync();
+        Assert.Equal(2, (await AnswerAsync(client)).BaseOffset);
+
+        await SetPasswordAsync("other");
+        await SendAfterLoginEndAsync();
+        Assert.Equal((short)KafkaError.NotLeaderOrFollower, (await AnswerAsync(client)).ErrorCode);
+        Assert.True(pair.Near.Log.Has("refuses the login"));
+
+        Task SendAfterLoginEndAsync()
+        {
+            time.Advance(TimeSpan.FromSeconds(3));
+            return client.SendAsync(pair.Produce("a"), 9);
+        }
+
+        Task SetPasswordAsync(string password)
+        {
+            ScramCredential credential = Scram.CredentialOf(ScramMechanism.Sha512, password, new byte[16]);
+            CredentialChange change = new(new ScramUser("node", ScramMechanism.Sha512), credential);
+            return pair.Far.Node.SubmitAsync(new AlterCredentials([change]), TimeSpan.Zero);
+        }
     }
 
     [Fact]
@@ -161,10 +203,15 @@ public sealed class ForwardingTests
 
         public GatewayHost Far => far;
 
-        public static async Task<Pair> StartAsync(GatewayLimits? limits = null)
+        /// <param name="logins">Makes the far node demand a login.</param>
+        public static async Task<Pair> StartAsync(GatewayLimits? limits = null, SaslOptions? logins = null, TimeProvider? time = null)
         {
-            GatewaySettings settings = new() { Forward = true, Limits = limits ?? new GatewayLimits() };
-            Pair pair = new(await GatewayHost.StartAsync(settings: settings), await GatewayHost.StartAsync(settings: settings));
+            SaslCredentials? login = logins is null ? null : new("SCRAM-SHA-512", "node", "right");
+            ListenerInfo listener = ListenerInfo.Plaintext with { Login = logins };
+            GatewaySettings settings = new() { Forward = true, Limits = limits ?? new GatewayLimits(), InterBrokerLogin = login };
+            Pair pair = new(
+                await GatewayHost.StartAsync(settings: settings, time: time),
+                await GatewayHost.StartAsync(settings: settings, time: time, connected: connection => connection.Features.Set(listener)));
             pair.Near.Node.CreateTopic("here");
             NodeId leader = pair.Near.Node.AddBroker(8, at: pair.Far.Endpoint);
             pair.Near.Node.Reachable.Add(leader);

@@ -34,6 +34,9 @@ internal sealed class ForwardLink : IDisposable
     private ForwardedCall? _writingWithoutAcks; // A request without an answer (acks=0) that is being sent.
     private Stream? _tls;
     private int _correlationId;
+    private long _loggedInAt;
+    private TimeSpan? _renewAfter = TimeSpan.Zero; // Null if the login never ends.
+    private bool _isLoggingIn;
     private bool _hasSentWithoutAcks;
     private bool _hasEnded; // Guarded by the lock of _inFlight.
 
@@ -80,14 +83,16 @@ internal sealed class ForwardLink : IDisposable
                 await _socket.ConnectAsync(_leader.Host, _leader.Port, connecting.Token).ConfigureAwait(false);
                 if (_services.ForwardingTls is { } tls)
                     _tls = await tls.SecureAsync(_socket, _leader.Host, connecting.Token).ConfigureAwait(false);
-                if (_services.Settings.InterBrokerLogin is { } login) await LogInAsync(login, connecting.Token).ConfigureAwait(false);
             }
 
             Task[] all = [WriteAsync(), ReadAsync(), WatchAsync()];
-            await Task.WhenAny(all).ConfigureAwait(false);
+            Task first = await Task.WhenAny(all).ConfigureAwait(false);
             _closing.Cancel();
             _socket.Dispose();
             await Task.WhenAll(all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The log must say why a login has failed. The writer knows of a refusal, and the reader of a closed connection.
+            if (_isLoggingIn) await (all[0].IsFaulted ? all[0] : first).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or ProtocolException)
         {
@@ -104,54 +109,68 @@ internal sealed class ForwardLink : IDisposable
         }
     }
 
-    private async Task LogInAsync(SaslCredentials login, CancellationToken cancellation)
+    /// <summary>The steps are ordinary calls, so a login can follow requests that are still unanswered.</summary>
+    private async Task LogInAsync(SaslCredentials login)
     {
-        Stream stream = _tls ?? new NetworkStream(_socket);
-        string clientId = Forwarder.ClientIdOf(_services.Node.Id);
-        SaslLogin steps = new(login, clientId);
-        byte[] lengthPrefix = new byte[sizeof(int)];
-        while (steps.NextRequest() is { } request)
+        _isLoggingIn = true;
+        SaslLogin steps = new(login);
+        while (steps.Request is { } request)
         {
-            await stream.WriteAsync(request, cancellation).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(lengthPrefix, cancellation).ConfigureAwait(false);
-            byte[] answer = SaslLogin.BufferFor(lengthPrefix);
-            await stream.ReadExactlyAsync(answer, cancellation).ConfigureAwait(false);
-            steps.Read(answer);
+            TimeSpan maxWait; // The answer comes after those of the earlier calls.
+            lock (_inFlight) maxWait = _inFlight.Select(call => call.MaxWait).DefaultIfEmpty().Max();
+            TaskCompletionSource<ForwardedAnswer?> answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            ForwardedCall step = new(request, SaslLogin.Version, ExpectsAnswer: true, maxWait, result => answered.TrySetResult(result));
+            await WriteAsync(step).ConfigureAwait(false);
+            using CancellationTokenRegistration closed = _closing.Token.Register(() => answered.TrySetCanceled(_closing.Token));
+            ForwardedAnswer? answer = await answered.Task.ConfigureAwait(false);
+            steps.Advance(answer?.Response ?? throw new IOException("the answer to a login cannot be read"));
         }
 
         if (steps.Refusal is { } refusal) throw new IOException($"{_leader.Host}:{_leader.Port} refuses the login of {login}: {refusal}");
+        _loggedInAt = _services.Time.GetTimestamp();
+        _renewAfter = steps.RenewAfter;
+        _isLoggingIn = false;
     }
 
     private async Task WriteAsync()
     {
-        await foreach (ForwardedCall call in _calls.Reader.ReadAllAsync(_closing.Token).ConfigureAwait(false))
+        // A call stays in the channel during a login, so that End finds it. An idle link may let its login end: the leader still accepts
+        // a new one (KIP-368).
+        while (await _calls.Reader.WaitToReadAsync(_closing.Token).ConfigureAwait(false))
         {
-            call.SentAt = Stopwatch.GetTimestamp();
-            if (!call.ExpectsAnswer) _writingWithoutAcks = call;
-            else lock (_inFlight) _inFlight.Enqueue(call);
-            using KafkaWriter writer = new();
-            RequestFrame.Write(writer, call.Message, call.Version, ++_correlationId, Forwarder.ClientIdOf(_services.Node.Id));
-            foreach (ResponseChunk chunk in writer.Chunks)
-            {
-                ReadOnlyMemory<byte> bytes = chunk.Records is null ? chunk.Bytes : ((MemoryRecords)chunk.Records).Memory;
-                if (_tls is not null)
-                {
-                    await _tls.WriteAsync(bytes, _closing.Token).ConfigureAwait(false);
-                    continue;
-                }
+            if (_services.Settings.InterBrokerLogin is { } login && _services.Time.GetElapsedTime(_loggedInAt) >= _renewAfter)
+                await LogInAsync(login).ConfigureAwait(false);
+            if (_calls.Reader.TryRead(out ForwardedCall? call)) await WriteAsync(call).ConfigureAwait(false);
+        }
+    }
 
-                while (!bytes.IsEmpty)
-                {
-                    int sent = await _socket.SendAsync(bytes, _closing.Token).ConfigureAwait(false);
-                    bytes = bytes[sent..];
-                }
+    private async ValueTask WriteAsync(ForwardedCall call)
+    {
+        call.SentAt = Stopwatch.GetTimestamp();
+        if (!call.ExpectsAnswer) _writingWithoutAcks = call;
+        else lock (_inFlight) _inFlight.Enqueue(call);
+        using KafkaWriter writer = new();
+        RequestFrame.Write(writer, call.Message, call.Version, ++_correlationId, Forwarder.ClientIdOf(_services.Node.Id));
+        foreach (ResponseChunk chunk in writer.Chunks)
+        {
+            ReadOnlyMemory<byte> bytes = chunk.Records is null ? chunk.Bytes : ((MemoryRecords)chunk.Records).Memory;
+            if (_tls is not null)
+            {
+                await _tls.WriteAsync(bytes, _closing.Token).ConfigureAwait(false);
+                continue;
             }
 
-            if (call.ExpectsAnswer) continue;
-            _hasSentWithoutAcks = true;
-            _writingWithoutAcks = null;
-            call.Answered(ForwardedCall.NoAnswer);
+            while (!bytes.IsEmpty)
+            {
+                int sent = await _socket.SendAsync(bytes, _closing.Token).ConfigureAwait(false);
+                bytes = bytes[sent..];
+            }
         }
+
+        if (call.ExpectsAnswer) return;
+        _hasSentWithoutAcks = true;
+        _writingWithoutAcks = null;
+        call.Answered(ForwardedCall.NoAnswer);
     }
 
     private async Task ReadAsync()

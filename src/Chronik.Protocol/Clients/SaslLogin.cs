@@ -6,19 +6,23 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Protocol.Clients;
 
 /// <summary>The steps of a login on a Kafka port: of a node on another broker, or of a client. The caller does the I/O.</summary>
-internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
+internal sealed class SaslLogin(SaslCredentials credentials)
 {
-    private const short Version = 1; // Of SaslHandshake and SaslAuthenticate. In this version, headers have no tagged fields.
+    public const short Version = 1; // Of SaslHandshake and SaslAuthenticate. In this version, headers have no tagged fields.
+
+    private const long IntervalMsMin = 1100; // Brokers allow one new login a second.
     private const int AnswerBytesMax = 1 << 20;
 
     private readonly SaslClient _client = new(credentials, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)));
-    private IRequestMessage? _request = new SaslHandshakeRequest { Mechanism = credentials.Mechanism };
+
+    /// <summary>The request to send; null when the login has succeeded, or is refused.</summary>
+    public IRequestMessage? Request { get; private set; } = new SaslHandshakeRequest { Mechanism = credentials.Mechanism };
 
     /// <summary>Why the broker refuses the login; null if it does not.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>The login ends after this time; zero means never.</summary>
-    public long LifetimeMs { get; private set; }
+    /// <summary>When to log in again: after half of the login's lifetime. Null for a login that never ends.</summary>
+    public TimeSpan? RenewAfter { get; private set; }
 
     /// <param name="lengthPrefix">The four bytes before an answer.</param>
     /// <exception cref="ProtocolException">No Kafka broker has sent them.</exception>
@@ -29,11 +33,11 @@ internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
     }
 
     /// <summary>The frame to send; null when the login has succeeded, or is refused.</summary>
-    public byte[]? NextRequest()
+    public byte[]? NextFrame(string clientId)
     {
-        if (_request is null) return null;
+        if (Request is null) return null;
         using KafkaWriter writer = new();
-        RequestFrame.Write(writer, _request, Version, correlationId: 0, clientId);
+        RequestFrame.Write(writer, Request, Version, correlationId: 0, clientId);
         return writer.ToArray();
     }
 
@@ -41,9 +45,14 @@ internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
     public void Read(byte[] answer)
     {
         KafkaReader reader = new(answer.AsMemory(sizeof(int))); // Skips the correlation id.
-        object response = RequestDecoder.DecodeResponse(_request!.ApiKey, Version, ref reader);
+        Advance(RequestDecoder.DecodeResponse(Request!.ApiKey, Version, ref reader));
+    }
+
+    /// <inheritdoc cref="Read(byte[])"/>
+    public void Advance(IResponseMessage response)
+    {
         byte[]? token = response is SaslHandshakeResponse handshake ? Read(handshake) : Read((SaslAuthenticateResponse)response);
-        _request = token is null ? null : new SaslAuthenticateRequest { AuthBytes = token };
+        Request = token is null ? null : new SaslAuthenticateRequest { AuthBytes = token };
     }
 
     private byte[]? Read(SaslHandshakeResponse answer)
@@ -57,7 +66,8 @@ internal sealed class SaslLogin(SaslCredentials credentials, string clientId)
 
     private byte[]? Read(SaslAuthenticateResponse answer)
     {
-        LifetimeMs = answer.SessionLifetimeMs;
+        long lifetimeMs = answer.SessionLifetimeMs;
+        RenewAfter = lifetimeMs <= 0 ? null : TimeSpan.FromMilliseconds(Math.Clamp(lifetimeMs / 2, IntervalMsMin, int.MaxValue));
         if (answer.ErrorCode == 0) return _client.Next(answer.AuthBytes.Span);
         Refusal = answer.ErrorMessage ?? $"{(KafkaError)answer.ErrorCode}";
         return null;

@@ -55,13 +55,6 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
                 $"chronik.gateway.forward: the listener {name} needs a login of this broker: {ListenerKeys.OwnKey(name, JaasName)}");
         }
 
-        if (forwards && logins.MaxReauthMsOf(mechanism) > 0)
-        {
-            BrokerKey limit = keys.Find(name, ReauthName, mechanism)!;
-            string own = limit.Listener is null ? ListenerKeys.OwnKey(name, ReauthName) : limit.Full;
-            throw new ChronikStartException($"chronik.gateway.forward: brokers do not log in again: set {own} = 0");
-        }
-
         try
         {
             SaslCredentials login = ClientProperties.ReadLogin(mechanism, jaas.Text);

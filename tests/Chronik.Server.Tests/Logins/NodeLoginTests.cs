@@ -20,7 +20,7 @@ public sealed class NodeLoginTests
         [
             ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), ("chronik.gateway.forward", "true"),
             ("chronik.broker.inter.broker.listener.name", "SASL_PLAINTEXT"),
-            ("chronik.admin-password-file", password.Name),
+            ("chronik.admin-password-file", password.Name), ("chronik.broker.connections.max.reauth.ms", "600000"),
             ("chronik.kafka.acls", "on"), ("chronik.broker.super.users", "User:admin"),
             (Jaas, "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"admin\" password=\"first\";"),
         ];
@@ -55,17 +55,16 @@ public sealed class NodeLoginTests
     }
 
     [Theory]
-    [InlineData("needs a login of this broker", null, "0", "User:admin")]
-    [InlineData("needs username", "password=\"a\"", "0", "User:admin")]
-    [InlineData("brokers do not log in again", "username=\"admin\" password=\"a\"", "5000", "User:admin")]
-    [InlineData("add the user in", "username=\"bob\" password=\"a\"", "0", "User:admin")]
-    public void A_login_that_cannot_work_ends_the_start_and_is_not_shown(string refusal, string? jaas, string reauth, string superUsers)
+    [InlineData("needs a login of this broker", null, "User:admin")]
+    [InlineData("needs username", "password=\"a\"", "User:admin")]
+    [InlineData("add the user in", "username=\"bob\" password=\"a\"", "User:admin")]
+    public void A_login_that_cannot_work_ends_the_start_and_is_not_shown(string refusal, string? jaas, string superUsers)
     {
         List<(string, string)> values =
         [
             ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), ("chronik.gateway.forward", "true"),
             ("chronik.broker.inter.broker.listener.name", "SASL_PLAINTEXT"), ("chronik.kafka.acls", "on"),
-            ("chronik.broker.super.users", superUsers), ("chronik.broker.connections.max.reauth.ms", reauth),
+            ("chronik.broker.super.users", superUsers),
         ];
         if (jaas is not null) values.Add((Jaas, jaas));
         string message = Assert.Throws<ChronikStartException>(() => ChronikOptions.Load(values)).Message;
