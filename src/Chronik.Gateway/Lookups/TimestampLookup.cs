@@ -95,8 +95,8 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         {
             RecordBatchView batch = new(content.Batches.Span[at..]);
             at += (int)batch.Size;
-            long aboveBest = best is { } largest ? largest.TimestampMs + 1 : 0;
-            if (batch.RecordCount == 0 || batch.MaxTimestamp < (atLeast ?? aboveBest)) continue;
+            bool mayMatch = atLeast is { } wanted ? batch.MaxTimestamp >= wanted : batch.MaxTimestamp > (best?.TimestampMs ?? -1);
+            if (batch.RecordCount == 0 || !mayMatch) continue;
             TimestampedOffset? found = TimestampSearch.Pick(batch, atLeast, start, limit);
             if (found is not null && atLeast is not null) return found;
             if (HasLargerTimestamp(found, best)) best = found;

@@ -113,7 +113,7 @@ public static class TimestampSearch
                 if (record.Offset >= limit) break;
                 if (record.Offset < start || record.Timestamp < wantedMs) continue;
                 best = new TimestampedOffset(record.Offset, record.Timestamp, batch.LeaderEpoch);
-                if (atLeast is not null) break;
+                if (atLeast is not null || record.Timestamp == long.MaxValue) break;
                 wantedMs = record.Timestamp + 1;
             }
 

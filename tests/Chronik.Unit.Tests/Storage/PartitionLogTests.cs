@@ -150,6 +150,15 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    public void No_later_record_wins_against_the_largest_possible_timestamp()
+    {
+        PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
+        Make.AppendTo(log, _pool, Make.Batch(0, 3, long.MaxValue, timestampStep: -1));
+        TimestampedOffset found = log.MaxTimestamp(limit: new KafkaOffset(2))!.Value; // Inside the batch, so its header does not help.
+        Assert.Equal((0L, long.MaxValue), (found.Offset.Value, found.TimestampMs));
+    }
+
+    [Fact]
     public void Deleting_records_survives_a_restart_through_a_checkpoint()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
