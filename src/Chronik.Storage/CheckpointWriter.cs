@@ -21,6 +21,7 @@ internal sealed class CheckpointWriter(StorageContext context, Writeback writeba
     }
 
     /// <summary>Runs work on a new thread, or on this one if the process has no thread or file handle left.</summary>
+    /// <remarks>Not on the <see cref="SyncThreads"/>: producers wait for those, and they end before the last checkpoints.</remarks>
     private static Task RunBeside(Action work)
     {
         try
