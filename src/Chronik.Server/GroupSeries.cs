@@ -32,7 +32,7 @@ internal static class GroupSeries
 
     private static readonly GaugeFamily Dropped = new(
         "chronik_group_dropped_records", "records", Pair,
-        "Records that a share group has given up without a dead letter, since it began or was reset.");
+        "A share group's records that failed without a dead letter or were deleted unfinished, since it began or was reset.");
 
     private static readonly GaugeFamily LastDrop = new(
         "chronik_group_last_drop_timestamp_seconds", "seconds", Pair, "When the group dropped the last of these records, in Unix time.");

@@ -3,7 +3,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Admin;
 
-/// <summary>A share group has recently given up records of a topic without a dead letter.</summary>
+/// <summary>Records of a share group have recently failed without a dead letter, or expired: their topic deleted them unfinished.</summary>
 /// <param name="Count">All drops since the group began or was reset, also the older ones.</param>
 /// <param name="IsPartial">True if there may be more.</param>
 /// <param name="AgeSeconds">The time since the last drop.</param>
@@ -14,6 +14,7 @@ internal sealed record DropWarning(string Group, string Topic, long Count, bool 
 
     public static readonly string Cure =
         $"To keep failed records, a group needs the setting {DeadLetterConfigs.Topic}. "
+        + "Records expire if their topic deletes them before the group has finished them: check its retention. "
         + $"This warning ends {LastsHours} h after the last drop.";
 
     /// <summary>Null without a recent drop.</summary>
@@ -31,6 +32,6 @@ internal sealed record DropWarning(string Group, string Topic, long Count, bool 
     ];
 
     public string InWords() =>
-        $"dropped {(IsPartial ? "at least " : "")}{Words.Count(Count, "failed record")} of {Topic}, "
+        $"dropped {(IsPartial ? "at least " : "")}{Words.Count(Count, "failed or expired record")} of {Topic}, "
         + $"the last one {Words.Duration(TimeSpan.FromSeconds(AgeSeconds))} ago";
 }

@@ -6,7 +6,7 @@ namespace Chronik.Admin;
 /// <param name="Running">A member holds them.</param>
 /// <param name="Retrying">A delivery has failed, and the next one has not begun.</param>
 /// <param name="AwaitingLetter">They have failed for good, and their dead letters are not written yet.</param>
-/// <param name="Dropped">Given up without a dead letter, since the group began or was reset.</param>
+/// <param name="Dropped">Given up without a dead letter or deleted unfinished, since the group began or was reset.</param>
 /// <param name="LastDropMs">In milliseconds since 1970; null if no record was dropped.</param>
 internal sealed record JobCounts(long Waiting, long Running, long Retrying, long AwaitingLetter, long Dropped, long? LastDropMs)
 {

@@ -33,8 +33,9 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 
         List<ProposedEntry> entries = [];
         if (change.LogStart > KafkaOffset.Zero) Add(EntryKind.LogStart, LogStartEntry.ToBytes(change.LogStart));
+        KafkaOffset logStart = StartAfter(change); // A group that began earlier would count the offsets before it as dropped.
         foreach ((string id, KafkaOffset start) in change.ShareStarts)
-            Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start }.ToBytes());
+            Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start > logStart ? start : logStart }.ToBytes());
         if (change.Cursor is { } cursor)
             Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
         Add(EntryKind.Remote, change.ToBytes());

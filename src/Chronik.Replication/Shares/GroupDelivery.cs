@@ -25,6 +25,8 @@ internal sealed class GroupDelivery(string groupId, ShareState state, long ledSi
     /// <summary>True if a reader waits, and none has an offer.</summary>
     public bool IsAwaited => _offered is null && _waiting.Count > 0;
 
+    public bool HasUnproposedDrops => Locks.Dropped != _dropped.Count;
+
     /// <summary>The leader learns the group's settings from the requests of its members.</summary>
     public void Configure(ShareTerms terms, long nowMs)
     {
@@ -39,7 +41,7 @@ internal sealed class GroupDelivery(string groupId, ShareState state, long ledSi
     public ShareChange TakeChange(KafkaOffset logStart, TimeProvider time)
     {
         ShareChange change = new(ShareChangeKind.Update, groupId) { Start = logStart, Ranges = Locks.TakeChanges() };
-        if (Locks.Dropped == _dropped.Count) return change;
+        if (!HasUnproposedDrops) return change;
         _dropped = new DroppedRecords(Locks.Dropped, time.GetUtcNow().ToUnixTimeMilliseconds());
         return change with { Dropped = _dropped };
     }

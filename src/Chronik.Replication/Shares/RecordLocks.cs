@@ -54,7 +54,7 @@ internal sealed class RecordLocks
     /// <summary>True if the log should get a lock, and <see cref="TakeChanges"/> was not called since.</summary>
     public bool HasNewLocks { get; private set; }
 
-    /// <summary>How many records the group has given up without a letter.</summary>
+    /// <summary>How many records the group has given up without a letter, or has not finished before their deletion.</summary>
     public long Dropped { get; private set; }
 
     /// <summary>When the next lock or pause is over; null without any.</summary>
@@ -83,12 +83,16 @@ internal sealed class RecordLocks
         return records;
     }
 
-    /// <summary>Forgets records that were deleted from the log. False if there are none.</summary>
+    /// <summary>Forgets records that were deleted from the log, and counts the unfinished ones. False if there are none.</summary>
     public bool AdvanceLogStart(KafkaOffset logStart)
     {
         if (logStart <= _logStart) return false;
         _logStart = logStart;
         if (logStart <= Start) return false;
+        long unfinished = logStart - Start;
+        foreach (LockedRange part in _parts)
+            if (part.IsFinished && part.First < logStart) unfinished -= (part.Next < logStart ? part.Next : logStart) - part.First;
+        Dropped += unfinished % RecoveryGaps.Offsets; // Leaves out the offsets that a restore or a take-over has skipped.
         _parts.RemoveAll(part => part.Next <= logStart);
         if (_parts.Count > 0) _parts[0] = _parts[0] with { First = logStart };
         Start = logStart;

@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 /// <param name="Dead">They wait for their dead letter.</param>
 internal readonly record struct ShareCounts(long Running, long Retrying, long Dead, DroppedRecords Dropped);
 
-/// <summary>The records that a share group has given up without a dead letter, since it began or was reset in a partition.</summary>
+/// <summary>A share group's records that failed without a dead letter or were deleted unfinished, since it began or was reset.</summary>
 /// <param name="LastAtMs">When it gave up the last one, in Unix time.</param>
 internal readonly record struct DroppedRecords(long Count, long LastAtMs)
 {

@@ -92,7 +92,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
         foreach (GroupDelivery records in _groups.Values)
         {
-            if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) ForgetDeleted(records);
+            ForgetDeleted(records);
             Offer(records);
         }
     }
@@ -184,6 +184,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
                 break;
             case CountShares count:
                 ForgetDeleted(records);
+                if (records.HasUnproposedDrops) Propose(); // The counts show drops only then.
                 count.Answer(records.Count(NowMs));
                 break;
         }
@@ -242,6 +243,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (replacesState)
         {
             KafkaOffset start = request.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : request.Start;
+            if (start < machine.LogStartOffset) start = machine.LogStartOffset; // Earlier deletions are not this group's drops.
             if (known is not null)
             {
                 if (known.Locks.Dead.Any()) group.Effects.Log($"{group.Name}: {known.GroupId} loses its unwritten dead letters");
@@ -261,11 +263,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         {
             // From here on, a late request of an earlier coordinator cannot delete what this one relies on.
             known.Epoch = request.Epoch;
-            _proposals.Add(new ShareChange(ShareChangeKind.Update, request.GroupId)
-            {
-                Epoch = request.Epoch,
-                Start = machine.LogStartOffset,
-            });
+            _proposals.Add(new ShareChange(ShareChangeKind.Update, request.GroupId) { Epoch = request.Epoch });
         }
 
         _proposals.AnswerLater(request.Answer);
@@ -299,10 +297,13 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private void ForgetDeleted(GroupDelivery records)
     {
+        long droppedBefore = records.Locks.Dropped;
         if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
         records.SearchAgain();
-        // Deleted dead records would hold up retention.
-        if (machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) _proposals.Add(records);
+        long expired = records.Locks.Dropped - droppedBefore;
+        if (expired > 0) group.Effects.Log($"{group.Name}: {expired} records were deleted before {records.GroupId} had finished them");
+        // The next leader needs the count and its time. And deleted dead records would hold up retention.
+        if (expired > 0 || machine.Shares.GroupsWithDeadRecords.Contains(records.GroupId)) _proposals.Add(records);
     }
 
     private void ExpireAt(long dueMs, long nowMs)

@@ -40,9 +40,11 @@ function aboutLetters({ topic, group, count, isPartial, doubt }) {
 /** @type {(row: Drops) => Finding} */
 const aboutDrops = row => ({
   kind: 'warn',
-  what: `The group ${row.group} has dropped ${row.isPartial ? 'at least ' : ''}${plural(row.count, 'failed record')} of ${row.topic}.`,
+  what: `The group ${row.group} has dropped ${row.isPartial ? 'at least ' : ''}`
+    + `${plural(row.count, 'failed or expired record')} of ${row.topic}.`,
   more: `The last drop was ${duration(row.ageSeconds)} ago. This warning ends 24 h after it.`,
-  todo: 'To keep failed records, a group needs the setting errors.deadletterqueue.topic.name.',
+  todo: 'To keep failed records, a group needs the setting errors.deadletterqueue.topic.name. '
+    + 'Records expire if their topic deletes them before the group has finished them: check its retention.',
   href: link(['groups', row.group, 'settings'], {}),
 });
 
@@ -69,4 +71,4 @@ export const TopicFailures = ({ topic, marks }) => marks.isBlocked
 /** @param {{marks: Marks}} props */
 export const GroupFailures = ({ marks }) => html`
   ${marks.isBlocked ? html`<${Badge} kind="bad">letters blocked<//>` : html`<${LetterBadge} ...${marks} />`}
-  ${marks.dropped > 0 && html` <${Badge} kind="warn" title="Given up without a dead letter">${count(marks.dropped)} dropped<//>`}`;
+  ${marks.dropped > 0 && html` <${Badge} kind="warn" title="Expired, or failed without a letter">${count(marks.dropped)} dropped<//>`}`;

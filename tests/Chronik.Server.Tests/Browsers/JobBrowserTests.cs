@@ -29,7 +29,7 @@ public sealed class JobBrowserTests(ConsoleBroker broker, Browser browser)
         await tab.ShowsAsync("has dropped", "1 dropped", "later\nschedule", "2 + 1 internal");
         Assert.DoesNotMatch(@"All is well|chronik\.letters", await tab.Page.InnerTextAsync("main"));
 
-        await tab.ClickAsync("The group mailers has dropped 1 failed record of mails.");
+        await tab.ClickAsync("The group mailers has dropped 1 failed or expired record of mails.");
         await tab.ShowsAsync("Waiting\n4", "Running\n3", "Retrying\n2", "Failed\n1", "51 workers");
         Assert.Equal(1, await tab.Page.Locator(".heading + .group-facts").CountAsync());
         await tab.ClickAsync("Change errors.deadletterqueue.topic.name");

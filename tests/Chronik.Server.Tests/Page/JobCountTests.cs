@@ -45,12 +45,13 @@ public sealed class JobCountTests(ConsoleBroker shared)
             using ApiClient api = new(host);
             JsonElement group = await api.UntilAsync(
                 "groups/mailers", one => one.At("jobs").Texts("waiting", "running", "retrying", "dropped") == "12 9 6 3");
-            Assert.Matches("^warn The group has dropped 3 failed records of mails", group.Texts("findings.0.level", "findings.0.text"));
+            Assert.Matches(
+                "^warn The group has dropped 3 failed or expired records of mails", group.Texts("findings.0.level", "findings.0.text"));
             await api.UntilAsync("groups", page => page.Text("rows.0.failures.dropped") == "3");
         }
 
         await SaysAsync("group describe mailers", "waiting: 12, running: 9, retrying: 6", "RETRYING", LetterTopic);
-        await SaysAsync("cluster status", "group mailers has dropped 3 failed records of mails", LetterTopic);
+        await SaysAsync("cluster status", "group mailers has dropped 3 failed or expired records of mails", LetterTopic);
         Assert.StartsWith("mails\t0\t1\t10\t9\t-", await RunAsync(cluster[2], "group describe mailers"));
         string metrics = await Eventually.GetAsync(
             async () => string.Concat((await Task.WhenAll(cluster.Hosts.Select(Scrape.OfAsync))).Select(one => one.Text)),
