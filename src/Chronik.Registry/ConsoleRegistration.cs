@@ -9,7 +9,7 @@ internal static class ConsoleRegistration
     /// <returns>A change without records if the subject has this schema already.</returns>
     public static async Task<RegistryChange<StoredSchema>> RunAsync(RegistryCall call, string subject, SchemaContent content, bool isDry)
     {
-        SchemaRequest request = new(content) { DemandRead = referenced => call.Permissions.Demand(AclOperation.Read, referenced) };
+        SchemaRequest request = call.Complete(new SchemaRequest(content));
         RegistryChange<StoredSchema>? decided = null;
 
         // The first decision only checks the schema. The second one is written.

@@ -137,6 +137,6 @@ internal static class SubjectsApi
     {
         call.Permissions.Demand(operation, call.Url.Subject);
         SchemaRequest request = SchemaRequest.Read(await call.BodyAsync().ConfigureAwait(false), call.Url.Flag("normalize"));
-        return request with { DemandRead = subject => call.Permissions.Demand(AclOperation.Read, subject) };
+        return call.Complete(request);
     }
 }

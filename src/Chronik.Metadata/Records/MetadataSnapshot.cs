@@ -13,7 +13,9 @@ public static class MetadataSnapshot
     public static IReadOnlyList<MetadataRecord> ToRecords(this MetadataImage image)
     {
         List<MetadataRecord> records = [new MetadataRestated()];
-        if (image.Level > FeatureLevel.Oldest) records.Add(new LevelChanged(image.Level)); // First: the next records may need it.
+        // The levels come first, because the next records may need them.
+        if (image.Level > FeatureLevel.Oldest)
+            records.AddRange(new[] { image.FirstLevel, image.Level }.Distinct().Select(level => new LevelChanged(level)));
         if (image.ClusterId.Length > 0) records.Add(new ClusterFormed(image.ClusterId));
         foreach (BrokerImage broker in image.Brokers.Values.OrderBy(broker => broker.Id.Value))
         {

@@ -17,6 +17,21 @@ public sealed class LevelTests
         Assert.Empty(_world.Do(new ChangeLevel(FeatureLevel.Operable)).Records);
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.RecordAware, false)]
+    [InlineData(FeatureLevel.Recoverable, true)]
+    [InlineData(FeatureLevel.Verifiable, false)]
+    [InlineData(FeatureLevel.Newest, false)]
+    public void The_default_of_the_registry_follows_the_first_level_through_upgrades_and_restatements(int first, bool validates)
+    {
+        for (int level = first; level <= FeatureLevel.Newest; level++)
+        {
+            World.Granted(Raise(level));
+            _world.Apply(_world.Image.ToRecords());
+            Assert.Equal((level, validates), (_world.Image.Level, SchemasTopic.ValidatesByDefault(_world.Image)));
+        }
+    }
+
     [Fact]
     public void The_level_rises_only_when_every_registered_broker_speaks_it()
     {
