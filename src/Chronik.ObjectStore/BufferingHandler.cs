@@ -1,4 +1,5 @@
 using Amazon.Runtime;
+using Chronik.Protocol.Clients;
 
 namespace Chronik.ObjectStore;
 

@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Chronik.ObjectStore;
+using Chronik.Protocol.Clients;
 
 namespace Chronik.Cli;
 

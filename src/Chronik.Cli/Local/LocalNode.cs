@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.ObjectStore;
+using Chronik.Protocol.Clients;
 using Chronik.Storage;
 
 namespace Chronik.Cli;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Gateway.Diagnostics;
-using Chronik.ObjectStore;
+using Chronik.Protocol.Clients;
 using Chronik.Protocol.Compression;
 using Microsoft.Extensions.Logging;
 

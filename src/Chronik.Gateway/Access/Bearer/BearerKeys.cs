@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Chronik.ObjectStore;
+using Chronik.Protocol.Clients;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 

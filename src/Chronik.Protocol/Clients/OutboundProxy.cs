@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Chronik.ObjectStore;
+namespace Chronik.Protocol.Clients;
 
 /// <summary>
 /// The system's proxy, except for loopback addresses. A proxy would send a request for localhost to the proxy's own machine, and could read

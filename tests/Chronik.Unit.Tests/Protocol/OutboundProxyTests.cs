@@ -1,6 +1,7 @@
 using System.Net;
+using Chronik.Protocol.Clients;
 
-namespace Chronik.ObjectStore.Tests;
+namespace Chronik.Protocol.Tests;
 
 public sealed class OutboundProxyTests
 {
