@@ -29,6 +29,9 @@ internal sealed class BrokerSocket(string clientId)
     public static bool AreAddresses(string brokers) => Split(brokers) is { Length: > 0 } addresses
         && addresses.All(address => Uri.CheckHostName(Parse(address).Host) != UriHostNameType.Unknown);
 
+    /// <summary>Whether an address begins with SSL:// or SASL_SSL://. <see cref="Parse"/> drops the protocol.</summary>
+    public static bool NamesTls(string brokers) => brokers.Contains("SSL://", StringComparison.OrdinalIgnoreCase);
+
     public static async Task<Stream> StartTlsAsync(Socket socket, SslClientAuthenticationOptions options, CancellationToken stop)
     {
         SslStream tls = new(new NetworkStream(socket, ownsSocket: true));

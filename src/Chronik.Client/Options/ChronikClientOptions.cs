@@ -38,8 +38,6 @@ public sealed class ChronikClientOptions() : ChronikConnectionOptions(Assembly.G
         if (BootstrapServers.AsSpan().ContainsAny('@', '=')) // The message quotes nothing, because such a text may have a password.
             throw new ChronikStartException($"{nameof(BootstrapServers)} takes only HOST:PORT, separated by commas, and no login.");
         Check(BootstrapServers);
-        if (!Tls && BootstrapServers.Contains("SSL://", StringComparison.OrdinalIgnoreCase))
-            throw new ChronikStartException($"{nameof(BootstrapServers)} = {BootstrapServers} needs {nameof(Tls)} = true.");
         if (Timeout < TimeSpan.FromSeconds(1) || Timeout > TimeSpan.FromHours(1))
             throw new ChronikStartException($"{nameof(Timeout)} = {Timeout}: use 1 second to 1 hour.");
         if ((WriteOptions.WhyNoCodec(Compression) ?? WriteOptions.WhyNoPartitioner(Partitioner)) is { } problem)

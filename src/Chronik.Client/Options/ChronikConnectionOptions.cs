@@ -67,6 +67,8 @@ public abstract class ChronikConnectionOptions
             throw new ChronikStartException($"{nameof(ClientCertificateChain)} needs a {nameof(ClientCertificate)}.");
         if (ClientCertificate is { HasPrivateKey: false })
             throw new ChronikStartException($"{nameof(ClientCertificate)} has no private key.");
+        if (!Tls && BrokerSocket.NamesTls(bootstrapServers))
+            throw new ChronikStartException($"The address {bootstrapServers} needs {nameof(Tls)} = true.");
         try
         {
             if (!BrokerSocket.AreAddresses(bootstrapServers))
