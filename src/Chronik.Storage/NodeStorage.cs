@@ -60,6 +60,8 @@ public sealed class NodeStorage : IDisposable
         Wal.Writer.MaintenanceWanted += _maintenance.Wake;
         _meters.Observe("chronik.wal.queue", "By", "Bytes that wait to be written to the WAL.", () => Wal.QueueBytes);
         _meters.Observe("chronik.wal.size", "By", "Size of the WAL's files, in bytes.", () => Wal.SizeBytes);
+        _meters.Observe("chronik.wal.bound", "By", "Size of the WAL at which producers must wait for checkpoints, in bytes.",
+            () => Wal.Throttle.BoundBytes);
         _meters.Observe("chronik.disk.reserve", "By", "Free bytes below which Produce requests are refused.", () => options.ReserveBytes);
         _meters.Observe("chronik.storage.failed", "{flag}", "1 after a disk error: the node writes nothing until it is restarted.",
             () => _latch.Failure is null ? 0 : 1);
@@ -346,10 +348,11 @@ public sealed class NodeStorage : IDisposable
     /// <summary>
     /// Copies a partition's entries from the oldest WAL files to the end of the WAL, on the maintenance thread. This frees the oldest files
     /// when the partition's actor has stopped and takes no checkpoints. A restart recovers the same entries as before.
+    /// After many copies, it waits until other writes have filled another file.
     /// </summary>
     /// <param name="done">Called with null, or with the reason why nothing was changed.</param>
     public void CarryOver(PartitionId group, Action<Exception?>? done = null) =>
-        _maintenance.Add(new CarryOver(Wal, _maintenance, group, done).Begin);
+        _maintenance.Add(() => StuckEntries.Request(group, done));
 
     /// <summary>
     /// While the WAL is deleting its old files (<see cref="Wal.TryBeginPurge"/>), asks the partitions that still need these files for a

@@ -141,7 +141,8 @@ internal sealed class StorageMaintenance(
         RunCheckpoints(checkpoints);
         TryDo(() => otherJobs.ForEach(job => job()), out _);
         bool carried = false;
-        if (!Volatile.Read(ref _stopping)) TryDo(() => carried = stuck.CarryNext(), out _);
+        if (Volatile.Read(ref _stopping)) stuck.Stop();
+        else TryDo(() => carried = stuck.CarryNext(), out _);
         bool isDone = TryDo(
             () =>
             {
@@ -277,31 +278,6 @@ internal sealed class StorageMaintenance(
 
 /// <summary>A checkpoint to write, with the state of the partition's log if it has one.</summary>
 internal sealed record CheckpointJob(StoredCheckpoint Stored, LogCapture? Capture, Action<Exception?>? Done);
-
-/// <summary>
-/// Copies a partition's entries to the end of the WAL, to free the oldest WAL files. The maintenance thread reads the entries, the WAL's
-/// thread writes them, and then the maintenance thread releases the old files.
-/// </summary>
-internal sealed class CarryOver(Wal wal, StorageMaintenance maintenance, PartitionId partitionId, Action<Exception?>? done) : IWalCompletion
-{
-    public void Begin()
-    {
-        try
-        {
-            wal.CarryOver(partitionId, this);
-        }
-        catch (StorageException refusal)
-        {
-            done?.Invoke(refusal);
-        }
-    }
-
-    public void Completed(WalWrite write, Exception? failure)
-    {
-        done?.Invoke(failure);
-        maintenance.Wake();
-    }
-}
 
 /// <summary>Deletes a partition's files on the maintenance thread, after the WAL holds the record of the deletion.</summary>
 /// <param name="remove">Deletes the files. Its argument is true if an earlier attempt was interrupted.</param>

@@ -44,6 +44,8 @@ internal static class HostStorage
                     : $"the write-ahead log cannot be written, trying again: {shortage}");
             storage.Wal.Throttle.Throttled += reason => log.LogLine(
                 LogLevel.Warning, $"writes are slowed down: {reason}. Raise that setting, or use a faster disk");
+            storage.StuckEntries.Skipped += reason => log.LogLine(
+                LogLevel.Warning, $"uncommitted entries keep the write-ahead log from shrinking: {reason}");
             storage.RoomChanged += hasRoom => log.LogLine(
                 LogLevel.Warning,
                 $"produce is {(hasRoom ? "accepted again" : "refused")}: {storage.FreeBytes} bytes are free, "

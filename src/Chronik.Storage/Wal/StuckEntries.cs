@@ -3,21 +3,29 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// Frees the WAL's old files from entries that no checkpoint can cover, as when their partition has no leader to commit them: it carries
-/// them to the end of the WAL (docs/decisions/checkpoints.md). Only the maintenance thread uses this, except for the completions.
+/// Frees the WAL's old files from entries that no checkpoint can cover, because their partition has no leader to commit them, or their
+/// replica has stopped. It carries them to the end of the WAL (docs/decisions/checkpoints.md). Only the maintenance thread uses this,
+/// except for the completions.
 /// </summary>
 /// <remarks>A partition that is left out comes back by itself, because each new file of the WAL asks it for another checkpoint.</remarks>
 /// <param name="wake">Makes the maintenance thread run.</param>
-internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace space, Action wake) : IWalCompletion
+internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace space, Action wake)
 {
+    private const int WarningIntervalMs = 60_000;
+
     // Copies make other entries old. So each new file pays only for copies of a quarter of its size, and copies alone soon end.
     private readonly long _budgetPerFile = options.WalFileBytes / 4;
     private readonly long _budgetMax = Math.Max(options.WalMaxBytes, options.WalFileBytes) / 2;
     private readonly Queue<(PartitionId Id, long Generation)> _waiting = new();
     private readonly HashSet<PartitionId> _waitingIds = [];
+    private readonly Dictionary<PartitionId, Action<Exception?>?> _requested = []; // The waiting partitions whose replica has stopped.
     private long _budget; // May become negative, so that a large partition gets its turn, too.
     private long _paidGeneration;
+    private long _nextWarningMs;
     private int _writing;
+
+    /// <summary>Raised with the reason if entries stay in their old files and no caller hears of it, at most once a minute.</summary>
+    public event Action<string>? Skipped;
 
     /// <summary>True once any entries were carried.</summary>
     public bool HasCarried { get; private set; }
@@ -27,6 +35,26 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
         // Entries in later files may only have been too new for this checkpoint.
         long generation = stored.WalEnd.Generation - 1;
         if (wal.StuckBytesOf(stored.Group, generation) > 0 && _waitingIds.Add(stored.Group)) _waiting.Enqueue((stored.Group, generation));
+    }
+
+    /// <summary>See <see cref="NodeStorage.CarryOver"/>.</summary>
+    public void Request(PartitionId id, Action<Exception?>? done)
+    {
+        if (wal.IsPurging)
+        {
+            Carry(id, done); // An erasure has a deadline, and an idle WAL earns no budget.
+            return;
+        }
+
+        _requested[id] = _requested.GetValueOrDefault(id) + done;
+        if (_waitingIds.Add(id)) _waiting.Enqueue((id, wal.End.Generation));
+    }
+
+    /// <summary>Refuses the waiting requests, because the storage is stopping.</summary>
+    public void Stop()
+    {
+        foreach (Action<Exception?>? done in _requested.Values) done?.Invoke(new ObjectDisposedException(nameof(NodeStorage)));
+        _requested.Clear();
     }
 
     /// <summary>Starts about one write's worth of copies, because they wait in memory. Returns false if it did nothing.</summary>
@@ -40,8 +68,8 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
         while (_budget > 0 && started < options.WalWriteBytes && _waiting.TryDequeue(out (PartitionId Id, long Generation) next))
         {
             _waitingIds.Remove(next.Id);
-            long bytes = wal.StuckBytesOf(next.Id, next.Generation);
-            if (bytes == 0 || space.FreeBytes - started - bytes <= options.ReserveBytes || !TryCarry(next.Id)) continue;
+            if (!_requested.Remove(next.Id, out Action<Exception?>? done) && !ShouldCarry(next.Id, next.Generation, started)) continue;
+            long bytes = Carry(next.Id, done);
             started += bytes;
             _budget -= WalFormat.AlignToBlock(bytes);
         }
@@ -49,24 +77,54 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
         return started > 0;
     }
 
-    public void Completed(WalWrite write, Exception? failure)
+    /// <summary>Uncommitted entries leave the disk's reserve alone: their next leader frees them without a copy.</summary>
+    private bool ShouldCarry(PartitionId id, long generation, long startedBytes)
+    {
+        long bytes = wal.StuckBytesOf(id, generation);
+        if (bytes == 0) return false;
+        if (space.FreeBytes - startedBytes - bytes > options.ReserveBytes) return true;
+        Warn($"a copy of {bytes} bytes of partition {id} would use the disk's reserve "
+            + $"(chronik.storage.reserve-bytes = {options.ReserveBytes})");
+        return false;
+    }
+
+    /// <summary>Returns the bytes that are being copied; 0 if the entries are changing, too large or unreadable.</summary>
+    private long Carry(PartitionId id, Action<Exception?>? done)
+    {
+        try
+        {
+            long bytes = wal.CarryOver(id, new Completion(this, done));
+            Interlocked.Increment(ref _writing);
+            return Math.Max(1, bytes); // A vote without entries takes a block, too.
+        }
+        catch (StorageException refusal)
+        {
+            if (done is null) Warn(refusal.Message);
+            else done(refusal);
+            return 0;
+        }
+    }
+
+    private void Warn(string reason)
+    {
+        if (Environment.TickCount64 < _nextWarningMs) return;
+        _nextWarningMs = Environment.TickCount64 + WarningIntervalMs;
+        Skipped?.Invoke(reason);
+    }
+
+    private void OnWritten(Exception? failure)
     {
         HasCarried |= failure is null;
         Interlocked.Decrement(ref _writing);
         wake();
     }
 
-    private bool TryCarry(PartitionId id)
+    private sealed class Completion(StuckEntries owner, Action<Exception?>? done) : IWalCompletion
     {
-        try
+        public void Completed(WalWrite write, Exception? failure)
         {
-            wal.CarryOver(id, this);
-            Interlocked.Increment(ref _writing);
-            return true;
-        }
-        catch (StorageException)
-        {
-            return false; // The entries are changing, too large or unreadable. Their replica reports damage when it reads them.
+            done?.Invoke(failure);
+            owner.OnWritten(failure);
         }
     }
 }

@@ -178,8 +178,9 @@ public sealed class Wal
     /// checkpoint covers: their actor has stopped, or they are not committed. Recovery finds the same entries, also after a crash in
     /// between, because it takes a write whole or not at all. Does nothing if the partition changes meanwhile.
     /// </summary>
+    /// <returns>The size of the entries.</returns>
     /// <exception cref="StorageException">The entries are damaged, too large or being written. Nothing was changed.</exception>
-    internal void CarryOver(PartitionId id, IWalCompletion completion)
+    internal int CarryOver(PartitionId id, IWalCompletion completion)
     {
         CarriedGroup group = _index.FindCarried(id, 2 * Math.Min(_options.CheckpointBytes, CarriedBytesMax / 2));
         PooledBuffer payloads = _pool.Rent(group.Bytes); // A block for each small entry would take many times the memory.
@@ -195,6 +196,7 @@ public sealed class Wal
                 CarriedAt = group.Submission,
                 Completion = completion,
             });
+            return group.Bytes;
         }
         finally
         {

@@ -230,7 +230,12 @@ internal sealed class WalIndex
                 throw new StorageException($"the WAL has no entries of partition {id} to copy");
             if (group.Submission > _endedSubmissions) throw new StorageException($"partition {id} is being written to");
             if (group.LiveBytes > maxBytes)
-                throw new StorageException($"partition {id} has {group.LiveBytes} bytes in the WAL, too much to copy");
+            {
+                throw new StorageException(
+                    $"partition {id} has {group.LiveBytes} bytes in the WAL, too much to copy: the limit is {maxBytes} "
+                    + "(twice chronik.snapshot.threshold, at most 1 GiB)");
+            }
+
             return new CarriedGroup(group.First, group.Last, group.PinnedHardState, group.Submission, (int)group.LiveBytes);
         }
     }

@@ -7,6 +7,7 @@ namespace Chronik.Storage.Tests;
 public sealed class StuckEntriesTests : IDisposable
 {
     private readonly BufferPool _pool = new();
+    private readonly List<string> _warnings = [];
     private MemoryDisk _disk = new();
     private NodeStorage _storage = null!;
     private GroupWriter _busy = null!;
@@ -18,10 +19,13 @@ public sealed class StuckEntriesTests : IDisposable
         Assert.Equal(0, _pool.LentBytes);
     }
 
-    [Fact]
-    public void More_entries_than_the_WAL_should_hold_are_not_copied_endlessly()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(6)]
+    [InlineData(12)]
+    public void More_entries_than_the_WAL_should_hold_are_not_copied_endlessly(int stopped)
     {
-        Begin(Make.Small(), leaderless: 12);
+        Begin(Make.Small(), leaderless: 12, stopped);
         Write(200);
 
         Assert.InRange(_storage.Wal.SizeBytes, 0, 6 * 12 * 20_000);
@@ -35,6 +39,31 @@ public sealed class StuckEntriesTests : IDisposable
         Begin(Make.Small() with { ReserveBytes = _disk.FreeBytes("/data") }, leaderless: 1);
         Write(12);
         Assert.False(_storage.StuckEntries.HasCarried);
+        Assert.Contains("chronik.storage.reserve-bytes = ", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Entries_that_are_too_large_to_copy_are_reported_with_the_limit()
+    {
+        Begin(Make.Small() with { CheckpointBytes = 5_000 }, leaderless: 1);
+        Write(12);
+        Assert.Contains("the limit is 10000 (twice chronik.snapshot.threshold", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_purge_does_not_wait_for_the_budget_of_stopped_replicas()
+    {
+        Begin(Make.Small() with { WalMaxBytes = 1 << 20, WalMaxFiles = 16 }, leaderless: 12, stopped: 12);
+        uint wanted = _storage.Wal.RequestPurge();
+        Assert.True(_storage.Wal.TryBeginPurge());
+        for (int round = 0; round < 3; round++)
+        {
+            _storage.ContinuePurge();
+            _storage.RunQueued();
+        }
+
+        Assert.InRange(_storage.Wal.PurgedTo, wanted, uint.MaxValue);
+        AssertRecovered(_disk.Crash(losesAll: true), leaderless: 12);
     }
 
     [Fact]
@@ -67,15 +96,18 @@ public sealed class StuckEntriesTests : IDisposable
         for (int n = 0; n < leaderless; n++) Assert.Equal(2, storage.Recovered[new PartitionId(Make.GroupB.Topic, n)].Entries.Count);
     }
 
-    private void Begin(StorageOptions options, int leaderless)
+    /// <param name="stopped">How many of the leaderless partitions have no replica that could write a checkpoint.</param>
+    private void Begin(StorageOptions options, int leaderless, int stopped = 0)
     {
         _storage = Make.Open(_disk, options, _pool);
         _busy = new GroupWriter(_storage, _pool, Make.GroupA);
+        _storage.StuckEntries.Skipped += _warnings.Add;
         _storage.CheckpointWanted += id =>
         {
             Assert.True(++_requests < 10_000, "the copies feed themselves");
             LogIndex committed = new(id == Make.GroupA ? _busy.Next - 1 : 0);
-            _storage.Checkpoint(id, new Checkpoint(committed, new Term(1), default, default, default, default), null);
+            if (id != Make.GroupA && id.Partition < stopped) _storage.CarryOver(id);
+            else _storage.Checkpoint(id, new Checkpoint(committed, new Term(1), default, default, default, default), null);
         };
         for (int n = 0; n < leaderless; n++)
             new GroupWriter(_storage, _pool, new PartitionId(Make.GroupB.Topic, n)).Append(1, new byte[10_000], new byte[10_000]);
