@@ -117,6 +117,13 @@ groups:
           summary: '{{ $labels.instance }} has found damaged or unreadable records on its disk'
           runbook: docs/troubleshooting.md#a-replica-is-damaged-and-stays
 
+      - alert: ChronikRecordsSetAside
+        expr: chronik_storage_aside_bytes > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.instance }} has set {{ $value | humanize1024 }}B of records aside, which the cluster may have lost'
+          runbook: docs/troubleshooting.md#records-were-set-aside
+
       - alert: ChronikElectionStorm
         expr: sum(rate(chronik_raft_election_count[5m])) / sum(chronik_raft_leader_count) > 0.005
         for: 10m
@@ -157,8 +164,9 @@ groups:
           summary: '1 % of the fsyncs on {{ $labels.instance }} take {{ $value }} s or more'
           runbook: docs/troubleshooting.md#syncs-are-slow
 
+      # Nodes older than 0.6 do not tell their bound.
       - alert: ChronikWalGrows
-        expr: chronik_wal_size_bytes > 2e9
+        expr: chronik_wal_size_bytes > 1.5 * chronik_wal_bound_bytes or (chronik_wal_size_bytes > 2e9 unless chronik_wal_bound_bytes)
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -283,7 +291,7 @@ groups:
         expr: time() - max by (job, group, topic) (max_over_time(chronik_group_last_drop_timestamp_seconds[1h])) < 3600
         labels: {severity: ticket}
         annotations:
-          summary: 'The group {{ $labels.group }} has dropped failed records of {{ $labels.topic }}; give it a dead-letter topic'
+          summary: 'The group {{ $labels.group }} has dropped failed or expired records of {{ $labels.topic }}'
           runbook: docs/troubleshooting.md#a-group-drops-records
 
       - alert: ChronikNewDeadLetters
