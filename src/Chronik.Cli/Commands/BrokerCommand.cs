@@ -59,7 +59,7 @@ internal static class BrokerCommand
         {
             bool isAlone = args[i] == Registry && (i + 1 == args.Length || args[i + 1].StartsWith('-'));
             yield return isAlone ? $"{Registry}={address}" : args[i];
-            // Pass an option's value on unexamined, because the value may itself be "--registry".
+            // Pass an option's value on unexamined, so that Parse refuses "--registry" in that place.
             if (!isAlone && ValueOptions.Contains(args[i]) && i + 1 < args.Length) yield return args[++i];
         }
     }
@@ -72,8 +72,8 @@ internal static class BrokerCommand
         return command;
     }
 
-    // The word after an option is its value, even if it begins with a dash. System.CommandLine guarantees that only for --option=VALUE,
-    // and takes an empty value only as a word of its own.
+    // The word after an option is its value, even if it begins with a dash, unless it names another option. System.CommandLine
+    // guarantees that only for --option=VALUE, and takes an empty value only as a word of its own.
     private static IEnumerable<string> JoinValues(string[] args)
     {
         for (int i = 0; i < args.Length; i++)
@@ -81,7 +81,13 @@ internal static class BrokerCommand
             string word = args[i];
             // The parser would also take --option:VALUE, so that --http:8080 would not be noticed as a mistake.
             if (word.Split(':') is [var name, _, ..] && ValueOptions.Contains(name)) throw new ClientException(NoOption(word));
-            if (ValueOptions.Contains(word) && i + 1 < args.Length) word = $"{word}={args[++i]}";
+            if (ValueOptions.Contains(word) && i + 1 < args.Length)
+            {
+                string value = args[++i];
+                if (ValueOptions.Contains(value.Split('=')[0])) throw new ClientException(MisreadValues.NameAsValue(word, value));
+                word = $"{word}={value}";
+            }
+
             bool isEmpty = word.EndsWith('=') && ValueOptions.Contains(word[..^1]);
             yield return isEmpty ? word[..^1] : word;
             if (isEmpty) yield return string.Empty;

@@ -14,6 +14,7 @@ internal static class Misuse
     public static string? FindUsageError(ParseResult parsed, string[] args)
     {
         if (parsed.Action is HelpAction) return null;
+        if (MisreadValues.Find(parsed, args) is { } misread) return misread;
         CommandResult current = parsed.CommandResult;
         string name = NameOf(current);
         int dashes = Array.IndexOf(args, "--");
@@ -41,6 +42,13 @@ internal static class Misuse
     public static string NameOf(CommandResult command) =>
         string.Join(' ', SelfAndParents(command).Reverse().Skip(1).Select(one => one.Command.Name));
 
+    public static IEnumerable<CommandResult> SelfAndParents(CommandResult command)
+    {
+        for (CommandResult? one = command; one is not null; one = one.Parent as CommandResult) yield return one;
+    }
+
+    public static IEnumerable<string> NamesOf(Option option) => option.Aliases.Prepend(option.Name);
+
     private static string NoCommand(CommandResult current, string word)
     {
         string command = $"{NameOf(current)} {word}";
@@ -63,13 +71,7 @@ internal static class Misuse
         ? $"{NameOf(current)} has a word too many. It asks for the password, or reads it from {Passwords.Option}"
         : $"{NameOf(current)} does not take {word}";
 
-    private static IEnumerable<CommandResult> SelfAndParents(CommandResult command)
-    {
-        for (CommandResult? one = command; one is not null; one = one.Parent as CommandResult) yield return one;
-    }
-
-    private static IEnumerable<string> NamesOfOptions(Command command) =>
-        command.Options.SelectMany(option => option.Aliases.Prepend(option.Name));
+    private static IEnumerable<string> NamesOfOptions(Command command) => command.Options.SelectMany(NamesOf);
 
     private static string SuggestionOr(string other, string word, IEnumerable<string> known) =>
         Nearest.Question(word, known) is { Length: > 0 } suggestion ? suggestion : other;

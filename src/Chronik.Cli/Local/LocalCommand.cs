@@ -79,6 +79,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
             return;
         }
 
+        if (args is ["-d", "-d" or "-f" or ['-', '-', ..], ..]) throw CommandException.Usage(MisreadValues.NameAsValue("-d", args[1]));
         // The parser silently ignores a first word in square brackets, and all but the last -d. Such command lines are refused.
         bool ignoresWords = parsed.Tokens.Any(token => token.Type == TokenType.Directive) || words[0] == "-d";
         string? hint = Hints.ForCommand($"{Name} {words[0]}");

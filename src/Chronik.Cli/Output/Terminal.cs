@@ -67,6 +67,8 @@ internal sealed class Terminal : IDisposable
         };
     }
 
+    public void Warn(string text) => Errors.WriteLine($"chronik: warning: {text}");
+
     /// <summary>Writes over the last line of the errors.</summary>
     public void Overwrite(string text) => _errors.Write($"\r{text}");
 

@@ -9,16 +9,25 @@ public sealed class CommandLineTests
     [InlineData("")]
     [InlineData("-x")]
     [InlineData("--")]
-    [InlineData("--data")]
-    [InlineData("--data=x")]
     [InlineData("@file")]
     [InlineData("\"two words\"")]
     [InlineData("a=b:c=")]
-    public void Any_word_is_a_value_in_both_spellings(string value)
+    public void Any_word_but_an_option_is_a_value_in_both_spellings(string value)
     {
         ILookup<string, string> given = BrokerCommand.Parse(["--rack", value, $"--rack={value}", "--node-id", "1"], commands: []);
         Assert.Equal([value, value], given["--rack"]);
         Assert.Equal(["--rack", "--node-id"], given.Select(option => option.Key));
+    }
+
+    [Theory]
+    [InlineData("--data")]
+    [InlineData("--data=x")]
+    [InlineData("--registry")]
+    public void An_option_is_a_value_only_after_an_equals_sign(string value)
+    {
+        Assert.Equal([value], BrokerCommand.Parse([$"--rack={value}"], commands: [])["--rack"]);
+        ClientException refused = Assert.Throws<ClientException>(() => BrokerCommand.Parse(["--rack", value], commands: []));
+        Assert.StartsWith("--rack needs a value", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
