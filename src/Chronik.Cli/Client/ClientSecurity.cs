@@ -55,6 +55,9 @@ internal sealed class ClientSecurity : IDisposable
     /// <summary>Whether connections are encrypted.</summary>
     public bool HasTls => _properties.HasTls;
 
+    /// <summary>The cluster that the file was written for; null if it names none.</summary>
+    public string? BootstrapServers => _properties.Find("bootstrap.servers");
+
     /// <summary>Reads a file.</summary>
     /// <param name="file">Its path.</param>
     /// <param name="warnings">Told of intact PEM blocks that are not used.</param>

@@ -20,10 +20,10 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
 
     public TextWriter? Warnings { get; init; }
 
-    public ClientSecurity? Security => security;
+    public ClientSecurity? Security { get; } = security;
 
     /// <summary>The bootstrap brokers.</summary>
-    public IEnumerable<string> First => BrokerSocket.Split(brokers);
+    public IEnumerable<string> First { get; } = Split(brokers, security);
 
     /// <summary>The advice when no bootstrap broker answers.</summary>
     public string AdviceForFirst { get => field ?? UsualAdvice; init; }
@@ -38,16 +38,17 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     /// <summary>The advice when a broker from the cluster's metadata does not answer.</summary>
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
-    /// <exception cref="ClientException">The text is not a list of brokers.</exception>
-    public static void Check(string brokers)
+    /// <exception cref="ClientException">The text is not a list of brokers, or asks for TLS in vain.</exception>
+    public static void Check(string brokers, ClientSecurity? security)
     {
         if (!BrokerSocket.AreAddresses(brokers))
             throw new CommandException($"-b {brokers}: write brokers as HOST:PORT, separated by commas", ExitCodes.Usage);
+        RequireNamedTls(brokers, security);
     }
 
     public string AddressOf(int id, string host, int port) => $"{host}:{port}";
 
-    public void Dispose() => security?.Dispose();
+    public void Dispose() => Security?.Dispose();
 
     /// <param name="address">HOST:PORT, or HOST; may begin with PLAINTEXT://, or another protocol.</param>
     /// <param name="timeout">How long to wait for an answer. Connecting may take a third of this time.</param>
@@ -57,8 +58,8 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     {
         BrokerSocket socket = new(ClientId)
         {
-            StartTls = security?.HasTls == true ? (plain, host, limit) => SecureAsync(address, plain, security.TlsFor(host), limit) : null,
-            Login = security?.Login,
+            StartTls = Security?.HasTls == true ? (plain, host, limit) => SecureAsync(address, plain, Security.TlsFor(host), limit) : null,
+            Login = Security?.Login,
             BrokenLogin = problem => new CommandException($"{problem} Check security.protocol."),
             TimeoutOption = "a third of --timeout",
         };
@@ -70,7 +71,7 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
                 Login = login,
                 Warn = problem => Warnings?.WriteLine($"chronik: note: {problem}"),
                 TimeoutOption = "--timeout",
-                AdviceIfUnanswered = security?.Login is null ? "If this port needs a login, store one with `chronik profile create`" : null,
+                AdviceIfUnanswered = Security?.Login is null ? "If this port needs a login, store one with `chronik profile create`" : null,
             };
         }
         catch (ClientException e)
@@ -78,6 +79,20 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             string message = Profile is null || e.IsMisuse ? e.Message : $"{Profile}: {e.Message}";
             throw new CommandException(message, CommandException.ExitCodeOf(e));
         }
+    }
+
+    private static string[] Split(string brokers, ClientSecurity? security)
+    {
+        RequireNamedTls(brokers, security);
+        return BrokerSocket.Split(brokers);
+    }
+
+    private static void RequireNamedTls(string brokers, ClientSecurity? security)
+    {
+        if (!BrokerSocket.NamesTls(brokers) || security?.HasTls == true) return;
+        throw CommandException.Usage(
+            $"{brokers} needs TLS: use a profile with --tls or --ca, or with a --command-config whose security.protocol has SSL. "
+            + "For clear text, write only HOST:PORT");
     }
 
     private static async Task<Stream> SecureAsync(

@@ -29,9 +29,9 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
         Option<bool> quick = new("--quick") { Description = "Only look for missing objects; do not read the records" };
         Command command = new("verify", "Copies the last records, and checks that chronik.remote.store has all undamaged; else ends with 1")
         {
-            quick,
+            quick, cluster.Timeout,
         };
-        return cluster.OverHttp(command, command.Name, (run, parsed) => run.VerifyAsync(parsed.GetValue(quick)));
+        return cluster.OverHttp(command, command.Name, (run, parsed) => run.VerifyAsync(cluster.Get(parsed, quick)));
     }
 
     public Command List()
@@ -67,8 +67,8 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
         return cluster.OverHttp(command, TopicRestore, (run, parsed) => run.RestoreTopicAsync(
             parsed.GetValue(name)!,
             [
-                ("as", parsed.GetValue(newName)), ("id", parsed.GetValue(id)), ("until", TimeOf(parsed.GetValue(until))),
-                .. (parsed.GetValue(offsets) ?? []).Select(pair => ("until-offset", (string?)pair)),
+                ("as", cluster.Get(parsed, newName)), ("id", cluster.Get(parsed, id)), ("until", TimeOf(cluster.Get(parsed, until))),
+                .. (cluster.Get(parsed, offsets) ?? []).Select(pair => ("until-offset", (string?)pair)),
                 ("dry-run", run.IsDry ? "true" : null),
             ]));
     }

@@ -13,6 +13,9 @@ internal class NodeUnavailableException(string message) : CommandException(messa
 /// <summary>A node does not answer.</summary>
 internal sealed class NodeSilentException(string message) : NodeUnavailableException(message);
 
+/// <summary>A node has failed while it served a request.</summary>
+internal sealed class NodeFailedException(string message) : CommandException(message);
+
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
 {
@@ -20,7 +23,7 @@ internal sealed class ClusterClient : IDisposable
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
 
     private readonly HttpClient _http;
-    private readonly string _address;
+    private readonly HttpWarnings _warnings = new();
 
     /// <param name="address">HOST:PORT, or a URL.</param>
     /// <param name="security">The login and TLS; null for neither.</param>
@@ -28,8 +31,18 @@ internal sealed class ClusterClient : IDisposable
     public ClusterClient(string address, ClientSecurity? security)
     {
         _http = HttpClients.Open("--http", address, security);
-        _address = _http.BaseAddress!.OriginalString;
+        Address = _http.BaseAddress!.OriginalString;
     }
+
+    public string Address { get; }
+
+    /// <summary>True if the address stands in for brokers whose HTTP port was not found.</summary>
+    public bool IsGuess { get; init; }
+
+    /// <summary>The value of --timeout; null without one. It shortens the usual time limit of a request.</summary>
+    public TimeSpan? Timeout { get; set; }
+
+    public Action<string>? Warn { get; set; }
 
     public void Dispose() => _http.Dispose();
 
@@ -46,8 +59,9 @@ internal sealed class ClusterClient : IDisposable
         {
             return await SendAsync(HttpMethod.Get, "/api/v1/failures", ClusterJson.Default.FailureReport, stop);
         }
-        catch (CommandException)
+        catch (CommandException e)
         {
+            if (e is NodeFailedException) Warn?.Invoke(e.Message);
             return new FailureReport([], [], More: 0, IsIncomplete: true);
         }
     }
@@ -72,13 +86,25 @@ internal sealed class ClusterClient : IDisposable
 
     /// <param name="progress">Gets each line before the result.</param>
     public Task<BackupAnswer> BackUpAsync(Func<BackupAnswer, Task> progress, CancellationToken stop) => SendAsync(
-        HttpMethod.Post, "/cluster/backup", ClusterJson.Default.BackupAnswer, stop,
+        HttpMethod.Post, "/cluster/backup", ClusterJson.Default.BackupAnswer, stop, RequestTimeout,
         eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
 
     /// <param name="progress">Gets each line before the result.</param>
-    public Task<VerifyAnswer> VerifyAsync(bool isQuick, Func<VerifyAnswer, Task> progress, CancellationToken stop) => SendAsync(
-        HttpMethod.Post, $"/cluster/backup/verify{(isQuick ? "?quick=true" : "")}", ClusterJson.Default.VerifyAnswer, stop,
-        eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
+    public async Task<VerifyAnswer> VerifyAsync(bool isQuick, Func<VerifyAnswer, Task> progress, CancellationToken stop)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        if (Timeout is { } timeout) limit.CancelAfter(timeout);
+        try
+        {
+            return await SendAsync(
+                HttpMethod.Post, $"/cluster/backup/verify{(isQuick ? "?quick=true" : "")}", ClusterJson.Default.VerifyAnswer, limit.Token,
+                RequestTimeout, eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new CommandException($"the check has not ended within {Timeout?.TotalSeconds} s (--timeout)", ExitCodes.NotDone);
+        }
+    }
 
     /// <summary>The living and deleted topics that the object store keeps.</summary>
     /// <param name="topic">Null for all.</param>
@@ -99,6 +125,34 @@ internal sealed class ClusterClient : IDisposable
 
     private static string KeptPath(string topic) => $"/cluster/backup/topics/{Uri.EscapeDataString(topic)}";
 
+    /// <summary>Null unless the text is an error of a node.</summary>
+    private static string? MessageOf(string body)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, ClusterJson.Default.OperationAnswer) is { Ok: false } answer ? answer.Message : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private CommandException FailureOf(HttpStatusCode status, string path, string body)
+    {
+        string? message = MessageOf(body);
+        string text = body.Trim().ReplaceLineEndings(" ");
+        // An older node sends an empty error 500, and a proxy sends a page of its own.
+        string other = $"{Address}{path} answers with status {(int)status}"
+            + (text.Length > 0 ? $": {text}" : ", and names no cause. Its log may say why.");
+        return status switch
+        {
+            HttpStatusCode.InternalServerError => new NodeFailedException(message is null ? other : $"{Address}{path}: {message}"),
+            HttpStatusCode.ServiceUnavailable => new NodeUnavailableException(message ?? other),
+            _ => new CommandException(message ?? other),
+        };
+    }
+
     private string WhyNoTls(Exception cause)
     {
         if (cause is RefusedCertificateException) return cause.Message;
@@ -115,27 +169,35 @@ internal sealed class ClusterClient : IDisposable
         HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null,
         Func<T, Task>? eachLine = null, bool takesConflict = false)
     {
-        TimeSpan timeLimit = timeout ?? RequestTimeout;
+        bool isShortened = timeout is null && Timeout < RequestTimeout;
+        TimeSpan timeLimit = isShortened ? Timeout!.Value : timeout ?? RequestTimeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(timeLimit);
         string body;
         bool hasResult;
-        bool isUnavailable;
+        HttpStatusCode status;
         try
         {
             using HttpRequestMessage request = new(method, path);
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             hasResult = response.IsSuccessStatusCode || (takesConflict && response.StatusCode == HttpStatusCode.Conflict);
-            isUnavailable = response.StatusCode == HttpStatusCode.ServiceUnavailable;
-            bool hasLines = eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
+            status = response.StatusCode;
+            foreach (string warning in _warnings.NewIn(response)) Warn?.Invoke(warning);
+            bool hasLines = hasResult && eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
             body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
             stop.ThrowIfCancellationRequested();
-            throw new NodeSilentException($"{_address}: no TLS: {WhyNoTls(e.GetBaseException())}");
+            throw new NodeSilentException($"{Address}: no TLS: {WhyNoTls(e.GetBaseException())}");
         }
-        catch (Exception e) when (e is HttpRequestException or HttpIOException or OperationCanceledException)
+        catch (OperationCanceledException) when (isShortened && limit.IsCancellationRequested && !stop.IsCancellationRequested)
+        {
+            string silence = $"{Address} does not answer within {timeLimit.TotalSeconds} s (--timeout)";
+            if (method == HttpMethod.Get) throw new NodeSilentException(silence);
+            throw new CommandException($"{silence}; chronik cluster status shows what has begun", ExitCodes.NotDone);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {
             stop.ThrowIfCancellationRequested();
             string reason = e switch
@@ -147,18 +209,21 @@ internal sealed class ClusterClient : IDisposable
             Uri node = _http.BaseAddress!;
             bool isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
             string advice = isClosed && node.Scheme == Uri.UriSchemeHttp ? $"; if it has TLS, use --http https://{node.Authority}" : "";
-            throw new NodeSilentException($"{_address} does not answer: {reason}{advice}");
+            throw new NodeSilentException($"{Address} does not answer: {reason}{advice}");
         }
 
-        try
+        return hasResult ? Read(body) : throw FailureOf(status, path, body);
+
+        T Read(string json)
         {
-            if (hasResult) return JsonSerializer.Deserialize(body, type)!;
-            string refusal = JsonSerializer.Deserialize(body, ClusterJson.Default.OperationAnswer)!.Message;
-            throw isUnavailable ? new NodeUnavailableException(refusal) : new CommandException(refusal);
-        }
-        catch (JsonException)
-        {
-            throw new CommandException($"{_address}{path} is not a node of this version: {body.Trim().ReplaceLineEndings(" ")}");
+            try
+            {
+                return JsonSerializer.Deserialize(json, type) ?? throw new JsonException();
+            }
+            catch (JsonException)
+            {
+                throw new CommandException($"{Address}{path} is not a node of this version: {json.Trim().ReplaceLineEndings(" ")}");
+            }
         }
 
         async Task<string> ReadLinesAsync(HttpResponseMessage response)
@@ -167,7 +232,9 @@ internal sealed class ClusterClient : IDisposable
             string last = "";
             while (await reader.ReadLineAsync(limit.Token) is { } line)
             {
-                await eachLine!(JsonSerializer.Deserialize(line, type)!);
+                // The status is already sent, so a node reports a failure in a last line.
+                if (MessageOf(line) is not null) throw FailureOf(HttpStatusCode.InternalServerError, path, line);
+                await eachLine!(Read(line));
                 limit.CancelAfter(timeLimit);
                 last = line;
             }

@@ -7,23 +7,22 @@ namespace Chronik.Cli;
 /// <summary><c>chronik cluster</c>: manages a running cluster through any of its nodes.</summary>
 internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 {
-    private const string DefaultHttp = "127.0.0.1:9644";
     private const string WaitFlag = "--wait";
     private const string NoWaitFlag = "--no-wait";
 
     private readonly Option<string> _http = new("--http")
     {
-        Description = $"The HTTP port of any node (that of the brokers or the profile, or {DefaultHttp})",
+        Description = $"The HTTP port of any node (that of the brokers or the profile, or {NodeChoice.DefaultHttp})",
         HelpName = "HOST:PORT",
     };
 
-    private readonly Option<bool> _noWait = new(NoWaitFlag) { Description = "Return at once; the operation continues" };
+    private readonly Option<bool> _noWait = new(NoWaitFlag) { Description = "Do not wait until it is done; the operation continues" };
 
-    private readonly Option<bool> _wait = new(WaitFlag) { Description = "Wait until it is done; the default, except for add and can-stop" };
+    private readonly Option<bool> _wait = new(WaitFlag) { Description = "Wait until it is done" };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
-        Description = "How long to follow the operation; 0: until it is done",
+        Description = "How long to wait for the result; 0: until it is done",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 0,
         CustomParser = CommonOptions.ReadSeconds,
@@ -72,6 +71,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     public Option Timeout => _timeout;
 
+    public T? Get<T>(ParseResult parsed, Option<T> option) => common.Use.Read(parsed, option);
+
     public Command Create()
     {
         Command cluster = WithHttpVerbs();
@@ -92,7 +93,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         + "no answer, or no controller; 2 wrong command; 3 not done in time, or not possible at the moment; 130 after Ctrl-C.")
     {
         common.Brokers,
-        Verb("status", "Shows the nodes, problems and moves of the cluster", run => run.StatusAsync()),
+        Verb("status", "Shows the nodes, problems and moves of the cluster", run => run.StatusAsync(),
+            Unlisted(WaitFlag), Unlisted(NoWaitFlag)),
         Verb("can-stop", "Ends with 0 if all partitions work without a broker, else with 3; --wait asks until they do",
             run => run.CanStopAsync(), _node),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
@@ -120,7 +122,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         };
         Command restore = Verb(
             "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",
-            (run, parsed) => run.RestoreAsync(parsed.GetValue(_force), parsed.GetValue(latest), parsed.GetValue(_from)),
+            (run, parsed) => run.RestoreAsync(Get(parsed, _force), Get(parsed, latest), Get(parsed, _from)),
             _dry, _from, _force, latest);
         restore.Validators.Add(given =>
         {
@@ -143,7 +145,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         }
 
         OverHttp(command, name, action);
-        foreach (Option option in HttpOptions.Except(command.Options)) command.Add(option);
+        foreach (Option option in HttpOptions.ExceptBy(command.Options.Select(one => one.Name), one => one.Name))
+            command.Add(option);
         return command;
     }
 
@@ -154,23 +157,26 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         command.Add(_http);
         command.SetAction(async (parsed, stop) =>
         {
-            // A subcommand of "topic" inherits the common --timeout. If the user has given that option, it wins over our own.
-            double seconds = parsed.GetValue(parsed.GetResult(common.Timeout) is { Implicit: false } ? common.Timeout : _timeout);
-            string? lastWaitFlag = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is WaitFlag or NoWaitFlag);
-            bool waitsByDefault = name is not ("add" or "can-stop");
+            bool isDry = Get(parsed, _dry);
+            bool cancels = Get(parsed, name == "balance" ? _cancelMoves : _cancel);
+            bool canWait = command.Options.Contains(_noWait) && !isDry && !cancels;
+            bool waits = canWait && Waits(parsed, byDefault: name is not ("add" or "can-stop"));
+            // The request that starts a restore is never cut short, because that could cancel it.
+            TimeSpan? timeout = command.Name == "restore" && !waits ? null : TimeoutOf(parsed);
             using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
             try
             {
-                using ClusterClient client = await ConnectAsync(parsed, security, stop);
+                using ClusterClient client = await new NodeChoice(parsed, common, terminal, security)
+                    .OpenAsync(Get(parsed, _http), timeout, stop);
                 ClusterRun run = new(client, terminal.Text, terminal.Errors, stop)
                 {
                     Verb = name,
                     Node = parsed.GetValue(_node) ?? parsed.GetValue(_newNode),
-                    IsDry = parsed.GetValue(_dry),
-                    Cancels = parsed.GetValue(_cancel) || parsed.GetValue(_cancelMoves),
-                    IsJson = parsed.GetValue(common.Json),
-                    Waits = lastWaitFlag is null ? waitsByDefault : lastWaitFlag == WaitFlag,
-                    Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
+                    IsDry = isDry,
+                    Cancels = cancels,
+                    IsJson = Get(parsed, common.Json),
+                    Waits = waits,
+                    Timeout = timeout,
                 };
                 return await action(run, parsed);
             }
@@ -183,15 +189,20 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         return command;
     }
 
-    private async Task<ClusterClient> ConnectAsync(ParseResult parsed, ClientSecurity? security, CancellationToken stop)
+    /// <summary>The last of the two flags decides.</summary>
+    private bool Waits(ParseResult parsed, bool byDefault)
     {
-        if ((parsed.GetValue(_http) ?? common.HttpOf(parsed)) is { } http) return new ClusterClient(http, security);
-        if (common.BrokersOf(parsed) is null) return new ClusterClient(DefaultHttp, security);
-        using SocketDialer dialer = common.DialerOf(parsed, TextWriter.Null); // SecurityOf has already printed the warnings.
-        bool areBrokersFromEnvironment = parsed.GetValue(common.Brokers) is null && common.ProfileOf(parsed) is null;
-        return areBrokersFromEnvironment
-            ? await HttpFinder.OpenOrAsync(DefaultHttp, dialer, security, terminal.Errors, stop)
-            : await HttpFinder.OpenAsync(dialer, security, stop);
+        (bool wait, bool noWait) = (Get(parsed, _wait), Get(parsed, _noWait));
+        Token? last = parsed.Tokens.LastOrDefault(token => token is { Type: TokenType.Option, Value: WaitFlag or NoWaitFlag });
+        return last?.Value == WaitFlag ? wait : !noWait && (wait || byDefault);
+    }
+
+    private TimeSpan? TimeoutOf(ParseResult parsed)
+    {
+        // A subcommand of "topic" inherits the common --timeout, whose default does not apply here.
+        (double inherited, double own) = (Get(parsed, common.Timeout), Get(parsed, _timeout));
+        double seconds = parsed.GetResult(common.Timeout) is { Implicit: false } ? inherited : own;
+        return seconds > 0 ? TimeSpan.FromSeconds(seconds) : null;
     }
 
     // Otherwise `cluster --http ADDRESS config ...` would change another cluster than the one at that address.
@@ -200,6 +211,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         if (HttpOptions.FirstOrDefault(option => command.GetResult(option) is { Implicit: false }) is { } given)
             command.AddError($"{Misuse.NameOf(command)} takes no {given.Name} before its name; --help lists its options");
     }
+
+    /// <summary>A flag without an effect, which scripts may still pass.</summary>
+    private static Option<bool> Unlisted(string name) => new(name) { Hidden = true };
 
     private static int? ReadId(ArgumentResult given)
     {

@@ -51,7 +51,7 @@ internal static class HttpFinder
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
             await notes.WriteLineAsync($"chronik: note: asking {other}, not {CommonOptions.BrokersVariable}: {e.Message}");
-            return new ClusterClient(other, security);
+            return new ClusterClient(other, security) { IsGuess = true };
         }
     }
 

@@ -28,7 +28,7 @@ internal static class ReplicasCommand
         });
         return cluster.OverHttp(command, Verb, (run, parsed) =>
         {
-            (string? topic, int factor) = Read(parsed.GetValue(words)!, parsed.GetValue(all))!.Value;
+            (string? topic, int factor) = Read(parsed.GetValue(words)!, cluster.Get(parsed, all))!.Value;
             return run.ChangeFactorAsync(topic, factor);
         });
     }

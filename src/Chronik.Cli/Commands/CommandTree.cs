@@ -11,11 +11,14 @@ internal static class CommandTree
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Runs a command line. Returns the exit code.</summary>
-    public static async Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken stop = default)
+    public static Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken stop = default) =>
+        RunAsync(args, terminal, new CommonOptions(terminal), stop);
+
+    public static async Task<int> RunAsync(string[] args, Terminal terminal, CommonOptions common, CancellationToken stop)
     {
         try
         {
-            ParseResult parsed = Create(terminal).Parse(args);
+            ParseResult parsed = Create(terminal, common).Parse(args);
             if (AsksForHelp(parsed)) parsed = Create(terminal).Parse([.. args.Where(word => word != "help"), "--help"]);
             if (Misuse.FindUsageError(parsed, args) is { } misuse) throw new CommandException(misuse, ExitCodes.Usage);
             int code = await parsed.InvokeAsync(new InvocationConfiguration
@@ -26,6 +29,7 @@ internal static class CommandTree
                 ProcessTerminationTimeout = ShutdownTimeout, // After Ctrl-C, a consumer commits and leaves its group.
             }, stop);
             await terminal.Text.FlushAsync(CancellationToken.None);
+            if (parsed.Action == parsed.CommandResult.Command.Action) common.Use.WarnOfUnread(parsed, terminal);
             return parsed.Errors.Count > 0 ? ExitCodes.Usage : code;
         }
         catch (OperationCanceledException)
@@ -66,7 +70,7 @@ internal static class CommandTree
             ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
             new GetCommand(run).Create(), ScheduleCommands.Create(run), new DeadLetterCommands(run).Create(),
             new SchemaCommands(run).Create(), new ImportCommands(run, common).Create(),
-            .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal),
+            .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal, common.Use),
         ];
         foreach (Command command in others)
         {
@@ -94,14 +98,21 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     public void SetAction(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
     {
         using Session session = new(parsed, common, terminal, stop);
+        await new ClusterChoice(parsed, common, terminal, session.Dialer.Security).CheckAsync(http: null, session.Timeout, stop);
+        bool isDone = false;
         try
         {
             await action(session);
+            isDone = true;
         }
         catch (ClientException e) when (TopicSuggestion.IsMissing(e))
         {
             // A topic does not exist. Fail with a message that suggests a similar name, if there is one.
             CommandException.ThrowIfAny(await TopicSuggestion.MessagesAsync(session.Cluster, [e]));
+        }
+        finally
+        {
+            session.PrintSuccessesAsJson(isDone);
         }
 
         return ExitCodes.Done;

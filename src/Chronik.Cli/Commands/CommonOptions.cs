@@ -18,6 +18,8 @@ internal sealed class CommonOptions(Terminal terminal)
 
     public ProfileStore Profiles { get; } = new(terminal.Variables);
 
+    public OptionUse Use { get; } = new();
+
     public Option<string> Brokers { get; } = new("--brokers", "-b")
     {
         Description = $"The brokers, separated by commas ({BrokersVariable}, the profile's, or {DefaultBrokers})",
@@ -66,12 +68,12 @@ internal sealed class CommonOptions(Terminal terminal)
     }
 
     /// <summary>Null if nothing names brokers.</summary>
-    public string? BrokersOf(ParseResult parsed) => parsed.GetValue(Brokers) ?? ProfileOf(parsed)?.Brokers ?? Variable(BrokersVariable);
+    public string? BrokersOf(ParseResult parsed) => Use.Read(parsed, Brokers) ?? ProfileOf(parsed)?.Brokers ?? Variable(BrokersVariable);
 
     public string BrokersOrDefaultOf(ParseResult parsed) => BrokersOf(parsed) ?? DefaultBrokers;
 
     /// <summary>The profile's HTTP address; null if it has none, or if -b names the cluster.</summary>
-    public string? HttpOf(ParseResult parsed) => parsed.GetValue(Brokers) is null ? ProfileOf(parsed)?.Http : null;
+    public string? HttpOf(ParseResult parsed) => Use.Read(parsed, Brokers) is null ? ProfileOf(parsed)?.Http : null;
 
     /// <exception cref="CommandException">The profile or the file of --command-config cannot be used.</exception>
     public SocketDialer DialerOf(ParseResult parsed, TextWriter warnings) =>
@@ -84,7 +86,7 @@ internal sealed class CommonOptions(Terminal terminal)
         Profile? profile = ProfileOf(parsed);
         if (_mustReportSkippedProfile) warnings.WriteLine($"chronik: note: {LocalProfile.HasYielded}");
         _mustReportSkippedProfile = false; // Once is enough.
-        if (parsed.GetValue(Config) is not { } file) return profile is null ? null : ClientSecurity.Of(profile, warnings);
+        if (Use.Read(parsed, Config) is not { } file) return profile is null ? null : ClientSecurity.Of(profile, warnings);
         try
         {
             return ClientSecurity.Read(file, warnings);
@@ -95,7 +97,7 @@ internal sealed class CommonOptions(Terminal terminal)
         }
     }
 
-    public TimeSpan TimeoutOf(ParseResult parsed) => parsed.GetValue(Timeout) is > 0 and double seconds
+    public TimeSpan TimeoutOf(ParseResult parsed) => Use.Read(parsed, Timeout) is > 0 and double seconds
         ? TimeSpan.FromSeconds(seconds)
         : throw new CommandException("--timeout 0: must be above 0", ExitCodes.Usage);
 
@@ -112,9 +114,9 @@ internal sealed class CommonOptions(Terminal terminal)
     private Profile? Choose(ParseResult parsed, out bool skipsLocalProfile)
     {
         skipsLocalProfile = false;
-        if (parsed.GetValue(ProfileName) is { } given) return Profiles.Get(given);
+        if (Use.Read(parsed, ProfileName) is { } given) return Profiles.Get(given);
         bool namesHttp = parsed.Tokens.Any(token => token is { Type: TokenType.Option, Value: "--http" });
-        if (namesHttp || (parsed.GetValue(Brokers) ?? Variable(BrokersVariable)) is not null) return null;
+        if (namesHttp || (Use.Read(parsed, Brokers) ?? Variable(BrokersVariable)) is not null) return null;
         if (Variable(ProfileVariable) is { } named) return Profiles.Get(named);
         if (Profiles.Selection is not { } selection) return null;
         Profile selected = Profiles.Get(selection.Name);

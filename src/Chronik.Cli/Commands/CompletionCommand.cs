@@ -6,7 +6,7 @@ namespace Chronik.Cli;
 /// <summary><c>chronik completion</c>: prints a completion script for the shell, and answers that script's requests.</summary>
 internal static class CompletionCommand
 {
-    public static Command Create(Terminal terminal)
+    public static Command Create(Terminal terminal, OptionUse use)
     {
         Argument<string?> shell = new("SHELL") { Arity = ArgumentArity.ZeroOrOne };
         shell.AcceptOnlyFromAmong("bash", "zsh", "powershell");
@@ -18,9 +18,9 @@ internal static class CompletionCommand
         };
         command.SetAction(parsed =>
         {
-            if (parsed.GetValue(line) is { } typed)
+            if (use.Read(parsed, line) is { } typed)
             {
-                foreach (CompletionItem item in Complete(typed, parsed.GetValue(position)))
+                foreach (CompletionItem item in Complete(typed, use.Read(parsed, position)))
                     terminal.Text.WriteLine(item.InsertText ?? item.Label);
                 return ExitCodes.Done;
             }

@@ -53,6 +53,7 @@ internal sealed class ConsumeCommand(Runner run)
         Position? position = session.Get(_from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
         long maxRecords = session.Get(_count) ?? long.MaxValue;
+        if (maxRecords < 0) session.Terminal.Warn($"--count {maxRecords} prints no record. For all records, leave it out");
         using SchemaLookup schemas = new(session, _registry);
         RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: topics.Length > 1, maxRecords);
         // The listed options cannot be combined with a share group.

@@ -72,6 +72,7 @@ internal sealed class PrintOptions
     {
         bool isForPeople = session.Terminal.IsOutputRead && !session.IsJson;
         string? fallback = isForPeople || session.Get(_filter) is not null ? ValueFormats.Auto : null;
+        if ((Chosen(session, _keyFormat) ?? Chosen(session, _valueFormat) ?? fallback) is not null) schemas.Expect();
         return new SchemaDecoder(schemas.Find, Chosen(session, _keyFormat) ?? fallback, Chosen(session, _valueFormat) ?? fallback);
     }
 
@@ -91,6 +92,8 @@ internal sealed class PrintOptions
             throw Usage("--json prints the bytes as they are: with it, --key-format and --value-format are only for --filter");
         if (format.KeyFormat is not null && format.Layout!.All(part => part.Kind != LayoutKind.Key))
             throw Usage("--key-format: no key is printed. Add -K, or %k in --format");
+        if (format.ValueFormat is not null && format.Layout!.All(part => part.Kind != LayoutKind.Value))
+            session.Terminal.Warn("--value-format has no effect without %v in --format");
         return format;
     }
 
@@ -101,8 +104,9 @@ internal sealed class PrintOptions
 
     private List<LayoutPart>? LayoutOf(Session session, bool hasTopics)
     {
+        if (session.IsJson && session.Get(_layout) is null) return null;
         List<LayoutPart> prefix = PartsBeforeValue(session, hasTopics);
-        if (session.Get(_layout) is not { } text) return session.IsJson ? null : [.. prefix, new(LayoutKind.Value), LayoutPart.Of("\n")];
+        if (session.Get(_layout) is not { } text) return [.. prefix, new(LayoutKind.Value), LayoutPart.Of("\n")];
         if (session.IsJson || prefix.Count > 0)
             throw Usage("--format says all that is printed: leave out --json, -K, --headers, --timestamps and --offsets");
         return RecordLayout.Parse(text);

@@ -58,6 +58,7 @@ internal static class ProduceCommand
                 .. (session.Get(headers) ?? []).Select(header => ConfigCommand.Split(header, "a header is given as NAME=VALUE"))
                     .Select(pair => KeyValuePair.Create(pair.Name, (byte[]?)Encoding.UTF8.GetBytes(pair.Value))),
             ];
+            if (session.Get(separator) is "") session.Terminal.Warn("--key-separator is empty, so each line is a value without a key");
             string? keySeparator = session.Get(separator) is { Length: > 0 } typed ? Separator.Parse(typed) : null;
             Func<NewRecord, NewRecord> addDeliveryTime = await deliverAt.StamperAsync(session, session.Get(topic));
             int? fixedPartition = session.Get(partition);

@@ -8,6 +8,10 @@ namespace Chronik.Cli;
 /// <summary>One run of a command: its options, its terminal, and the cluster.</summary>
 internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal terminal, CancellationToken stop) : IDisposable
 {
+    private readonly bool _isConfirmed = common.Use.Read(parsed, common.Yes);
+    private readonly List<string> _successes = [];
+    private bool _hasResult;
+
     public Terminal Terminal => terminal;
 
     public CancellationToken Stop => stop;
@@ -18,9 +22,12 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
 
     public KafkaCluster Cluster => field ??= new(Dialer, Timeout, stop);
 
-    public bool IsJson { get; } = parsed.GetValue(common.Json);
+    public bool IsJson { get; } = common.Use.Read(parsed, common.Json);
 
-    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+    /// <summary>True if the command line has -b or --profile.</summary>
+    public bool NamesCluster => Has(common.Brokers) || Has(common.ProfileName);
+
+    public T? Get<T>(Option<T> option) => common.Use.Read(parsed, option);
 
     /// <summary>True if the user has typed the option. A default value does not count.</summary>
     public bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
@@ -30,6 +37,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     /// <summary>Prints a result as JSON or as a table.</summary>
     public void PrintResult<T>(T result, JsonTypeInfo<T> type, Func<T, Table> table)
     {
+        _hasResult = true;
         if (IsJson) terminal.Text.WriteLine(JsonSerializer.Serialize(result, type));
         else table(result).Write(terminal);
     }
@@ -48,7 +56,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     /// <exception cref="CommandException">The person does not agree.</exception>
     public void Confirm(string question)
     {
-        if (!terminal.CanAsk || terminal.Source == CommandSource.Script || parsed.GetValue(common.Yes)) return;
+        if (!terminal.CanAsk || terminal.Source == CommandSource.Script || _isConfirmed) return;
         string cluster = common.ProfileOf(parsed) is { } profile ? $" ({profile})" : "";
         string answer = terminal.Ask($"{question}{cluster} [y/N] ").Trim().ToUpperInvariant();
         if (answer is not ("Y" or "YES")) throw new CommandException("nothing is changed");
@@ -63,10 +71,18 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
         if (terminal.Source == CommandSource.Person) Confirm(question);
     }
 
-    /// <summary>Reports success. With --json, prints nothing: programs use the exit code.</summary>
+    /// <summary>Reports success. With --json, the text waits for <see cref="PrintSuccessesAsJson"/>.</summary>
     public void PrintSuccess(string done)
     {
-        if (!IsJson) terminal.Text.WriteLine(TerminalText.EscapeKeepingLines(done));
+        if (IsJson) _successes.Add(done);
+        else terminal.Text.WriteLine(TerminalText.EscapeKeepingLines(done));
+    }
+
+    /// <summary>Prints one document at the end of a command that has no other result.</summary>
+    /// <param name="isDone">False if the command has failed after a part of its work.</param>
+    public void PrintSuccessesAsJson(bool isDone)
+    {
+        if (_successes.Count > 0 && !_hasResult) terminal.Text.WriteLine(Outcome.ToJson(isDone, string.Join('\n', _successes)));
     }
 
     public void Dispose()

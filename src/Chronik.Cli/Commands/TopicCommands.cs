@@ -22,10 +22,11 @@ internal static class TopicCommands
         Command command = new("list", "Lists all topics") { all };
         run.SetAction(command, async session =>
         {
+            bool showsInternal = session.Get(all);
             IReadOnlyList<TopicRow> topics =
             [
                 .. (await session.Cluster.MetadataAsync(topics: null)).Topics
-                    .Where(topic => !topic.IsInternal || session.Get(all)).OrderBy(topic => topic.Name, StringComparer.Ordinal)
+                    .Where(topic => !topic.IsInternal || showsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal)
                     .Select(topic => new TopicRow(
                         topic.Name!, topic.Partitions.Count, topic.Partitions.Select(one => one.ReplicaNodes.Count).FirstOrDefault())),
             ];
@@ -116,6 +117,7 @@ internal static class TopicCommands
         Command command = new("create", "Creates topics") { names, partitions, replicas, settings, mayExist };
         run.SetAction(command, async session =>
         {
+            bool acceptsExisting = session.Get(mayExist);
             List<string> refusals = [];
             (string, string)[] configs = [.. (session.Get(settings) ?? []).Select(ConfigCommand.Split)];
             // A topic with schedule.target delivers its records to that target topic, and by default gets as many partitions.
@@ -125,7 +127,7 @@ internal static class TopicCommands
                 session.Get(replicas) ?? TopicChanges.Default, configs))
             {
                 KafkaError error = (KafkaError)topic.ErrorCode;
-                if (error == KafkaError.TopicAlreadyExists && session.Get(mayExist)) session.PrintSuccess($"{topic.Name} exists already");
+                if (error == KafkaError.TopicAlreadyExists && acceptsExisting) session.PrintSuccess($"{topic.Name} exists already");
                 else if (error != KafkaError.None) refusals.Add(Refusal.Of(topic.Name, error, topic.ErrorMessage).Message);
                 else session.PrintSuccess($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
                 if (error == KafkaError.None && note is not null) session.PrintNote(note);

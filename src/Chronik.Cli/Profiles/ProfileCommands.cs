@@ -66,32 +66,34 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
     private Profile Read(ParseResult parsed, string name)
     {
         ProfileStore.RequireName(name);
-        string? user = parsed.GetValue(_user);
-        string? config = Absolute(parsed.GetValue(common.Config));
+        string? user = Get(parsed, _user);
+        string? config = Absolute(Get(parsed, common.Config));
         Profile profile = new()
         {
             Name = name,
-            Brokers = parsed.GetRequiredValue(_brokers),
-            Http = parsed.GetValue(_http),
-            Tls = parsed.GetValue(_tls) || parsed.GetValue(_ca) is not null || parsed.GetValue(_certificate) is not null,
-            Ca = Absolute(parsed.GetValue(_ca)),
-            Certificate = Absolute(parsed.GetValue(_certificate)),
+            Brokers = Get(parsed, _brokers)!,
+            Http = Get(parsed, _http),
+            Tls = Get(parsed, _tls) || Get(parsed, _ca) is not null || Get(parsed, _certificate) is not null,
+            Ca = Absolute(Get(parsed, _ca)),
+            Certificate = Absolute(Get(parsed, _certificate)),
             CommandConfig = config,
             WorkingFolder = config is null ? null : Environment.CurrentDirectory,
         };
         if (user is "" || profile.Http is "" || profile.Ca is "" || profile.Certificate is "") throw Usage("an option's value is empty");
         if (config is not null && (profile.Tls || user is not null))
             throw Usage("the file of --command-config has the login and TLS: leave out --user, --tls, --ca and --certificate");
-        if (user is null && (parsed.GetValue(_passwordFile) ?? parsed.GetValue(_mechanism)) is not null)
+        if (user is null && (Get(parsed, _passwordFile) ?? Get(parsed, _mechanism)) is not null)
             throw Usage($"{Passwords.Option} and --mechanism need --user");
-        SocketDialer.Check(profile.Brokers);
         if (profile.Http is { } http) new ClusterClient(http, security: null).Dispose(); // Checks the address.
-        ClientSecurity.Of(profile, terminal.Errors)?.Dispose(); // Checks the files.
+        using ClientSecurity? security = ClientSecurity.Of(profile, terminal.Errors); // Checks the files.
+        SocketDialer.Check(profile.Brokers, security);
+        if (security?.BootstrapServers is { } other && !ClusterChoice.ShareAnAddress(profile.Brokers, other))
+            terminal.Warn($"{profile} uses {profile.Brokers}, not {other} (bootstrap.servers of {config})");
         return user is null ? profile : profile with
         {
             User = user,
-            Password = Passwords.Read(terminal, user, parsed.GetValue(_passwordFile), isNew: false),
-            Mechanism = parsed.GetValue(_mechanism) ?? SaslClient.Sha512,
+            Password = Passwords.Read(terminal, user, Get(parsed, _passwordFile), isNew: false),
+            Mechanism = Get(parsed, _mechanism) ?? SaslClient.Sha512,
         };
     }
 
@@ -117,7 +119,7 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
         command.SetAction(parsed =>
         {
             Profile? profile = parsed.GetValue(name) is { } given ? Store.Get(given) : null;
-            bool hasExactlyOneChoice = parsed.GetValue(none) ? profile is null : profile is not null;
+            bool hasExactlyOneChoice = Get(parsed, none) ? profile is null : profile is not null;
             if (!hasExactlyOneChoice) throw Usage("profile use needs either a NAME or --none");
             string brokers = profile?.Brokers ?? CommonOptions.DefaultBrokers;
             Select(parsed, profile?.Name, $"{profile?.ToString() ?? "no profile"} is selected: commands go to {brokers}");
@@ -172,18 +174,18 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
         foreach (string variable in (string[])[CommonOptions.BrokersVariable, CommonOptions.ProfileVariable])
         {
             if (terminal.Variables(variable) is { Length: > 0 })
-                terminal.Errors.WriteLine($"chronik: warning: {variable} is set, and wins over the selected profile");
+                terminal.Warn($"{variable} is set, and wins over the selected profile");
         }
     }
 
     private void Print(ParseResult parsed, string json, Table table)
     {
-        if (parsed.GetValue(common.Json)) terminal.Text.WriteLine(json);
+        if (Get(parsed, common.Json)) terminal.Text.WriteLine(json);
         else table.Write(terminal);
     }
 
-    private void Say(ParseResult parsed, string done)
-    {
-        if (!parsed.GetValue(common.Json)) terminal.Text.WriteLine(done);
-    }
+    private void Say(ParseResult parsed, string done) =>
+        terminal.Text.WriteLine(Get(parsed, common.Json) ? Outcome.ToJson(isDone: true, done) : done);
+
+    private T? Get<T>(ParseResult parsed, Option<T> option) => common.Use.Read(parsed, option);
 }

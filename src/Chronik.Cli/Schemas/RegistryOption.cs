@@ -22,6 +22,13 @@ internal sealed class RegistryOption : Option<string?>
     public async Task<RegistryClient> OpenAsync(Session session) => await FindAsync(session)
         ?? throw new CommandException("this broker serves no schema registry. Start it with --registry, or name one with --registry URL.");
 
+    /// <summary>For commands that use only the registry, where the variable wins over a cluster on the command line.</summary>
+    public void WarnIfVariableWins(Session session)
+    {
+        if (session.NamesCluster && !session.Has(this) && session.Terminal.Variables(Variable) is not null)
+            session.Terminal.Warn($"using the registry in {Variable}; -b and --profile do not choose another one");
+    }
+
     /// <summary>Null if the user names none, and the broker has none.</summary>
     public async Task<RegistryClient?> FindAsync(Session session)
     {

@@ -140,6 +140,7 @@ internal sealed class SchemaCommands(Runner run)
     {
         run.SetAction(command, async session =>
         {
+            _registry.WarnIfVariableWins(session);
             using RegistryClient registry = await _registry.OpenAsync(session);
             await action(session, registry);
         });

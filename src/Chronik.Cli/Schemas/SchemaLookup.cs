@@ -18,6 +18,9 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
     private int _misses;
     private bool _hasGivenUp;
 
+    /// <summary>Says that records are decoded. --registry then counts as used, also if none of them has a schema.</summary>
+    public void Expect() => session.Get(option);
+
     /// <summary>Blocks, because a record cannot be held across an await.</summary>
     public NamedSchema? Find(SchemaId id, string subject)
     {

@@ -99,6 +99,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [InlineData("drain 2 --no-wait", "POST /cluster/nodes/2/drain", "Told.\n")]
     [InlineData("remove 2 --no-wait", "POST /cluster/nodes/2/remove", "Told.\n")]
     [InlineData("standby 2 --wait --no-wait", "POST /cluster/nodes/2/standby", "Told.\n")]
+    [InlineData("standby 2 --wait=false", "POST /cluster/nodes/2/standby", "Told.\n")]
     [InlineData("drain 2 --cancel", "DELETE /cluster/nodes/2/drain", "Told.\n")]
     [InlineData("remove --cancel 2", "DELETE /cluster/nodes/2/remove", "Told.\n")]
     [InlineData("standby 2 --cancel --json", "DELETE /cluster/nodes/2/standby", "{\"ok\":true,\"error\":null,\"message\":\"Told.\"}\n")]
@@ -184,7 +185,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     public async Task A_command_keeps_following_while_its_node_starts_again()
     {
         _requestDuringStart = 2;
-        (int code, string output, string errors) = await RunAsync("restore");
+        (int code, string output, string errors) = await RunAsync("restore --no-wait=false");
         Assert.Equal((0, ""), (code, errors));
         Assert.EndsWith("the node is starting\nall partitions are restored and serve clients\n", output, StringComparison.Ordinal);
     }
@@ -260,8 +261,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     private Task<(int Code, string Output, string Errors)> RunAsync(string command) =>
         ClusterShell.RunAsync([.. command.Split(' '), "--http", Address]);
 
-    /// <summary>With a short timeout, the node has only 1 s for its status. If it needs longer, the command is repeated.</summary>
+    /// <summary>With a short timeout, the node has only 1 s for each answer. If it needs longer, the command is repeated.</summary>
     private Task<(int Code, string Output, string Errors)> FollowAsync(string command, string arguments) => Eventually.GetAsync(
         () => ClusterShell.RunAsync(command, [.. arguments.Split(' '), "--http", Address], default),
-        result => !result.Output.Contains("does not answer", StringComparison.Ordinal));
+        result => !(result.Output + result.Errors).Contains("does not answer", StringComparison.Ordinal));
 }

@@ -1,0 +1,61 @@
+using System.CommandLine;
+
+namespace Chronik.Cli;
+
+/// <summary>Chooses the HTTP port that a command asks.</summary>
+/// <param name="security">The command's login and TLS; null for neither.</param>
+internal sealed class NodeChoice(ParseResult parsed, CommonOptions common, Terminal terminal, ClientSecurity? security)
+{
+    public const string DefaultHttp = "127.0.0.1:9644";
+
+    private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(1); // A healthy node needs a moment, too.
+    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The node on this machine, for a command that finds no other.</summary>
+    public string Fallback { get; init; } = DefaultHttp;
+
+    /// <param name="http">The value of --http; null without one.</param>
+    /// <param name="timeout">The value of --timeout; null without one.</param>
+    public async Task<ClusterClient> OpenAsync(string? http, TimeSpan? timeout, CancellationToken stop)
+    {
+        if (timeout < ShortestTimeout) timeout = ShortestTimeout;
+        TimeSpan comparison = timeout < ComparisonTimeout ? timeout.Value : ComparisonTimeout;
+        ClusterChoice choice = new(parsed, common, terminal, security);
+        await choice.CheckAsync(http, comparison, stop);
+        ClusterClient client = await FindAsync(http, timeout, stop);
+        client.Timeout = timeout;
+        client.Warn = terminal.Warn;
+        try
+        {
+            bool hasTwoAddresses = http is not null && parsed.GetValue(common.Brokers) is not null;
+            if (hasTwoAddresses || client.IsGuess) await choice.RequireSameAsync(client, client.IsGuess, comparison, stop);
+            return client;
+        }
+        catch
+        {
+            client.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<ClusterClient> FindAsync(string? http, TimeSpan? timeout, CancellationToken stop)
+    {
+        if ((http ?? common.HttpOf(parsed)) is { } named) return new ClusterClient(named, security);
+        if (common.BrokersOf(parsed) is not { } brokers) return new ClusterClient(Fallback, security);
+        // Disposing the dialer would release the keys that the command still needs.
+        SocketDialer dialer = new(brokers, security) { Profile = common.ProfileOf(parsed) };
+        bool areBrokersFromEnvironment = parsed.GetValue(common.Brokers) is null && dialer.Profile is null;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
+        try
+        {
+            return areBrokersFromEnvironment
+                ? await HttpFinder.OpenOrAsync(Fallback, dialer, security, terminal.Errors, limit.Token)
+                : await HttpFinder.OpenAsync(dialer, security, limit.Token);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new CommandException($"{brokers} or its HTTP port does not answer within {timeout?.TotalSeconds} s (--timeout)");
+        }
+    }
+}
