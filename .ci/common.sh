@@ -4,8 +4,12 @@ set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-# Hundreds of short .NET processes follow, which mostly compile their own code. These make that cheaper; the number is hexadecimal.
-export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000
+# Hundreds of short .NET processes follow, which mostly compile their own code. These make that cheaper.
+export DOTNET_EnableWriteXorExecute=0
+set -a
+# shellcheck source=.ci/jit.env
+source .ci/jit.env
+set +a
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 results=$root/TestResults/$(basename "$0")
