@@ -100,6 +100,15 @@ public sealed class InstallTests(Installation user)
         Assert.Contains("localhost:", output, StringComparison.Ordinal);
     }
 
+    [ClientFact(Client.Git)]
+    public async Task Every_library_has_its_symbols_beside_it()
+    {
+        await user.InstallAsync();
+        string[] packages = Directory.GetFiles(user.Packages, "Chronik.*.nupkg");
+        Assert.NotEmpty(packages.SelectMany(file => LibraryFiles(file, ".dll")));
+        Assert.Empty(packages.SelectMany(file => LibraryFiles(file, ".dll").Except(LibraryFiles(file, ".pdb"))));
+    }
+
     private async Task AssertJournalAndQueueAsync(string chronik, string brokers)
     {
         string program = JournalAndQueue.Replace("BROKERS", brokers, StringComparison.Ordinal);
@@ -124,11 +133,19 @@ public sealed class InstallTests(Installation user)
     }
 
     private static void AssertNoAssemblyIsPackedTwice(string packages) =>
-        Assert.Distinct(Directory.GetFiles(packages, "*.nupkg").SelectMany(file =>
-        {
-            using ZipArchive package = ZipFile.OpenRead(file);
-            return package.Entries.Select(entry => entry.FullName).Where(name => Regex.IsMatch(name, @"^lib/.*\.dll$")).ToList();
-        }));
+        Assert.Distinct(Directory.GetFiles(packages, "*.nupkg").SelectMany(file => LibraryFiles(file, ".dll")));
+
+    /// <summary>The paths of a package's files in lib/ that have this extension, without it.</summary>
+    private static string[] LibraryFiles(string file, string extension)
+    {
+        using ZipArchive package = ZipFile.OpenRead(file);
+        return
+        [
+            .. package.Entries.Select(entry => entry.FullName)
+                .Where(name => name.StartsWith("lib/", StringComparison.Ordinal) && Path.GetExtension(name) == extension)
+                .Select(name => name[..^extension.Length]),
+        ];
+    }
 
     /// <summary>Runs a program that references one of the packages, or the tests in it.</summary>
     private async Task<string> RunAsync(string name, string code, string? tests = null)
