@@ -21,6 +21,9 @@ internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
             (message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower, "the replica has ended");
             (message as FindIds)?.Refuse();
             (message as ConfirmRead)?.Reader.Confirmed(isCurrent: false);
+
+            // The sender may be within a call of its dispatcher, where no actor's answer can reach it.
+            if (message is ShareRequest request) host.Node.Plan(0, () => request.Input.Refuse(KafkaError.NotLeaderOrFollower));
         }
     }
 
@@ -49,6 +52,9 @@ internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
                 break;
             case FindIds question:
                 question.AnswerFrom(host.Replica);
+                break;
+            case ShareRequest request:
+                host.Sim.Shares!.Carry(host, request.Input);
                 break;
             case ReportDamage damage:
                 host.Replica.ReportDamage(damage.Reason);

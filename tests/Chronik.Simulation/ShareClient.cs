@@ -4,6 +4,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Deliveries;
+using Chronik.Simulation.Services;
 using Chronik.Simulation.World;
 using Chronik.Storage;
 
@@ -19,6 +20,9 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
     private const int Members = 4;
 
+    /// <summary>Begins the group in a run without a coordinator.</summary>
+    public static readonly CoordinatorOrder Beginning = new(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { });
+
     private readonly SimRandom _random = random;
 
     private readonly ShareTerms _terms = new()
@@ -32,6 +36,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
     private readonly Dictionary<Group, LetterChecker> _letters = [];
     private readonly Dictionary<Group, ShareChecker> _checkers = [];
+    private readonly Dictionary<NodeServices, NodeDispatcher> _dispatchers = [];
     private long _connections;
     private bool _stopped;
 
@@ -92,6 +97,13 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         }
     }
 
+    /// <summary>Gives a dispatcher's message to the replica. The checks see a lock at the moment at which the leader gives it.</summary>
+    public void Carry(ReplicaHost host, ShareInput input)
+    {
+        if (input is not AcquireShares acquire) host.Replica.HandleShareInput(input);
+        else new Fetch(this, host, acquire.Member).Acquire(sim.Leases.IsVoid(host.Node) ? acquire with { Found = [] } : acquire);
+    }
+
     /// <summary>The share group has finished the records before it in a lost cluster.</summary>
     private long RestoredStartOf(Group group)
     {
@@ -113,7 +125,16 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         if (sim.Members?.IsShared(group.Id) == false) return;
         _connections++;
         ShareMember member = new($"m{_connections}", _connections) { KeepsLocks = _connections % 2 == 0 };
-        if (PickLeader(group) is { } leader) new Fetch(this, leader, member).Begin();
+        if (PickLeader(group) is not { } leader) return;
+        if (sim.Parameters.HasDispatcher) DispatcherOf(leader.Node).Fetch(member, partitions);
+        else new Fetch(this, leader, member).Begin();
+    }
+
+    private NodeDispatcher DispatcherOf(Node node)
+    {
+        if (!_dispatchers.TryGetValue(node.Services!, out NodeDispatcher? dispatcher))
+            _dispatchers.Add(node.Services!, dispatcher = new NodeDispatcher(node, _terms, _random));
+        return dispatcher;
     }
 
     private ReplicaHost? PickLeader(Group group)
@@ -140,7 +161,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         {
             if (from is { } offset) Later(_random.Between(0, 2_000), () => Read(offset));
             if (error != KafkaError.UnknownTopicOrPartition || host.Sim.Members is not null) return; // Or the coordinator does that.
-            Later(0, () => Send(new CoordinatorOrder(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { })));
+            Later(0, () => Send(Beginning));
         }
 
         private void Read(KafkaOffset from)
@@ -166,8 +187,13 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 host.Node.Plan(0, () => host.Suspect(damage.Message));
             }
 
-            _checker.Saw(found);
-            Send(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), taken => _taken = taken ?? []));
+            Acquire(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), _ => { }));
+        }
+
+        public void Acquire(AcquireShares request)
+        {
+            _checker.Saw(request.Found);
+            Send(request with { Answer = request.Answer + (taken => _taken = taken ?? []) });
             _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
             _letters.Delivered(_taken);
             if (_taken.Count == 0) return;

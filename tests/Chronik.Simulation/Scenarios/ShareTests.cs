@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.World;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -12,6 +13,16 @@ public sealed class ShareTests
     [Fact]
     [Trait("Tier", "2")]
     public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 36);
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public void The_dispatcher_serves_its_group_despite_faults_and_the_same_way_each_time() => Scenario.Each(8, seed =>
+    {
+        Outcome outcome = RunKind.Dispatch.Run(seed, null, null);
+        Assert.True(outcome.Failure is null, outcome.Describe(seed));
+        Assert.Contains(Feature.Shares, outcome.Used);
+        Assert.Equal(outcome.Fingerprint, RunKind.Dispatch.Run(seed, null, null).Fingerprint);
+    });
 
     [Fact]
     public void A_group_finishes_everything()
