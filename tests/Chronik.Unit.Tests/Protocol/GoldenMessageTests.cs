@@ -28,31 +28,35 @@ public class GoldenMessageTests
         }
     }
 
+    /// <summary>On request, this also writes the input of the Java program.</summary>
     [Fact]
-    public void Every_message_of_Kafka_is_covered()
+    public void Each_version_of_each_message_is_covered_twice()
     {
-        Assert.Equal(KafkasMessages().Select(type => type.Name), Lines().Select(line => line.Split(' ')[0]).Distinct());
+        (MessageType Type, short Version, int Seed)[] samples =
+        [
+            .. from type in KafkasMessages()
+               from version in Enumerable.Range(type.MinVersion, type.MaxVersion - type.MinVersion + 1)
+               where version >= OldestInKafka(type.Name)
+               from seed in Enumerable.Range(2 * version, 2)
+               select (type, (short)version, seed),
+        ];
+        if (Environment.GetEnvironmentVariable(InputVariable) is { } path)
+            File.WriteAllLines(path, samples.Select(one => InputLine(one.Type, one.Version, one.Seed)));
+
+        Assert.Equal(
+            samples.Select(one => $"{one.Type.Name} {one.Version}"), Lines().Select(line => string.Join(' ', line.Split(' ')[..2])));
     }
 
-    /// <summary>Only on request: writes the input of the Java program.</summary>
-    [Fact]
-    public void Writes_the_input_for_Kafka_when_asked()
+    private static string InputLine(MessageType type, short version, int seed) =>
+        $"{type.Name} {version} {Convert.ToHexString(RandomMessage.Make(type, version, seed, longestArray: 2).Bytes)}";
+
+    private static int OldestInKafka(string message) => message switch
     {
-        string? path = Environment.GetEnvironmentVariable(InputVariable);
-        if (path is null) return;
-        using StreamWriter file = new(path);
-        foreach (MessageType type in KafkasMessages())
-        {
-            for (short version = type.MinVersion; version <= type.MaxVersion; version++)
-            {
-                foreach (int seed in new[] { version * 2, version * 2 + 1 })
-                {
-                    (_, byte[] bytes) = RandomMessage.Make(type, version, seed, longestArray: 2);
-                    file.WriteLine($"{type.Name} {version} {Convert.ToHexString(bytes)}");
-                }
-            }
-        }
-    }
+        "ProduceRequest" or "ProduceResponse" => 3,
+        "FetchRequest" or "FetchResponse" => 4,
+        "ListOffsetsRequest" or "ListOffsetsResponse" => 1,
+        _ => 0,
+    };
 
     private static IEnumerable<MessageType> KafkasMessages() => MessageType.All.ExceptBy(
         ((string[])["ReadKey", "ReadKeys", "DescribeWaiting", "Import"]).SelectMany(api => (string[])[$"{api}Request", $"{api}Response"]),
