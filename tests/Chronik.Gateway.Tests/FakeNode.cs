@@ -258,6 +258,13 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
         partition.Publish(change(partition.View));
     }
 
+    /// <summary>Puts another replica in the place of a fake one.</summary>
+    public void Replace(Partition partition)
+    {
+        _partitions.Remove(partition.Id);
+        _partitions.Add(partition);
+    }
+
     public void Dispose() => _storage.Dispose();
 
     private Task<T> Count<T>(Task<T> answer)

@@ -10,40 +10,37 @@ namespace Chronik.Gateway.Tests;
 /// <summary>A gateway whose clock stands still, and a leader that delivers the only partition of topic t to share group g.</summary>
 internal sealed class ShareRig : IAsyncDisposable
 {
-    private readonly GroupDelivery _delivery = new("g", new ShareState(LeaderEpoch.Unknown, KafkaOffset.Zero, []), 0);
     private readonly List<KafkaClient> _clients = [];
-    private int _inputs;
 
-    private ShareRig(GatewayHost host, FakeTimeProvider time)
+    private ShareRig(GatewayHost host, FakeTimeProvider time, SoleLeader leader)
     {
         Host = host;
         Time = time;
-        Partition = host.Node.Find(host.Node.CreateTopic("t").Id, 0)!;
-        host.Node.Shares = input => OnLeader(_ => Take(input));
+        Leader = leader;
     }
 
     public GatewayHost Host { get; }
 
     public FakeTimeProvider Time { get; }
 
-    public Partition Partition { get; }
+    public SoleLeader Leader { get; }
+
+    public Partition Partition => Host.Node.Find(new TopicPartition("t", 0))!;
 
     /// <summary>How many messages the leader has got.</summary>
-    public int Inputs => Volatile.Read(ref _inputs);
-
-    public ShareTerms Terms => _delivery.Locks.Terms;
-
-    public bool IsAwaited => _delivery.IsAwaited;
-
-    /// <summary>True makes the leader offer nothing, as on a full disk.</summary>
-    public bool HoldsBack { get; set; }
+    public int Inputs => Leader.Inputs.Count;
 
     public long KeptBytes => Host.Services.ShareDispatchers.Memory.Used;
 
     public static async Task<ShareRig> StartAsync(long memory = 64 << 20)
     {
         FakeTimeProvider time = new();
-        return new ShareRig(await GatewayHost.StartAsync(new GatewayLimits { ShareBatchMemory = memory }, time: time), time);
+        GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareBatchMemory = memory }, time: time);
+        SoleLeader leader = await SoleLeader.StartAsync(host, host.Node.Find(host.Node.CreateTopic("t").Id, 0)!, time);
+        CoordinatorOrder begin = new(
+            "g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, error => Assert.Equal(KafkaError.None, error));
+        leader.Step(replica => replica.HandleShareInput(begin));
+        return new ShareRig(host, time, leader);
     }
 
     public static ShareFetchResponse.PartitionData DataOf(ShareFetchResponse response) => response.Responses.Single().Partitions.Single();
@@ -59,8 +56,9 @@ internal sealed class ShareRig : IAsyncDisposable
     public async Task ProduceAsync(byte[] batch)
     {
         using KafkaClient producer = await Host.ConnectAsync();
-        await producer.CallAsync(KafkaClient.Produce("t", batch), 9);
-        OnLeader(_ => { });
+        ProduceResponse response = await producer.CallAsync(KafkaClient.Produce("t", batch), 9);
+        Assert.Equal(0, response.Responses[0].PartitionResponses[0].ErrorCode);
+        Leader.Step(_ => { }); // The answer may leave before the leader's step has ended.
     }
 
     /// <summary>Fetches an exact number of records.</summary>
@@ -91,50 +89,10 @@ internal sealed class ShareRig : IAsyncDisposable
         return dispatcher.WaitingFetches == fetches;
     });
 
-    /// <summary>Runs an action as the leader, which then offers free records.</summary>
-    public void OnLeader(Action<GroupDelivery> action)
-    {
-        lock (_delivery)
-        {
-            action(_delivery);
-            Offer();
-        }
-    }
-
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (KafkaClient client in _clients) client.Dispose();
-        return Host.DisposeAsync();
-    }
-
-    private void Offer()
-    {
-        _delivery.SearchAgain();
-        if (!HoldsBack) _delivery.Offer(Partition.View.Log.NextOffset);
-    }
-
-    private void Take(ShareInput input)
-    {
-        _inputs++;
-        switch (input)
-        {
-            case AwaitShares wait:
-                _delivery.Locks.Terms = wait.Terms;
-                _delivery.Add(wait.Reader);
-                Offer();
-                if (_delivery.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, from: null);
-                break;
-            case WithdrawReader withdrawn:
-                _delivery.Remove(withdrawn.Reader);
-                break;
-            case AcquireShares acquire:
-                _delivery.Remove(acquire.Reader);
-                acquire.Answer(_delivery.Locks.Acquire(acquire.Member, acquire.Found, acquire.Most, acquire.IsExact, nowMs: 0));
-                break;
-            case AcknowledgeShares done:
-                _delivery.Locks.TryAcknowledge(done.Member, done.Acknowledgements, nowMs: 0);
-                done.Answer(KafkaError.None);
-                break;
-        }
+        await Host.DisposeAsync();
+        Leader.Dispose();
     }
 }

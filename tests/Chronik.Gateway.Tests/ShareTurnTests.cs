@@ -2,6 +2,8 @@ using Chronik.Gateway.Queues;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
+using Chronik.Replication;
+using Chronik.Storage.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -62,7 +64,7 @@ public sealed class ShareTurnTests
     {
         await using ShareRig rig = await ShareRig.StartAsync();
         List<Task<ShareFetchResponse>> fetches = await WaitAsync(rig, 3);
-        rig.OnLeader(leader => leader.Refuse(KafkaError.NotLeaderOrFollower));
+        rig.Leader.End();
         Assert.All(await Task.WhenAll(fetches), one => Assert.Equal((short)KafkaError.NotLeaderOrFollower, ShareRig.DataOf(one).ErrorCode));
     }
 
@@ -73,10 +75,12 @@ public sealed class ShareTurnTests
         KafkaClient member = await rig.ConnectAsync();
         await rig.FetchAsync(member);
         rig.Host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
-        ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.delivery.count.limit", "7")]);
+        ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.partition.max.record.locks", "100")]);
         await rig.Host.Node.SubmitAsync(new AlterConfigs([config]), Eventually.Timeout);
-        await rig.FetchAsync(member);
-        Assert.Equal(7, rig.Terms.MaxDeliveries);
+        Task<ShareFetchResponse> fetch = rig.FetchAsync(member, records: 400, LongMs);
+        await rig.UntilWaitingAsync(1);
+        await rig.ProduceAsync(KafkaClient.Batch([.. Enumerable.Repeat("job", 400)]));
+        Assert.Equal(99, ShareRig.DataOf(await fetch).AcquiredRecords.Single().LastOffset);
     }
 
     [Fact]
@@ -84,10 +88,12 @@ public sealed class ShareTurnTests
     {
         await using ShareRig rig = await ShareRig.StartAsync();
         KafkaClient member = await rig.ConnectAsync();
-        rig.HoldsBack = true;
         await rig.ProduceAsync(KafkaClient.Batch("job"));
+        MemoryDisk disk = (MemoryDisk)rig.Host.Disk;
+        disk.Free = 0;
+        rig.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.Empty((await rig.FetchAsync(member)).Responses);
-        rig.HoldsBack = false;
+        disk.Free = 1L << 40;
         rig.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.Equal(0, OffsetOf(await rig.FetchAsync(member)));
     }
@@ -101,9 +107,9 @@ public sealed class ShareTurnTests
         await rig.ProduceAsync(KafkaClient.Batch("job"));
         Assert.Equal(0, OffsetOf(await fetches[0]));
         await rig.FetchAsync(await rig.ConnectAsync());
-        Assert.True(rig.IsAwaited);
+        IShareReader reader = Assert.IsType<AwaitShares>(rig.Leader.Inputs[^1]).Reader;
         rig.Time.Advance(2 * ShareDispatchers.SweepInterval);
-        await Eventually.TrueAsync(() => !rig.IsAwaited);
+        await Eventually.TrueAsync(() => rig.Leader.Inputs[^1] == new WithdrawReader("g", reader));
     }
 
     private static int OffsetOf(ShareFetchResponse response) => (int)ShareRig.DataOf(response).AcquiredRecords.Single().FirstOffset;

@@ -18,13 +18,13 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
 
     public Queue<Delivery> Moves { get; } = [];
 
+    public Action<PartitionView>? Published { get; set; }
+
     public void Write(WalWrite write) => Writes.Add(write);
 
     public void Checkpoint(Checkpoint checkpoint) => Checkpoints.Add(checkpoint);
 
-    public void Publish(PartitionView view)
-    {
-    }
+    public void Publish(PartitionView view) => Published?.Invoke(view);
 
     public void Send(in RaftMessage message) => Messages.Add(message);
 
