@@ -5,7 +5,7 @@ namespace Chronik.Broker.Tests;
 
 public sealed class ActorThreadsTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = Eventually.Timeout;
     private static readonly TimeSpan Never = TimeSpan.FromDays(1);
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(1);
 
@@ -58,8 +58,7 @@ public sealed class ActorThreadsTests
 
         Assert.True((await RunAsync(threads)).IsThreadPoolThread);
         release.SetResult();
-        using CancellationTokenSource timeout = new(Patience);
-        while ((await RunAsync(threads)).IsThreadPoolThread) await Task.Delay(Soon, timeout.Token);
+        await Eventually.GetAsync(() => RunAsync(threads), thread => !thread.IsThreadPoolThread);
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using Chronik.Gateway.Tests;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Server.Configuration;
 using Chronik.Storage.Testing;
 
 namespace Chronik.Server.Tests;
@@ -12,6 +11,7 @@ public sealed class FatalAnswerTests : IAsyncLifetime, IDisposable
 {
     private readonly StringWriter _text = new() { NewLine = "\n" };
     private readonly TextWriter _written; // The same writer, safe for any thread.
+    private readonly TestCluster _rig = new();
     private ChronikHost _host = null!;
     private KafkaClient _client = null!;
 
@@ -27,18 +27,18 @@ public sealed class FatalAnswerTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        ChronikOptions options = ChronikOptions.Load(
-            ("chronik.data", "/data"), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0"),
+        (string, string)[] settings =
+        [
             ("chronik.broker.offsets.topic.num.partitions", "1"), ("chronik.broker.transaction.state.log.num.partitions", "1"),
-            ("chronik.groups.initial-rebalance-delay", "0s"));
-        _host = await ChronikHost.StartAsync(options, _written, new MemoryDisk());
-        await _host.Ready.WaitAsync(Eventually.Timeout);
+            ("chronik.groups.initial-rebalance-delay", "0s"),
+        ];
+        _host = await _rig.StartAloneAsync(settings, _written, new() { Disk = new MemoryDisk() });
         await TestCluster.CreateTopicAsync(_host.Node!, "t", partitions: 1, replicas: 1);
         await Eventually.TrueAsync(() => _host.Node!.Find(new TopicPartition("t", 0)) is { View.IsLeader: true });
         _client = await KafkaClient.ConnectAsync(_host.KafkaEndpoints[0]);
     }
 
-    public async Task DisposeAsync() => await _host.DisposeAsync();
+    public async Task DisposeAsync() => await _rig.DisposeAsync();
 
     public void Dispose()
     {

@@ -78,12 +78,9 @@ public sealed class ResourceTests : IDisposable
     {
         const int Segments = 20;
         FileDisk disk = new();
-        await using ChronikHost host = await ChronikHost.StartAsync(
-            ChronikOptions.Load(
-                ("chronik.data", _data), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0"),
-                ("chronik.retention-check-interval", "100 ms"), ("chronik.snapshot.threshold", "1 MiB")),
-            TextWriter.Null, disk);
-        await host.Ready.WaitAsync(Eventually.Timeout);
+        await using TestCluster rig = new();
+        ChronikHost host = await rig.StartAloneAsync(
+            [("chronik.retention-check-interval", "100 ms"), ("chronik.snapshot.threshold", "1 MiB")], parts: new() { Disk = disk });
         await TestCluster.CreateTopicAsync(
             host.Node!, "t", 1, 1, new KeyValuePair<string, string?>(TopicConfigs.SegmentBytes, "1048576"),
             new KeyValuePair<string, string?>(TopicConfigs.RetentionMs, "-1"));
@@ -107,11 +104,8 @@ public sealed class ResourceTests : IDisposable
         const int Limit = 512;
         StringWriter said = new();
         TextWriter progress = TextWriter.Synchronized(said);
-        await using ChronikHost host = await ChronikHost.StartAsync(
-            ChronikOptions.Load(
-                ("chronik.data", _data), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0")),
-            progress, new MemoryDisk(), Limit);
-        await host.Ready.WaitAsync(Eventually.Timeout);
+        await using TestCluster rig = new();
+        ChronikHost host = await rig.StartAloneAsync([], progress, new() { Disk = new MemoryDisk(), OpenFiles = Limit });
         OpenFiles files = new(Limit, new MemoryDisk());
         await FillAsync(host.HttpAddress.Port, files.HttpConnections, "connections are open to chronik.http = 127.0.0.1:0", Said);
         await FillAsync(host.KafkaEndpoints[0].Port, files.ForClients, "connections are open", Said);
@@ -130,12 +124,10 @@ public sealed class ResourceTests : IDisposable
         const int Limit = 512;
         StringWriter said = new();
         TextWriter progress = TextWriter.Synchronized(said);
-        await using ChronikHost host = await ChronikHost.StartAsync(
-            ChronikOptions.Load(
-                ("chronik.data", _data), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0"),
-                ("chronik.cluster.bootstrap-expect", "2"), ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"),
-                ("akka.remote.dot-netty.tcp.port", "0")),
-            progress, new MemoryDisk(), Limit);
+        await using TestCluster rig = new();
+        ChronikHost host = await rig.BeginAloneAsync(
+            [("chronik.cluster.bootstrap-expect", "2"), ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"), TestCluster.AkkaAt(0)],
+            progress, new() { Disk = new MemoryDisk(), OpenFiles = Limit });
         int port = host.KafkaEndpoints[0].Port;
         using TcpClient client = new();
         await client.ConnectAsync(IPAddress.Loopback, port);

@@ -27,6 +27,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Gives each node its machine's clock; null for the real one.</summary>
     public Func<int, TimeProvider>? Clocks { get; init; }
 
+    /// <summary>Changes each node's options in ways that no setting can.</summary>
+    public Func<ChronikOptions, ChronikOptions> Adjust { get; init; } = options => options;
+
     public ChronikHost this[int id] => _hosts.Find(node => node.Id == id).Host;
 
     public IReadOnlyList<ChronikHost> Hosts => [.. _hosts.Select(node => node.Host)];
@@ -74,10 +77,17 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task<ChronikHost> StartAloneAsync(
         IEnumerable<(string Key, string Value)> settings, TextWriter? progress = null, HostParts? parts = null)
     {
-        if (_hosts.Exists(node => node.Id == Alone)) await StopAsync(Alone);
-        ChronikHost host = await LaunchAsync(Alone, "data", settings, progress, parts ?? new HostParts());
+        ChronikHost host = await BeginAloneAsync(settings, progress, parts);
         await host.Ready.WaitAsync(Eventually.Timeout);
         return host;
+    }
+
+    /// <summary>As <see cref="StartAloneAsync"/>, without waiting until the broker is ready.</summary>
+    public async Task<ChronikHost> BeginAloneAsync(
+        IEnumerable<(string Key, string Value)> settings, TextWriter? progress = null, HostParts? parts = null)
+    {
+        if (_hosts.Exists(node => node.Id == Alone)) await StopAsync(Alone);
+        return await LaunchAsync(Alone, "data", settings, progress, parts ?? new HostParts());
     }
 
     /// <summary>The setting with one seed node.</summary>
@@ -196,7 +206,7 @@ internal sealed class TestCluster : IAsyncDisposable
             ("chronik.storage.reserve-bytes", "64 MiB"),
             .. settings,
         ];
-        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null, parts);
+        ChronikHost host = await ChronikHost.StartAsync(Adjust(ChronikOptions.Load(values)), progress ?? TextWriter.Null, parts);
         _hosts.Add((id, host));
         return host;
     }

@@ -1,8 +1,7 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Chronik.Server;
-using Chronik.Server.Configuration;
 using Chronik.Server.Tests.Tls;
+using Chronik.Testing;
 
 namespace Chronik.Cli.Tests;
 
@@ -10,35 +9,27 @@ namespace Chronik.Cli.Tests;
 public sealed class CommandConfigTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-command-config-").FullName;
-    private readonly TestAuthority _authority = new("trial");
 
-    public void Dispose()
-    {
-        _authority.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task Commands_take_the_settings_of_a_Kafka_client()
     {
-        using X509Certificate2 own = _authority.Sign("CN=broker", ["127.0.0.1"]);
-        await using ChronikHost host = await ChronikHost.StartAsync(
-            ChronikOptions.Load(
-                ("chronik.data", Path.Combine(_folder, "data")), ("chronik.http", "127.0.0.1:0"),
-                ("chronik.storage.reserve-bytes", "64 MiB"), ("chronik.kafka.listeners", "SASL_SSL://127.0.0.1:0"),
-                ("chronik.admin-password-file", Write("password", "first")),
-                ("chronik.broker.ssl.keystore.location", Write("broker.pem", _authority.Pem(own)))),
-            TextWriter.Null);
-        await host.Ready.WaitAsync(Eventually.Timeout);
-        string config = Config("first");
+        await using ChronikBroker broker = await ChronikBroker.StartAsync(options =>
+        {
+            options.Tls = true;
+            options.Users["admin"] = "first";
+        });
+        ChronikHost host = broker.Host;
+        string config = Config("first", broker.CaPem);
         Assert.Equal((0, ""), await RunAsync("topic create orders", config));
         Assert.Equal((0, ""), await RunAsync("group list", config));
-        (int code, string errors) = await RunAsync("topic list", Config("wrong"));
+        (int code, string errors) = await RunAsync("topic list", Config("wrong", broker.CaPem));
         Assert.Equal(1, code);
         Assert.Contains("refuses the login of admin with SCRAM-SHA-512: Authentication failed", errors, StringComparison.Ordinal);
         Assert.DoesNotContain("wrong", errors, StringComparison.Ordinal);
         using TestAuthority foreign = new("foreign");
-        Assert.Contains("no TLS", (await RunAsync("topic list", Config("first", foreign))).Errors, StringComparison.Ordinal);
+        Assert.Contains("no TLS", (await RunAsync("topic list", Config("first", foreign.Root))).Errors, StringComparison.Ordinal);
         Assert.Contains("--command-config", (await RunAsync("topic list", "/tmp/no-such-file-of-a-test")).Errors, StringComparison.Ordinal);
 
         // The HTTP port has no TLS.
@@ -50,7 +41,7 @@ public sealed class CommandConfigTests : IDisposable
 
         // A profile stores the same, from options or from the file.
         string[] create = ["profile", "create", "secure", "-b", $"{host.KafkaEndpoints[0]}"];
-        string[] login = ["--ca", Write("the Ä authority.pem", _authority.Root), "--user", "admin", "--password-file"];
+        string[] login = ["--ca", Write("the Ä authority.pem", broker.CaPem), "--user", "admin", "--password-file"];
         Assert.Equal((0, ""), await ListWithProfileAsync([.. login, Write("right", "first\n")]));
         Assert.Equal((0, ""), await ListWithProfileAsync(["--command-config", config]));
         (_, errors) = await ListWithProfileAsync([.. login, Write("other", "wrong")]);
@@ -76,10 +67,10 @@ public sealed class CommandConfigTests : IDisposable
         }
     }
 
-    private string Config(string password, TestAuthority? authority = null) => Write($"{password}-{authority is null}.properties", $"""
+    private string Config(string password, string caPem) => Write($"{Guid.NewGuid():N}.properties", $"""
         security.protocol=SASL_SSL
         ssl.truststore.type=PEM
-        ssl.truststore.location={Write($"authority-{authority is null}.pem", (authority ?? _authority).Root)}
+        ssl.truststore.location={Write($"{Guid.NewGuid():N}.pem", caPem)}
         sasl.mechanism=SCRAM-SHA-512
         sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="{password}";
         """);

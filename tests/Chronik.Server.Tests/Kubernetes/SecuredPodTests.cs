@@ -31,8 +31,8 @@ public sealed class SecuredPodTests : IDisposable
         Dictionary<string, string> variables = pod.Containers[0].Env.Where(one => one.Value is not null)
             .ToDictionary(one => one.Name, one => one.Value == mount ? _folder : one.Value);
 
-        await using ChronikHost host = await ChronikHost.StartAsync(SecuredOptions(), TextWriter.Null);
-        await host.Ready.WaitAsync(Eventually.Timeout);
+        await using TestCluster rig = new() { Adjust = _ => SecuredOptions() };
+        ChronikHost host = await rig.StartAloneAsync([]);
         (string file, string profile) = profiles.Data.Single();
         profile = profile.Replace(":9094\"", $":{host.KafkaEndpoints[0].Port}\"").Replace(":9644\"", $":{host.HttpAddress.Port}\"");
         Write(file, Moved(profile));

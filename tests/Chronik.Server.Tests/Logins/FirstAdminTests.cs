@@ -151,10 +151,9 @@ public sealed class FirstAdminTests
     public async Task A_first_start_without_a_way_to_log_in_creates_no_cluster(string superUsers)
     {
         string data = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
-        ChronikOptions options = ChronikOptions.Load(
-            ("chronik.data", data), ("chronik.kafka.listeners", "[\"SASL_PLAINTEXT://127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0"),
-            Checks, ("chronik.broker.super.users", superUsers));
-        Exception refused = await Assert.ThrowsAsync<ChronikStartException>(() => ChronikHost.StartAsync(options, TextWriter.Null));
+        await using TestCluster rig = new();
+        Exception refused = await Assert.ThrowsAsync<ChronikStartException>(() => rig.BeginAloneAsync(
+            [("chronik.data", data), ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), Checks, (SuperUsers, superUsers)]));
         Assert.Contains(File, refused.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
     }

@@ -68,7 +68,8 @@ public sealed partial class FreshScrapeTests
     /// <summary>Also checks that the text is complete and plain, even where Prometheus accepts more.</summary>
     private static async Task<string> ScrapeAsync()
     {
-        await using ChronikHost host = await ChronikHost.StartAsync(MetricsTests.Alone(), TextWriter.Null, new MemoryDisk());
+        await using TestCluster rig = new();
+        ChronikHost host = await MetricsTests.BeginAloneAsync(rig, new MemoryDisk());
         (string? text, System.Net.Http.Headers.HttpContentHeaders? headers) = await Scrape.OfAsync(host);
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", headers.ContentType?.ToString());
         Assert.Empty(headers.ContentEncoding);

@@ -6,7 +6,6 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Server.Configuration;
 using Chronik.Storage.Testing;
 using Chronik.WebConsole;
 
@@ -76,8 +75,9 @@ public sealed class MetricsTests
         // A single node, whose disk fills up and then fails.
         MemoryDisk disk = new();
         string before;
-        await using (ChronikHost host = await ChronikHost.StartAsync(Alone(), TextWriter.Null, disk))
+        await using (TestCluster rig = new())
         {
+            ChronikHost host = await BeginAloneAsync(rig, disk);
             recorder.Observe();
             await host.Ready.WaitAsync(Eventually.Timeout);
             recorder.Observe();
@@ -202,11 +202,13 @@ public sealed class MetricsTests
         Assert.Equal((KafkaError.None, null), (created.Error, created.Message));
     }
 
-    internal static ChronikOptions Alone() => ChronikOptions.Load(
-        ("chronik.data", "/data"), ("chronik.node-id", "7"), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"),
-        ("chronik.http", "127.0.0.1:0"), ("chronik.storage.reserve-bytes", "65 MiB"), ("chronik.gateway.max-request-memory", "1 GiB"),
-        ("chronik.remote.flush-timeout", "100 ms"), // A stop would wait for the missing store.
-        ("chronik.remote.store", "/there-is-no-such-folder")); // This node has metrics, too.
+    internal static Task<ChronikHost> BeginAloneAsync(TestCluster rig, MemoryDisk disk) => rig.BeginAloneAsync(
+        [
+            ("chronik.node-id", "7"), ("chronik.storage.reserve-bytes", "65 MiB"), ("chronik.gateway.max-request-memory", "1 GiB"),
+            ("chronik.remote.flush-timeout", "100 ms"), // A stop would wait for the missing store.
+            ("chronik.remote.store", "/there-is-no-such-folder"), // This node has metrics, too.
+        ],
+        parts: new() { Disk = disk });
 
     private static async Task<string> ScrapeAsync(TestCluster cluster) =>
         string.Concat((await Task.WhenAll(cluster.Hosts.Select(Scrape.OfAsync))).Select(scraped => scraped.Text));
