@@ -88,6 +88,7 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         Assert.Matches(@"^2090-01-01\S+\t0\t1\tid1\t-\n$", await ChronikAsync("schedule list later"));
         Assert.Matches("orders\t0\t2\t", await ChronikAsync("group describe readers"));
         Assert.Matches("jobs\t0\t2\t", await ChronikAsync("group describe workers"));
+        await AssertShareGroupGoesOnAsync("jobs", ["three"], end: 3);
         Assert.Matches("anna.*producer_byte_rate", await ChronikAsync("quota list"));
         Assert.Matches("anna.*Write.*orders", await ChronikAsync("acl list"));
     }
@@ -99,6 +100,15 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         Assert.Matches("anna.*pl", await ChronikAsync("acl list"));
         Assert.Matches("rolled\t0\t700\t", await ChronikAsync("group describe modern"));
         Assert.Matches("stamped\t0\t20\t", await ChronikAsync("group describe workers"));
+        await AssertShareGroupGoesOnAsync("stamped", [.. Enumerable.Range(21, 30).Select(number => $"{number}")], end: 50);
+    }
+
+    /// <summary>Our client gets exactly the records that the release had left unfinished, and finishes them.</summary>
+    private async Task AssertShareGroupGoesOnAsync(string topic, string[] unfinished, int end)
+    {
+        string taken = await ChronikAsync($"consume {topic} --share-group workers -n {unfinished.Length} --follow");
+        Assert.Equal(unfinished, taken.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Matches($"{topic}\t0\t{end}\t{end}\t0\t", await ChronikAsync("group describe workers"));
     }
 
     private async Task<string[]> ReadAsync(string topic, string format) =>
