@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text;
 using Chronik.Model;
@@ -10,7 +12,10 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 [Trait("Tier", "2")]
 public sealed class ReleasedFeaturesTests : IAsyncLifetime
 {
-    private readonly BrokerProcess _broker = new() { Arguments = { "--set", "chronik.kafka.acls=log", "--registry", "127.0.0.1:0" } };
+    private readonly BrokerProcess _broker = new();
+    private readonly string _registry = $"127.0.0.1:{FreePort.Next()}";
+
+    public ReleasedFeaturesTests() => _broker.Arguments.AddRange(["--set", "chronik.kafka.acls=log", "--registry", _registry]);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -40,6 +45,7 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         Assert.Equal("step 1\nstep 2\nstep 3\n", await ChronikAsync("get accounts a-1 --history"));
         await AssertRecordsAsync("2a0b163e05ffb21a", "3769dc170535077b", "large", "accounts", "due", "later", "dlq.jobs");
         await AssertUsersAndGroupsAsync();
+        Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
         await ChronikAsync($"cluster level {FeatureLevel.Newest}");
         Assert.Contains("schedule.id.scope\tpartition", await ChronikAsync("topic config later"), StringComparison.Ordinal);
     }
@@ -49,6 +55,9 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
     {
         await ReleasedFolder.StartAsync(_broker, "0.4-killed-with-store");
         await AssertCopiedTopicsAsync();
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, await RegisterUnfitDefaultAsync());
+        Assert.Equal(HttpStatusCode.OK, await AskRegistryAsync(HttpMethod.Put, "config", new { validateNewSchemas = false }));
+        Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
     }
 
     [Fact]
@@ -56,6 +65,7 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
     {
         await ReleasedFolder.StartAsync(_broker, "0.5-killed-with-store");
         await AssertCopiedTopicsAsync();
+        Assert.Equal(HttpStatusCode.OK, await RegisterUnfitDefaultAsync());
         const string Imported = "0\t0\t1-a\n0\t1\t1-b\n0\t3\t2-a\n0\t4\t2-b\n";
         Assert.Equal($"{Imported}0\t6\tafter\n", await ChronikAsync("consume moved --offsets"));
         Assert.Equal(Imported, await ChronikAsync("consume moving --offsets"));
@@ -109,6 +119,18 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         string taken = await ChronikAsync($"consume {topic} --share-group workers -n {unfinished.Length} --follow");
         Assert.Equal(unfinished, taken.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Matches($"{topic}\t0\t{end}\t{end}\t0\t", await ChronikAsync("group describe workers"));
+    }
+
+    private Task<HttpStatusCode> RegisterUnfitDefaultAsync() => AskRegistryAsync(
+        HttpMethod.Post, "subjects/unfit/versions",
+        new { schema = """{"type":"record","name":"R","fields":[{"name":"a","type":"int","default":"x"}]}""" });
+
+    private async Task<HttpStatusCode> AskRegistryAsync(HttpMethod method, string path, object body)
+    {
+        using HttpClient http = new();
+        using HttpRequestMessage request = new(method, $"http://{_registry}/{path}") { Content = JsonContent.Create(body) };
+        using HttpResponseMessage response = await http.SendAsync(request);
+        return response.StatusCode;
     }
 
     private async Task<string[]> ReadAsync(string topic, string format) =>
