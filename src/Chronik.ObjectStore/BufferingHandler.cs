@@ -1,5 +1,5 @@
 using Amazon.Runtime;
-using Chronik.Protocol.Clients;
+using Chronik.Storage;
 
 namespace Chronik.ObjectStore;
 

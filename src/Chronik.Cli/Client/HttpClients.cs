@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
-using Chronik.Protocol.Clients;
+using Chronik.Storage;
 
 namespace Chronik.Cli;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Protocol.Clients;
 using Chronik.Storage;
 
 namespace Chronik.Cli;

@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Gateway.Diagnostics;
-using Chronik.Protocol.Clients;
 using Chronik.Protocol.Compression;
+using Chronik.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Chronik.Gateway.Telemetry;

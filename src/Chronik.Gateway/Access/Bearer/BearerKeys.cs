@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Chronik.Protocol.Clients;
+using Chronik.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 

@@ -1,7 +1,6 @@
 using System.Net;
-using Chronik.Protocol.Clients;
 
-namespace Chronik.Protocol.Tests;
+namespace Chronik.Storage.Tests;
 
 public sealed class OutboundProxyTests
 {
