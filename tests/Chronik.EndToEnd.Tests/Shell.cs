@@ -19,6 +19,16 @@ internal static class Shell
     /// <inheritdoc cref="RunAsync(string, string[])"/>
     public static async Task<string> RunAsync(string file, string[] arguments, string? input = null, TimeSpan? limit = null)
     {
+        (int code, string output, string error) = await ResultOfAsync(file, arguments, input, limit);
+        return code == 0
+            ? output
+            : throw new InvalidOperationException($"{file} {string.Join(' ', arguments)}: exit code {code}\n{output}\n{error}");
+    }
+
+    /// <summary>Runs a command that may fail.</summary>
+    public static async Task<(int Code, string Output, string Error)> ResultOfAsync(
+        string file, string[] arguments, string? input, TimeSpan? limit)
+    {
         ProcessStartInfo start = new(file, arguments)
         {
             RedirectStandardInput = true,
@@ -49,10 +59,7 @@ internal static class Shell
                 + $"{file} {string.Join(' ', arguments)}");
         }
 
-        return process.ExitCode == 0
-            ? await output
-            : throw new InvalidOperationException(
-                $"{file} {string.Join(' ', arguments)}: exit code {process.ExitCode}\n{await output}\n{await error}");
+        return (process.ExitCode, await output, await error);
     }
 
     private static string FindBuild()

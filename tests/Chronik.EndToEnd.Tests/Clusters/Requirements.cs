@@ -57,3 +57,10 @@ public sealed class OldBuildFactAttribute : FactAttribute
 {
     public OldBuildFactAttribute() => Skip = Requirements.OldBuild is null ? "CHRONIK_OLD_BUILD is not set" : null;
 }
+
+/// <inheritdoc cref="OldBuildFactAttribute"/>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class OldBuildTheoryAttribute : TheoryAttribute
+{
+    public OldBuildTheoryAttribute() => Skip = new OldBuildFactAttribute().Skip;
+}

@@ -17,12 +17,18 @@ internal static class ReleasedFolder
 
     public static async Task UnpackAsync(BrokerProcess broker, string name)
     {
-        await using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{name}.tar.zst"));
-        await using DecompressionStream archive = new(file);
-        await TarFile.ExtractToDirectoryAsync(archive, Path.GetDirectoryName(broker.Data)!, overwriteFiles: false);
+        await ExtractAsync(name, Path.GetDirectoryName(broker.Data)!);
 
         // The groups' offsets are as old as the release, and must not expire.
         broker.Arguments.AddRange(["--set", "chronik.groups.offsets-retention=3650d"]);
         if (Directory.Exists(StoreOf(broker))) broker.Arguments.AddRange(["--set", $"chronik.remote.store={StoreOf(broker)}"]);
+    }
+
+    /// <param name="parent">Gets the folder "data", and "store" if the archive has one.</param>
+    public static async Task ExtractAsync(string name, string parent)
+    {
+        await using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{name}.tar.zst"));
+        await using DecompressionStream archive = new(file);
+        await TarFile.ExtractToDirectoryAsync(archive, parent, overwriteFiles: false);
     }
 }
