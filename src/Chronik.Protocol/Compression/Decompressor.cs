@@ -1,5 +1,4 @@
 using System.Buffers;
-using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Protocol.Compression;
 
@@ -40,9 +39,6 @@ internal sealed unsafe class Decompressor : IDisposable
         _block = (byte*)_pin.Pointer;
     }
 
-    /// <summary>The most bytes that the block may fill of its <see cref="ZstdWindow"/>. Stored batches have no limit.</summary>
-    public int MaxWindowBytes { get; init; } = int.MaxValue;
-
     /// <summary>Returns the unread end of the last piece, followed by new bytes. Earlier pieces are no longer valid.</summary>
     /// <param name="wanted">The result is shorter only at the end of the block.</param>
     /// <exception cref="InvalidDataException">The block is damaged.</exception>
@@ -58,7 +54,6 @@ internal sealed unsafe class Decompressor : IDisposable
         int count = Read(_buffer.AsSpan(unread.Length), wanted - unread.Length);
         _expanded += count;
         RequireWithinLimit(_expanded);
-        if (_type == CompressionType.Zstd && _expanded > MaxWindowBytes && _expanded - count <= MaxWindowBytes) RequireSmallWindow();
         return _buffer.AsSpan(0, unread.Length + count);
     }
 
@@ -93,14 +88,6 @@ internal sealed unsafe class Decompressor : IDisposable
         {
             throw new InvalidDataException(e.Message, e);
         }
-    }
-
-    private void RequireSmallWindow()
-    {
-        long window = long.CreateSaturating(ZstdWindow.LargestIn(_block, _length));
-        if (window <= MaxWindowBytes) return;
-        string excess = RecordLimits.DescribeExcess("the batch's zstd window", window, MaxWindowBytes);
-        ProtocolException.Throw($"{excess}. Send smaller batches, or compress with a level below 20");
     }
 
     private void RequireWithinLimit(long bytes)

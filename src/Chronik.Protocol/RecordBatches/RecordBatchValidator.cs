@@ -22,9 +22,6 @@ public readonly record struct RecordBatchRules(
 {
     /// <summary>256 MiB.</summary>
     public const int DefaultMaxDecompressedBytes = 256 << 20;
-
-    /// <summary>The memory for a batch's <see cref="ZstdWindow"/>.</summary>
-    internal int MaxWindowBytes { get => field > 0 ? field : RecordLimits.RecordBytes; init; }
 }
 
 /// <summary>Results of validation that the header does not have.</summary>
@@ -177,8 +174,7 @@ public static class RecordBatchValidator
 
         fixed (byte* source = payload)
         {
-            using Decompressor decompressor =
-                new(batch.Compression, source, payload.Length, rules.MaxDecompressedBytes) { MaxWindowBytes = rules.MaxWindowBytes };
+            using Decompressor decompressor = new(batch.Compression, source, payload.Length, rules.MaxDecompressedBytes);
             RecordWalker decompressed = new(decompressor);
             return Walk(ref decompressed, batch, rules, ref info, out message);
         }

@@ -220,22 +220,15 @@ public class ValidatorTests
     }
 
     [Theory]
-    [InlineData(27, 7, KafkaError.None)]
-    [InlineData(23, 9, KafkaError.None)]
-    [InlineData(24, 9, KafkaError.InvalidRecord)]
-    public void A_new_batch_may_not_fill_a_large_zstd_window_but_a_stored_one_is_read(int windowLog, int megabytes, KafkaError expected)
+    [InlineData(27, KafkaError.None)]
+    [InlineData(28, KafkaError.CorruptMessage)]
+    public void A_zstd_window_may_have_128_MiB(int windowLog, KafkaError expected)
     {
-        byte[] records = new RecordBatchBuilder().Add(Now, null, new byte[megabytes << 20]).Build()[RecordBatchView.HeaderSize..];
-        byte[] secondFrame = CodecTests.Compress(CompressionType.Zstd, records[100..]);
-        secondFrame[5] = (byte)((windowLog - 10) << 3); // The window descriptor of RFC 8878.
-        byte[] batch = Around([.. CodecTests.Compress(CompressionType.Zstd, records[..100]), .. secondFrame], CompressionType.Zstd, 1);
+        byte[] records = new RecordBatchBuilder().Add(Now, null, new byte[9 << 20]).Build()[RecordBatchView.HeaderSize..];
+        byte[] frame = CodecTests.Compress(CompressionType.Zstd, records);
+        frame[5] = (byte)((windowLog - 10) << 3); // The window descriptor of RFC 8878.
 
-        Assert.Equal(expected, RecordBatchValidator.Validate(batch, Rules with { MaxWindowBytes = 8 << 20 }, out _, out string? message));
-
-        if (expected != KafkaError.None) Assert.Matches("zstd window .* 16777216 bytes, .* at most 8388608", message);
-        using RecordSequence stored = new RecordBatchView(batch).Records();
-        Assert.True(stored.MoveNext());
-        Assert.Equal(megabytes << 20, stored.Current.Value.Length);
+        Assert.Equal(expected, Validate(Around(frame, CompressionType.Zstd, 1), out _));
     }
 
     private static KafkaError Validate(byte[] bytes, out RecordBatchInfo info) =>
