@@ -12,10 +12,7 @@ internal static class ReplicationFactors
     /// <summary>The smallest replication factor that survives the loss of one replica.</summary>
     public const int Safe = 3;
 
-    /// <summary>
-    /// The wanted factor of a topic that got 3 replicas only because the cluster had grown. Version 0.5 treats it like 0, and replaces it
-    /// when an operator chooses a factor. So it needs no new level.
-    /// </summary>
+    /// <summary>The wanted factor of a topic that got 3 replicas only because the cluster had grown.</summary>
     public const int FollowsCluster = -1;
 
     /// <summary>
@@ -32,6 +29,7 @@ internal static class ReplicationFactors
     /// <summary>Records that the cluster has chosen a new topic's factor, if no setting has. The client must have named none.</summary>
     public static void NoteDefault(Draft draft, TopicImage topic)
     {
+        if (draft.Image.Level < FeatureLevel.Demotable) return; // An older controller would never raise a lowered factor again.
         if (topic.ReplicationFactor != Safe || !BrokerConfigs.BeganSmall(draft.Image) || GrowsWithCluster(draft.Image, topic.Name)) return;
         if (!IsSet(draft, BrokerConfigs.DefaultReplicationFactor)) draft.Add(new FactorWanted(topic.Id, FollowsCluster));
     }
@@ -56,14 +54,15 @@ internal static class ReplicationFactors
         && (topic.WantedFactor == FollowsCluster || (topic.WantedFactor == 0 && GrowsWithCluster(image, topic.Name)));
 
     /// <summary>The fewest replicas that the operator's settings allow for a topic that has followed the cluster's growth.</summary>
-    /// <param name="isForGood">True for a removal or a standby, which the settings of internal topics do not hold up.</param>
-    public static int Fewest(Draft draft, TopicImage topic, bool isForGood)
+    /// <param name="giver">The draining broker. The settings of internal topics do not hold up a removal or a standby.</param>
+    public static int Fewest(Draft draft, TopicImage topic, BrokerImage giver)
     {
         BrokerSettings settings = draft.Context.Settings;
         // With fewer replicas than min.insync.replicas, writes would be acknowledged with fewer copies than it promises.
-        if (topic.WantedFactor == FollowsCluster)
-            return ConfigValues.Int(TopicConfigs.Value(draft.Image, topic, NodeId.None, settings, TopicConfigs.MinInsyncReplicas));
-        return !isForGood && IsSet(draft, KeyOf(topic)) ? Wanted(draft.Image, topic, settings) : 1;
+        int minInSync = ConfigValues.Int(TopicConfigs.Value(draft.Image, topic, NodeId.None, settings, TopicConfigs.MinInsyncReplicas));
+        if (topic.WantedFactor == FollowsCluster) return minInSync;
+        if (giver.IsLeaving || giver.IsStandby) return 1;
+        return IsSet(draft, KeyOf(topic)) ? Math.Max(minInSync, Wanted(draft.Image, topic, settings)) : minInSync;
     }
 
     /// <summary>The brokers that may get replicas, also those that are down.</summary>

@@ -62,7 +62,7 @@ internal static class BrokerCommands
         if (!drain.IsDraining) return new ItemResult(KafkaError.None, null);
 
         // A repeated command also lowers the factors, because a partition may have lacked a majority the first time.
-        string? note = FactorCommands.UndoGrowth(draft, isForGood: leaves || isStandby);
+        string? note = FactorCommands.UndoGrowth(draft);
         if (isRepeated) return new ItemResult(KafkaError.None, note);
         string? reason = RefuseToDrain(image, drain.Id);
         if (leaves) reason ??= RefuseToRemove(draft.Image, broker);

@@ -31,26 +31,30 @@ internal static class FactorCommands
     /// Removes those replicas of draining brokers that no other broker can take, and that exist only because the cluster grew. Otherwise
     /// the third broker of a small cluster could never become empty. A partition that cannot move now keeps its replicas.
     /// </summary>
-    /// <param name="isForGood">True for a removal or a standby.</param>
     /// <returns>A note for the operator; null if nothing is lowered.</returns>
-    public static string? UndoGrowth(Draft draft, bool isForGood)
+    public static string? UndoGrowth(Draft draft)
     {
         MetadataImage image = draft.Image;
         int factor = ReplicationFactors.UsableBrokers(image);
+        BrokerImage[] draining = [.. image.Brokers.Values.Where(broker => broker.IsDraining)];
         OperatorNotes notes = new();
         IEnumerable<TopicImage> grown = image.Topics.Values.Where(topic => ReplicationFactors.HasFollowedGrowth(image, topic));
         foreach (TopicImage topic in grown.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
-            if (factor < ReplicationFactors.Fewest(draft, topic, isForGood)) continue;
+            // Decided for each broker: the removal of one must not take the replica that the settings keep on another.
+            HashSet<NodeId> givers =
+                [.. draining.Where(broker => factor >= ReplicationFactors.Fewest(draft, topic, broker)).Select(broker => broker.Id)];
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 ImmutableArray<NodeId> replicas = topic.Partitions[i].Target;
                 if (replicas.Length <= factor || replicas.Length > ReplicationFactors.Safe) continue;
-                IEnumerable<NodeId> surplus = replicas.Where(node => image.Brokers[node].IsDraining)
-                    .OrderBy(node => image.Brokers[node].IsLive).Take(replicas.Length - factor);
-                Reassignment move = new(topic.Name, i, replicas.RemoveRange(surplus));
+                ImmutableArray<NodeId> kept = replicas.RemoveRange(
+                    replicas.Where(givers.Contains).OrderBy(node => image.Brokers[node].IsLive).Take(replicas.Length - factor));
+                if (kept.Length == replicas.Length) continue;
+                Reassignment move = new(topic.Name, i, kept);
                 if (ReassignmentCommands.Move(draft, topic, move, allowFactorChange: true).Error != KafkaError.None) continue;
-                notes.Add($"The replication factor is lowered to {factor} until {ReplicationFactors.Safe} brokers are in use", topic.Name);
+                string note = $"The replication factor is lowered to {kept.Length} until {ReplicationFactors.Safe} brokers are in use";
+                notes.Add(note, topic.Name);
             }
         }
 

@@ -35,5 +35,6 @@ public sealed record TopicImage
     internal int WantedFactor { get; init; }
 
     /// <summary>The replication factor that the topic has once there are enough brokers.</summary>
-    internal int FullFactor => Math.Max(ReplicationFactor, WantedFactor);
+    internal int FullFactor =>
+        Math.Max(ReplicationFactor, WantedFactor == ReplicationFactors.FollowsCluster ? ReplicationFactors.Safe : WantedFactor);
 }

@@ -76,6 +76,7 @@ public sealed class ReplicationFactorTests
     [InlineData("t", BrokerConfigs.DefaultReplicationFactor)]
     [InlineData("t", TopicConfigs.MinInsyncReplicas)]
     [InlineData(Offsets, InternalTopics.OffsetsFactor)]
+    [InlineData(Offsets, TopicConfigs.MinInsyncReplicas)]
     public void A_drain_keeps_the_three_replicas_that_an_operator_chose(string topic, string way)
     {
         World world = World.Operable(3, BrokerConfigs.Find(way) is null ? null : new([new(way, "3")]));
@@ -87,6 +88,20 @@ public sealed class ReplicationFactorTests
         Balance(world);
 
         Assert.Equal([3], Factors(world, topic));
+    }
+
+    [Fact]
+    public void A_standby_does_not_take_the_replica_that_a_setting_keeps_on_a_draining_broker()
+    {
+        World world = World.Operable(3, new([new(InternalTopics.OffsetsFactor, "3")]));
+        World.Granted(world.Create(Offsets, 1));
+        World.Granted(Drain(world, 1));
+
+        ItemResult result = world.Do(new DrainBroker(new NodeId(2), true) { AsStandby = true }).Results.Single();
+        Balance(world);
+
+        Assert.Contains("lowered to 2 ", result.Message);
+        Assert.Equal(World.Nodes(0, 1), world.Image.Topics[Offsets].Partitions[0].Replicas.OrderBy(node => node.Value));
     }
 
     [Fact]
@@ -102,6 +117,23 @@ public sealed class ReplicationFactorTests
         Drain(world, 2);
 
         Assert.Equal(2, world.Image.Topics["t"].ReplicationFactor);
+    }
+
+    [Fact]
+    public void A_lowered_topic_is_backed_up_with_three_replicas_and_keeps_one_that_an_operator_adds()
+    {
+        World world = World.Operable(3);
+        world.Create("t", 1);
+        Drain(world, 2);
+        Balance(world);
+        Assert.Equal((2, 3), (world.Image.Topics["t"].ReplicationFactor, world.Image.Topics["t"].FullFactor));
+
+        world.Register(3);
+        World.Granted(world.Do(new AlterReassignments([new("t", 0, World.Nodes(0, 1, 3))])).Results.Single());
+        Balance(world);
+        Drain(world, 3);
+
+        Assert.Equal([3], Factors(world, "t"));
     }
 
     [Fact]
