@@ -43,7 +43,7 @@ internal sealed class DirectWrites(SchemaFollower follower, long limit)
             if (after.Bytes - image.Bytes > limit) break; // The trial itself must not fill the heap.
         }
 
-        return after.Bytes > image.Bytes ? Reserve(write, after.Bytes - image.Bytes) : null;
+        return after.Bytes != image.Bytes ? Reserve(write, after.Bytes - image.Bytes) : null;
     }
 
     private BatchRefusal? Reserve(DirectWrite write, long bytes)
@@ -53,17 +53,18 @@ internal sealed class DirectWrites(SchemaFollower follower, long limit)
             RegistryState state = follower.State!;
             _unapplied.RemoveAll(earlier => earlier.Write.Topic != state.Topic?.Id || earlier.Write.Offset < state.End);
             long used = state.Image.Bytes;
-            long reserved = _unapplied.Sum(earlier => earlier.Bytes);
-            if (used + reserved + bytes <= limit)
+            long reserved = _unapplied.Sum(earlier => Math.Max(0, earlier.Bytes));
+            long freed = _unapplied.Sum(earlier => Math.Max(0, -earlier.Bytes));
+            if (bytes < 0 || used + reserved + bytes <= limit)
             {
                 _unapplied.Add((write, bytes));
                 return null;
             }
 
             string full = $"The registry is full: it uses {used} of {limit} bytes ({SchemaMemory.Key}), and this batch needs {bytes}.";
-            // The earlier batches may still fail, so the producer gets an error that it retries.
-            return used + bytes <= limit
-                ? new(KafkaError.NotEnoughReplicas, $"{full} Batches that are not committed yet need {reserved}.")
+            // The earlier batches may still fail or make room, so the producer gets an error that it retries.
+            return used - freed + bytes <= limit
+                ? new(KafkaError.NotEnoughReplicas, $"{full} Batches that are not committed yet need {reserved}, and free {freed}.")
                 : new(KafkaError.PolicyViolation, $"{full} Delete schemas permanently, or raise the limit.");
         }
     }

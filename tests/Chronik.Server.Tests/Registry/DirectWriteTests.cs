@@ -41,6 +41,13 @@ public sealed class DirectWriteTests
         Assert.Equal(KafkaError.InvalidRequiredAcks, (KafkaError)(await CallAsync(wrong)).ErrorCode);
         Assert.Equal(0, (await CallAsync(Write(Sent + 1))).ErrorCode);
 
+        // A batch that follows a deletion in flight is not refused for good.
+        await client.SendAsync(Write(Sent + 1, isTombstone: true), 9);
+        await client.SendAsync(Write(Sent + 2), 9);
+        await client.ReceiveAsync<ProduceResponse>();
+        KafkaError next = (KafkaError)(await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode;
+        Assert.Contains(next, (KafkaError[])[KafkaError.None, KafkaError.NotEnoughReplicas]);
+
         async Task<ProduceResponse.PartitionProduceResponse> CallAsync(ProduceRequest request) =>
             (await client.CallAsync(request, 9)).Responses[0].PartitionResponses[0];
     }
