@@ -23,6 +23,7 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
     private long _paidGeneration;
     private long _nextWarningMs;
     private int _writing;
+    private bool _wasFull;
 
     /// <summary>Raised with the reason if entries stay in their old files and no caller hears of it, at most once a minute.</summary>
     public event Action<string>? Skipped;
@@ -65,6 +66,7 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
         _budget = Math.Min(_budgetMax, _budget + ((generation - _paidGeneration) * _budgetPerFile));
         _paidGeneration = generation;
         long started = 0;
+        if (_requested.Count > 0) RefillOnFullDisk();
         while (_budget > 0 && started < options.WalWriteBytes && _waiting.TryDequeue(out (PartitionId Id, long Generation) next))
         {
             _waitingIds.Remove(next.Id);
@@ -75,6 +77,14 @@ internal sealed class StuckEntries(StorageOptions options, Wal wal, DiskSpace sp
         }
 
         return started > 0;
+    }
+
+    /// <summary>A full disk gets no new files, while a stopped replica may keep the old ones. So a shortage brings a budget.</summary>
+    private void RefillOnFullDisk()
+    {
+        bool isFull = space.FreeBytes <= options.ReserveBytes;
+        if (isFull && !_wasFull) _budget = _budgetMax;
+        _wasFull = isFull;
     }
 
     /// <summary>Uncommitted entries leave the disk's reserve alone: their next leader frees them without a copy.</summary>

@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -8,6 +9,7 @@ public sealed class StuckEntriesTests : IDisposable
 {
     private readonly BufferPool _pool = new();
     private readonly List<string> _warnings = [];
+    private readonly FakeTimeProvider _time = new();
     private MemoryDisk _disk = new();
     private NodeStorage _storage = null!;
     private GroupWriter _busy = null!;
@@ -67,6 +69,30 @@ public sealed class StuckEntriesTests : IDisposable
     }
 
     [Fact]
+    public void A_full_disk_brings_a_budget_for_stopped_replicas_once()
+    {
+        Begin(Make.Small() with { WalMaxBytes = 1 << 20, WalMaxFiles = 16 }, leaderless: 12, stopped: 12);
+        int carried = 0;
+        RequestAll();
+        Assert.InRange(carried, 1, 11);
+
+        _disk.Free = Make.Small().ReserveBytes;
+        _time.Advance(TimeSpan.FromSeconds(2));
+        _storage.RunQueued();
+        Assert.Equal(12, carried);
+
+        for (int round = 0; round < 5; round++) RequestAll();
+        Assert.InRange(carried, 12, 60);
+
+        void RequestAll()
+        {
+            for (int n = 0; n < 12; n++)
+                _storage.CarryOver(new PartitionId(Make.GroupB.Topic, n), failure => carried += failure is null ? 1 : 0);
+            _storage.RunQueued();
+        }
+    }
+
+    [Fact]
     public void A_power_failure_at_any_step_loses_no_entry()
     {
         for (int crashAt = 1; ; crashAt++)
@@ -99,7 +125,7 @@ public sealed class StuckEntriesTests : IDisposable
     /// <param name="stopped">How many of the leaderless partitions have no replica that could write a checkpoint.</param>
     private void Begin(StorageOptions options, int leaderless, int stopped = 0)
     {
-        _storage = Make.Open(_disk, options, _pool);
+        _storage = Make.Open(_disk, options, _pool, _time);
         _busy = new GroupWriter(_storage, _pool, Make.GroupA);
         _storage.StuckEntries.Skipped += _warnings.Add;
         _storage.CheckpointWanted += id =>
