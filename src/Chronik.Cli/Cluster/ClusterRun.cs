@@ -62,7 +62,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
         string port = seeds[(seeds.LastIndexOf(':') + 1)..]; // Firewalls between the nodes already admit a seed's port.
         string command = $"chronik --node-id {node} --data DIR --kafka HOST:9092 --akka HOST:{port}{seeds}";
-        if (joined is { IsReachable: true }) await SayAsync(already, already);
+        if (joined is { IsReachable: true }) await SayAsync(command, already); // Scripts read the command from the JSON.
         else await SayAsync(command, $"On the new machine, with a folder and addresses of its own:\n\n  {command}\n");
         return await Follow.JoinAsync(node);
     }

@@ -50,9 +50,15 @@ internal static class HttpFinder
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException)
         {
-            await notes.WriteLineAsync($"chronik: note: asking {other}, not {CommonOptions.BrokersVariable}: {e.Message}");
-            return new ClusterClient(other, security) { IsGuess = true };
+            return await GuessAsync(other, security, notes, e.Message);
         }
+    }
+
+    /// <summary>Uses an address in place of the brokers, and says why.</summary>
+    public static async Task<ClusterClient> GuessAsync(string address, ClientSecurity? security, TextWriter notes, string reason)
+    {
+        await notes.WriteLineAsync($"chronik: note: asking {address}, not {CommonOptions.BrokersVariable}: {reason}");
+        return new ClusterClient(address, security) { IsGuess = true };
     }
 
     public static async Task RequireChronikAsync(ClientConnection broker)

@@ -55,7 +55,9 @@ internal sealed class NodeChoice(ParseResult parsed, CommonOptions common, Termi
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new CommandException($"{brokers} or its HTTP port does not answer within {timeout?.TotalSeconds} s (--timeout)");
+            string silence = $"{brokers} or its HTTP port does not answer within {timeout?.TotalSeconds} s (--timeout)";
+            if (!areBrokersFromEnvironment) throw new CommandException(silence);
+            return await HttpFinder.GuessAsync(Fallback, security, terminal.Errors, silence);
         }
     }
 }

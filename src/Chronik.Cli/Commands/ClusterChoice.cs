@@ -15,6 +15,8 @@ internal sealed class ClusterChoice(ParseResult parsed, CommonOptions common, Te
 
     public static bool ShareAnAddress(string brokers, string others) => Normalize(brokers).Intersect(Normalize(others)).Any();
 
+    public static bool AreLocalDefault(string brokers) => Normalize(brokers).ToHashSet().SetEquals(Normalize("localhost"));
+
     /// <param name="http">The value of --http; null without one.</param>
     /// <exception cref="CommandException">The command is destructive, and its file may name another cluster.</exception>
     public async Task CheckAsync(string? http, TimeSpan timeout, CancellationToken stop)
@@ -37,6 +39,7 @@ internal sealed class ClusterChoice(ParseResult parsed, CommonOptions common, Te
     {
         if (!Destructive.Is(parsed)) return;
         string brokers = common.BrokersOrDefaultOf(parsed);
+        isGuess &= !AreLocalDefault(brokers); // The default ports of this machine belong together.
         bool isAllowed = await FindIdAsync(brokers, timeout, stop) is { } id ? id == (await client.StatusAsync(stop)).ClusterId : !isGuess;
         if (!isAllowed) throw Refusal(client.Address, $"{brokers} ({SourceOfBrokers})", "Name one with either --http or -b");
     }

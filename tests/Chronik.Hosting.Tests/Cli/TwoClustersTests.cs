@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
 
 namespace Chronik.Cli.Tests;
 
@@ -60,10 +62,14 @@ public sealed class TwoClustersTests(ImportFixture clusters) : IClassFixture<Imp
         await _shell.ExpectAsync("schema list --profile prod", 0, "using the registry in CHRONIK_REGISTRY");
     }
 
-    [Fact]
-    public async Task Only_a_harmless_command_asks_the_local_node_in_place_of_missing_brokers()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_harmless_command_asks_the_local_node_in_place_of_missing_brokers(bool areSilent)
     {
-        _shell.Variables[CommonOptions.BrokersVariable] = "127.0.0.1:none";
+        using TcpListener silent = new(IPAddress.Loopback, 0);
+        silent.Start();
+        _shell.Variables[CommonOptions.BrokersVariable] = areSilent ? $"{silent.LocalEndpoint}" : "127.0.0.1:none";
         await OpenAsync("cluster status");
         CommandException refused = await Assert.ThrowsAsync<CommandException>(() => OpenAsync("cluster remove 1"));
         Assert.Contains("different clusters", refused.Message, StringComparison.Ordinal);
@@ -74,7 +80,15 @@ public sealed class TwoClustersTests(ImportFixture clusters) : IClassFixture<Imp
             CommonOptions common = new(terminal);
             ParseResult parsed = CommandTree.Create(terminal, common).Parse(line);
             NodeChoice choice = new(parsed, common, terminal, security: null) { Fallback = ProdHttp };
-            (await choice.OpenAsync(http: null, timeout: null, CancellationToken.None)).Dispose();
+            (await choice.OpenAsync(http: null, areSilent ? TimeSpan.FromSeconds(1) : null, CancellationToken.None)).Dispose();
         }
     }
+
+    [Theory]
+    [InlineData("localhost", true)]
+    [InlineData("127.0.0.1:9092,LOCALHOST:9092", true)]
+    [InlineData("127.0.0.1:19092", false)]
+    [InlineData("prod:9092,localhost", false)]
+    public void Only_the_default_address_needs_no_confirmation_of_the_local_node(string brokers, bool expected) =>
+        Assert.Equal(expected, ClusterChoice.AreLocalDefault(brokers));
 }

@@ -235,6 +235,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Equal(
             (0, "broker 1 is in the cluster already\nbroker 1 has 3 replicas and leads 2; replicas and leaders are balanced\n", ""),
             await RunAsync("add 1 --wait"));
+        Assert.Contains("\"chronik --node-id 1 ", (await RunAsync("add 1 --wait --json")).Output, StringComparison.Ordinal);
     }
 
     [Fact]
