@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Chronik.Http;
 using Chronik.Schemas;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -69,7 +70,9 @@ internal sealed class RegistryUrl
 
     public bool Flag(string name)
     {
-        if (Query(name) is not { Length: > 0 } text) return false;
+        string? text = Query(name);
+        if (text == "") InputCheck.WarnOfEmptyFlag(_request.HttpContext, name);
+        if (string.IsNullOrEmpty(text)) return false;
         return bool.TryParse(text, out bool flag) ? flag : throw Wrong(name, "true or false");
     }
 

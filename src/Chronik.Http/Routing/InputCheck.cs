@@ -37,8 +37,13 @@ internal static class InputCheck
     /// <summary>Tells the sender about input without an effect. 299 is the code for a warning that lasts, as in Kubernetes.</summary>
     public static void Warn(HttpContext context, string text)
     {
-        if (context.Response.Headers.Warning.Count < WarningsMax) context.Response.Headers.Append("Warning", $"299 - \"{text}\"");
+        string warning = $"299 - \"{text}\"";
+        StringValues sent = context.Response.Headers.Warning;
+        if (sent.Count < WarningsMax && !sent.Contains(warning)) context.Response.Headers.Append("Warning", warning);
     }
+
+    public static void WarnOfEmptyFlag(HttpContext context, string name) =>
+        Warn(context, $"{Uri.EscapeDataString(name)} has no value, so it counts as false");
 
     private static HttpRefusal? CheckParameter(HttpContext context, HttpRoute route, string name, string value)
     {
@@ -57,7 +62,7 @@ internal static class InputCheck
     {
         if (value is "true" or "false") return null;
         if (value.Length > 0 || DryRun.IsNamedBy(name, value)) return HttpRefusal.BadRequest($"{name} is true or false, in lower case");
-        Warn(context, $"{Uri.EscapeDataString(name)} has no value, so it counts as false");
+        WarnOfEmptyFlag(context, name);
         return null;
     }
 

@@ -43,7 +43,7 @@ internal sealed class RouteTable
         }
     }
 
-    /// <summary>A request has its route once it has passed the checks of access. Nobody else learns a cause.</summary>
+    /// <summary>True if the caller may learn the cause. The route is set only after the checks of access.</summary>
     private static bool CanAnswer(HttpContext context) =>
         context.Features.Get<HttpRoute>() is not null && !context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested;
 

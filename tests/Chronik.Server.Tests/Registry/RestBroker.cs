@@ -36,7 +36,8 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
         }
 
         using HttpResponseMessage response = await Http.SendAsync(request);
-        return new RestAnswer((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+        string[] warnings = [.. response.Headers.Warning.Select(warning => warning.Text.Trim('"'))];
+        return new RestAnswer((int)response.StatusCode, await response.Content.ReadAsStringAsync()) { Warnings = string.Concat(warnings) };
     }
 
     /// <summary>Adds a user with one permission on a topic.</summary>
@@ -60,5 +61,7 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
 
 internal sealed record RestAnswer(int Status, string Text)
 {
+    public string Warnings { get; init; } = "";
+
     public string? this[string path] => JsonElement.Parse(Text).Text(path);
 }

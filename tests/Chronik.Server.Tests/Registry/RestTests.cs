@@ -32,6 +32,14 @@ public sealed class RestTests(RestBroker broker)
     }
 
     [Fact]
+    public async Task A_flag_without_a_value_is_false_and_gets_one_warning()
+    {
+        await broker.SendAsync("POST /subjects/bare/versions", Number);
+        RestAnswer listed = await broker.SendAsync("GET /subjects/bare/versions?deletedOnly");
+        Assert.Equal(("[1]", "deletedOnly has no value, so it counts as false"), (listed.Text, listed.Warnings));
+    }
+
+    [Fact]
     public async Task Protobuf_arrives_and_leaves_as_base64()
     {
         // A FileDescriptorProto with the message M, which has the field `string s = 1`.
