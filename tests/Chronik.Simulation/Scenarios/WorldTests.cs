@@ -32,7 +32,7 @@ public sealed class WorldTests(ITestOutputHelper output)
 
     [Fact]
     public void A_default_seed_restores_only_the_records_that_the_disks_are_to_keep() =>
-        RequireSeedWith(Feature.LocalParts, run => run.Store is { LocalBytes: >= 0 }, skipped: 65);
+        RequireSeedWith(Feature.LocalParts, run => run.Store is { LocalBytes: >= 0 });
 
     [Fact]
     public void A_default_seed_cuts_records_after_a_restore_point() =>
@@ -70,10 +70,9 @@ public sealed class WorldTests(ITestOutputHelper output)
         Assert.Equal(first.Fingerprint, Runner.Run(run).Fingerprint);
     }
 
-    /// <param name="skipped">How many candidates to leave out, so that the search for a rare feature stays short.</param>
-    private static void RequireSeedWith(Feature feature, Func<Parameters, bool> mayHaveIt, int skipped = 0)
+    private static void RequireSeedWith(Feature feature, Func<Parameters, bool> mayHaveIt)
     {
-        foreach (Parameters run in Enumerable.Sequence(1UL, 2_000UL, 1UL).Select(WorldRun.Draw).Where(mayHaveIt).Skip(skipped).Take(40))
+        foreach (Parameters run in Enumerable.Sequence(1UL, 2_000UL, 1UL).Select(WorldRun.Draw).Where(mayHaveIt).Take(40))
         {
             Outcome outcome = Runner.Run(run);
             Assert.True(outcome.Failure is null, outcome.Describe(run.Seed));

@@ -1,3 +1,5 @@
+using Chronik.Simulation.Store;
+
 namespace Chronik.Simulation.World;
 
 /// <summary>Draws the default run: the cluster and the faults of <see cref="RandomRun"/>, with any set of features.</summary>
@@ -34,6 +36,20 @@ internal static class WorldRun
         double density = 0.1 + (0.7 * random.Unit()); // Some runs have few features, so that none hides the faults of another.
         Parameters plain = RandomRun.Draw(seed);
         plain = plain with { Duration = Math.Min(plain.Duration, (long)(6_000_000 / density)) }; // Many features cost much time.
-        return Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
+        Parameters drawn = Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
+        return drawn is { Store: { LocalBytes: >= 0 } store, HasStandby: false } && random.Chance(0.6) ? WithLongCopy(drawn, store) : drawn;
     }
+
+    /// <summary>
+    /// A restore leaves records in the store only if that has several objects, and more than the disks are to keep. Compaction and a key
+    /// index forbid a local retention.
+    /// </summary>
+    private static Parameters WithLongCopy(Parameters run, StoreParameters store) => run with
+    {
+        CompactEvery = 0,
+        HasKeys = false,
+        DeleteEvery = 0,
+        RetentionBytes = 16 * run.RetentionBytes,
+        Store = store with { LocalBytes = store.LocalBytes / 32, RangeBytes = Math.Min(store.RangeBytes, 2_000), LosesAllAtOnce = true },
+    };
 }
