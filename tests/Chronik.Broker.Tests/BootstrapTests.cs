@@ -144,6 +144,26 @@ public sealed class BootstrapTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_grown_cluster_stays_when_its_first_node_creates_another_with_an_empty_folder()
+    {
+        _world.HaveControllers = true;
+        BootstrapNode first = _world.Start(1, alone: true);
+        BootstrapNode[] others = [_world.Start(2, seeds: [7001]), _world.Start(3, seeds: [7001])];
+        await BootstrapWorld.FormedAsync(others);
+        _world.Introduce([first, .. others]);
+        await Eventually.TrueAsync(() => others.All(node => others.All(other => other == node || Knows(node, other))));
+        await _world.StopAsync(first);
+
+        _world.Introduce([_world.Start(1, alone: true), .. others]);
+
+        // This node is younger, so the others have had their turn when it exits.
+        await _world.Start(4, alone: true, seeds: [7002]).Refused.Task.WaitAsync(Eventually.Timeout);
+        Assert.All(others, node => Assert.False(node.Refused.Task.IsCompleted));
+
+        static bool Knows(BootstrapNode node, BootstrapNode other) => node.Others.Find(other.Storage.Identity.NodeId) is not null;
+    }
+
+    [Fact]
     public async Task A_second_node_with_the_same_id_is_refused()
     {
         BootstrapNode[] nodes = await ThreeAsync();

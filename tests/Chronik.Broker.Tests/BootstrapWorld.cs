@@ -29,6 +29,9 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     /// <summary>After this silence, a node counts as lost. For nodes started from now on.</summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>True if every cluster counts as having a controller.</summary>
+    public bool HaveControllers { get; set; }
+
     public static Address AddressOf(int port) => new("akka.tcp", "chronik", "127.0.0.1", port);
 
     /// <summary>Starts a node, maybe on an earlier disk. It knows no other node at first.</summary>
@@ -51,6 +54,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
             Protocol = protocol ?? ProtocolVersions.Current,
             GreetInterval = TimeSpan.FromMilliseconds(20),
             SilenceTimeout = SilenceTimeout,
+            IsLed = () => HaveControllers,
         };
         IActorRef partitions = _system.ActorOf(Props.Create(() => new Sink(node)));
         node.Bootstrap = _system.ActorOf(Props.Create(() => new BootstrapActor(setup, partitions)), $"bootstrap-{++_actors}");

@@ -324,12 +324,13 @@ internal sealed class NodeBootstrap : IFoundingEffects
     private bool HasThisAsSeed(NodeInfo facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
 
     /// <summary>
-    /// Exits when this node has seed nodes of another cluster, unless its own cluster has a controller. A cluster that one node has
-    /// created gets no such exception, because a single node can always elect itself.
+    /// Exits when this node has seed nodes of another cluster, unless its own cluster has a controller. A node that is alone in its
+    /// cluster gets no such exception, because it can always elect itself.
     /// </summary>
     private void ExitIfWrongCluster()
     {
-        if (AgeMs < _setup.SilenceTimeout.TotalMilliseconds || (Identity.MetadataVoters.Count > 1 && _setup.IsLed())) return;
+        bool hasOthers = Identity.MetadataVoters.Count > 1 || KnownNodes.Introductions.Any(facts => facts.IsFormed);
+        if (AgeMs < _setup.SilenceTimeout.TotalMilliseconds || (hasOthers && _setup.IsLed())) return;
         if (_compatibility.WrongClusterReason() is { } reason) Refuse(reason);
     }
 
