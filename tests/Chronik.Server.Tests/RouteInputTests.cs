@@ -48,12 +48,14 @@ public sealed class RouteInputTests
     [InlineData("validate_only=true")]
     [InlineData("WhatIf")]
     [InlineData("mode=dry-run")]
+    [InlineData("execute=false")]
     public Task No_other_spelling_reaches_a_change(string query) => AssertRefusedAsync(Changes, () => Request(query));
 
     [Theory]
     [InlineData("""{"dry-run": true}""")]
     [InlineData("\uFEFF{\"reason\": \"x\", \"dryRun\": \"true\"}")]
     [InlineData("""{"options": {"dryRun": true}}""")]
+    [InlineData("""{"execute": false}""")]
     [InlineData("{validateOnly:true}")]
     [InlineData("reason=x&dry-run=true")]
     [InlineData("--b\r\nContent-Disposition: form-data; name=\"dry-run\"\r\n\r\ntrue\r\n--b--")]
@@ -88,6 +90,7 @@ public sealed class RouteInputTests
     [InlineData("/cluster/nodes/{node}/drain", "dry-run=false", "", "dry-run was ignored")]
     [InlineData("/cluster/nodes/{node}/drain", "gr%C3%BCn%0A", "", "gr%C3%BCn%0A was ignored")]
     [InlineData("/cluster/nodes/{node}/drain", "", """{"dryRun": false, "reason": "after the dry run"}""", "reads no body")]
+    [InlineData("/cluster/nodes/{node}/drain", "execute=true", "", "execute was ignored")]
     [InlineData("/cluster/moves", "cancel=true", "", "cancel was ignored")]
     [InlineData("/health/ready", "in-sync", "", "in-sync has no value")]
     [InlineData("/cluster/status", "topic=a&dry-run", "", "dry-run was ignored")]

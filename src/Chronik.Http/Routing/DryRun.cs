@@ -15,10 +15,13 @@ internal static class DryRun
     private static readonly string[] Synonyms =
         ["dry", "validate", "noop", "check", "checkonly", "preview", "simulate", "pretend", "plan", "test"];
 
+    private static readonly string[] Opposites = ["execute", "apply", "confirm"]; // These ask for a dry run by being false.
+
     /// <summary>True if a parameter or a field asks for a dry run, also by another or a mistyped name.</summary>
     public static bool IsAskedBy(string name, string? value)
     {
         if (Words.Contains(LettersOf(value ?? ""))) return true; // As in mode=dry-run.
+        if (IsDeclined(name, value)) return true;
         string letters = LettersOf(name);
         bool isMistyped = letters.Length <= Letters.Length + 2 && Nearest.To(letters, [Letters]) is not null;
         return IsNamedBy(name, value) || ((isMistyped || Synonyms.Contains(letters)) && !IsFalse(value));
@@ -40,8 +43,13 @@ internal static class DryRun
         ? $"nothing was changed: ask for a dry run with ?{Name}=true in the URL"
         : "nothing was changed: this route has no dry run");
 
-    private static bool IsAskedByField(JsonProperty field) =>
-        IsAskedBy(field.Name, null) && !IsFalse(field.Value.GetRawText().Trim('"'));
+    private static bool IsAskedByField(JsonProperty field)
+    {
+        string value = field.Value.GetRawText().Trim('"');
+        return IsDeclined(field.Name, value) || (IsAskedBy(field.Name, null) && !IsFalse(value));
+    }
+
+    private static bool IsDeclined(string name, string? value) => Opposites.Contains(LettersOf(name)) && IsFalse(value);
 
     private static string LettersOf(string name) => string.Concat(name.Where(char.IsAsciiLetter).Select(char.ToLowerInvariant));
 
