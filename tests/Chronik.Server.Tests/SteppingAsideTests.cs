@@ -1,5 +1,6 @@
 using Chronik.Broker;
 using Chronik.Broker.Fitness;
+using Chronik.Broker.Restarts;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -68,6 +69,16 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "single") == KafkaError.None);
         foreach (ChronikHost asked in _cluster.Hosts)
             Assert.False((await ((ChronikNode)asked.Node!).StopCheck.RunAsync(new NodeId(1)))!.Ok);
+    }
+
+    [Fact]
+    public async Task A_node_whose_storage_has_failed_names_that_when_asked_who_may_stop()
+    {
+        _disk.Fault = (_, operation, _) => operation == DiskOperation.Sync ? new IOException("injected") : null;
+        await Eventually.TrueAsync(async () => await ProduceAsync(Ill, "t") != KafkaError.None);
+        StopCheck check = ((ChronikNode)_cluster[3].Node!).StopCheck;
+        await Eventually.GetAsync(
+            () => check.RunAsync(Ill), answer => answer!.Message.Contains("its storage has failed", StringComparison.Ordinal));
     }
 
     [Fact]

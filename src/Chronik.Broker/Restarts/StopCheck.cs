@@ -10,6 +10,9 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
     // The asked node waits for the leaders, and then for its replicas to catch up. The rest is a margin.
     private static readonly TimeSpan AnswerTimeout = SyncCheck.LeaderTimeout + SyncCheck.CatchUpTime + TimeSpan.FromSeconds(2);
 
+    private string WhyMetadataAreBehind =>
+        setup.Node.Storage.Failure is null ? "it does not reach a controller" : "its storage has failed; ask another node";
+
     /// <summary>Null if no broker has the id.</summary>
     public async Task<StopAnswer?> RunAsync(NodeId stopping)
     {
@@ -24,7 +27,7 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
         foreach ((NodeId node, Task<SyncDescribed> answer) in asked) answers[node] = await answer;
         bool isMetadataBehind = (await ownAnswer).Behind.Contains(PartitionId.Metadata);
         if (isMetadataBehind || setup.Partitions.Find(PartitionId.Metadata)?.PublishedView is not { } metadataView)
-            return Refusal($"node {setup.Node.Self} cannot tell, because it does not reach a controller");
+            return Refusal($"node {setup.Node.Self} cannot tell, because {WhyMetadataAreBehind}");
         foreach (NodeId node in asked.Keys.Where(setup.Nodes.IsStopping)) answers[node] = Unusable("is stopping");
         StopVerdict verdict = new(stopping, answers, new TopicRisks(setup.Node.Metadata.Image, setup.Node.Settings));
         List<StopObstacle> obstacles =

@@ -112,7 +112,7 @@ internal sealed class DiskSpace(
         }
         catch (DirectoryNotFoundException)
         {
-            latch.Fail(new StorageException($"the data folder {options.DataDirectory} is gone, or its folder {DataDirectory.WalName} is"));
+            latch.Fail(new StorageException($"the data folder {options.DataDirectory} is gone: {wal} does not exist"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
