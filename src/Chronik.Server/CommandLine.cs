@@ -49,7 +49,8 @@ internal static class CommandLine
 
         if (args.Contains("--version"))
         {
-            text = $"chronik {typeof(CommandLine).Assembly.GetName().Version?.ToString(3)}";
+            string? version = typeof(CommandLine).Assembly.GetName().Version?.ToString(3);
+            text = args.Contains("--json") ? $$"""{"version":"{{version}}"}""" : $"chronik {version}";
             return null;
         }
 

@@ -12,6 +12,7 @@ internal static class CommandWords
         ["help", var command, .. var rest] when IsCommand(command) => [command, .. rest, "--help"],
         ["help", var unknown, ..] when !unknown.StartsWith('-') => [unknown], // Refused, with a suggestion.
         ["version" or "-v"] => ["--version"],
+        ["version", "--json"] => ["--version", "--json"],
         ["start"] => [],
         ["start", var option, ..] when option.StartsWith('-') => args[1..],
         ["--profile" or "-b" or "--brokers", _, var command, .. var rest] when DailyCommands.Has(command) =>

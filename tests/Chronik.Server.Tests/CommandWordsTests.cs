@@ -9,6 +9,7 @@ public sealed class CommandWordsTests
     [InlineData("help topics", "topics")]
     [InlineData("version", "--version")]
     [InlineData("-v", "--version")]
+    [InlineData("version --json", "--version --json")]
     [InlineData("start", "")]
     [InlineData("start --data start", "--data start")]
     [InlineData("--profile prod topic list", "topic --profile prod list")]

@@ -401,6 +401,8 @@ public sealed class OptionsTests : IDisposable
         Assert.Contains("--data DIR", help, StringComparison.Ordinal);
         Assert.Null(CommandLine.Parse(["--version"], out string? version));
         Assert.Matches(@"^chronik \d+\.\d+\.\d+$", version);
+        Assert.Null(CommandLine.Parse(["--version", "--json"], out string? json));
+        Assert.Equal($$"""{"version":"{{version.Split(' ')[1]}}"}""", json);
     }
 
     [Fact]
