@@ -241,9 +241,10 @@ def measure(options, rows, home, work, brokers, table):
         for cluster in clusters:
             cluster.load("create", "--topic", "idle", "--topics", 100, "--partitions", 10, *rf)
         time.sleep(options.large_pause)
-        for cluster in clusters:
-            before = cluster.cpu()
-            time.sleep(10)
+        # All in the same seconds, because a process still compiles for minutes: a later turn would look better.
+        starts = [cluster.cpu() for cluster in clusters]
+        time.sleep(10)
+        for cluster, before in zip(clusters, starts):
             for first, last in zip(before, cluster.cpu()):
                 table.add("idle with 1,000 partitions: CPU of a node", "% of a core", cluster.name, (last - first) * 10, absolute=("<=", 2))
             for node in cluster.nodes:
