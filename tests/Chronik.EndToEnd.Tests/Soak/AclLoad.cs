@@ -14,7 +14,7 @@ internal sealed class AclLoad(TestCluster cluster) : FeatureLoad(cluster)
     protected override async Task PrepareAsync()
     {
         // The ACL comes first, so that each node that knows the topic also knows the ACL.
-        await ChronikAsync("acl", "allow", "ANONYMOUS", "--operation", "Read", "--topic", Topic);
+        await Cluster.ChangeAsync("acl", "allow", "ANONYMOUS", "--operation", "Read", "--topic", Topic);
         await Cluster.Client.CreateTopicAsync(Topic, 1, 3);
     }
 

@@ -24,7 +24,7 @@ internal sealed class BulkLoad(TestCluster cluster) : FeatureLoad(cluster)
         await Cluster.Client.CreateTopicAsync(
             Topic, 1, (short)Cluster.Nodes.Count, ("remote.storage.enable", "true"), ("segment.bytes", "1048576"),
             ("retention.bytes", "4194304"), ("local.retention.bytes", "1048576"));
-        await ChronikAsync("quota", "set", "--client", ClientId, "producer_byte_rate=400kB");
+        await Cluster.ChangeAsync("quota", "set", "--client", ClientId, "producer_byte_rate=400kB");
     }
 
     protected override async Task<bool> StepAsync()

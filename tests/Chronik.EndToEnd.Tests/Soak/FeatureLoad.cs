@@ -71,8 +71,6 @@ internal abstract class FeatureLoad(TestCluster cluster) : IAsyncDisposable
             new ProducerConfig { BootstrapServers = cluster.Brokers, EnableIdempotence = true, ReconnectBackoffMaxMs = 1_000 })
         .SetLogHandler((_, _) => { }).Build());
 
-    protected Task ChronikAsync(params string[] arguments) => Shell.RunAsync(Shell.Chronik, [.. arguments, "-b", cluster.Brokers]);
-
     private async Task RunAsync()
     {
         while (!_isStopped)

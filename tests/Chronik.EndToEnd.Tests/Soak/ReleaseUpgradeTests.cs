@@ -25,7 +25,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
             foreach (NodeProcess node in nodes) await RestartAsync(node, Shell.Chronik);
             await RestartAsync(nodes[1], old);
             await RestartAsync(nodes[1], Shell.Chronik);
-            await Shell.RunAsync(Shell.Chronik, "cluster", "level", $"{FeatureLevel.Newest}", "-b", features.Cluster.Brokers);
+            await features.Cluster.ChangeAsync("cluster", "level", $"{FeatureLevel.Newest}");
             await features.ProgressAsync();
         });
 

@@ -21,7 +21,7 @@ internal sealed class ShareLoad(TestCluster cluster) : FeatureLoad(cluster)
     protected override async Task PrepareAsync()
     {
         await Cluster.Client.CreateTopicAsync(Letters, 1, 3, ("errors.deadletterqueue.group.enable", "true"));
-        await ChronikAsync(
+        await Cluster.ChangeAsync(
             "group", "config", Group, "share.auto.offset.reset=earliest", "share.retry.backoff.ms=100",
             $"errors.deadletterqueue.topic.name={Letters}", "errors.deadletterqueue.copy.record.enable=true");
         _letters = Own(new TopicTail(Cluster.Brokers, Letters));

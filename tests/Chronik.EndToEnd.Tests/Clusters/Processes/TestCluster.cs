@@ -31,6 +31,15 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The value for bootstrap.servers.</summary>
     public string Brokers => string.Join(',', _nodes.Select(node => $"{node.Kafka.Host}:{node.Kafka.Port}"));
 
+    /// <summary>Runs a command, and repeats it only if a change of the controller has left its result unknown.</summary>
+    public async Task ChangeAsync(params string[] arguments)
+    {
+        (int code, string output, string error) = await Eventually.GetAsync(
+            () => Shell.ResultOfAsync(Shell.Chronik, [.. arguments, "-b", Brokers], input: null, limit: null),
+            result => !result.Error.Contains($"({KafkaError.RequestTimedOut})", StringComparison.Ordinal));
+        Assert.True(code == 0, $"{string.Join(' ', arguments)}: exit code {code}\n{output}\n{error}");
+    }
+
     public NodeProcess this[NodeId id] => _nodes.Find(node => node.Id == id) ?? throw new ArgumentException($"there is no node {id}");
 
     /// <summary>Starts a cluster, and waits until it is ready.</summary>
