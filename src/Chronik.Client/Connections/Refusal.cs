@@ -38,6 +38,7 @@ internal static class Refusal
             "a partition has no leader. `chronik cluster status` shows which brokers are missing.",
         KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed or KafkaError.TransactionalIdAuthorizationFailed =>
             $"{message ?? "the broker refuses"} ({error}). `chronik acl check` tells an administrator which permission is missing.",
+        KafkaError.RequestTimedOut => $"{message ?? "the broker has no result, and a change may still take effect"} ({error})",
         _ => $"{message ?? "the broker refuses"} ({error})",
     };
 }
