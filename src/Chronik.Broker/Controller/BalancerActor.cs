@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Metadata;
@@ -49,6 +50,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private readonly MoveTracker _tracker;
     private readonly RemainingMoves _remaining;
     private readonly Dictionary<NodeId, long> _downSince = [];
+    private HashSet<NodeId> _unfit = [];
     private string _usableBrokers = ""; // The brokers that may get replicas, to detect changes.
     private long _brokersChangedAt;
     private long? _settledVersion; // The version of the image in which nothing was left to do; null forces a new plan.
@@ -136,7 +138,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         BalancerInput input = Input;
         (BalancerScope scope, string state, string? reason) = Scope(input);
-        BalancerPlan remaining = _remaining.Count(Image, input);
+        BalancerPlan remaining = RemainingPlan(input);
         int left = remaining.Moves.Count(move => move.MovesReplica);
         if (_isStopped) return Status("stopped", "an operator stopped it; chronik cluster balance starts it again");
         if (Image.Level < FeatureLevel.Operable)
@@ -144,10 +146,15 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (_refusal is not null) return Status("paused", _refusal);
         if (_tracker.Count > 0) return Status("moving", reason);
         bool isBalanced = remaining.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
-        return isBalanced ? Status("balanced", why: null) : Status(state, reason);
+        if (isBalanced) return Status("balanced", why: null);
+        if (scope != BalancerScope.All || _unfit.Count == 0) return Status(state, reason);
+        return Status("waiting", $"broker {_unfit.MinBy(node => node.Value)} gets no replicas while it is unfit");
 
         BalancerStatus Status(string shown, string? why) => new(_setup.Balances, shown, why, left, _tracker.SecondsLeft(left));
     }
+
+    /// <summary>Includes the moves that wait for an unfit broker: the cluster is not balanced without them.</summary>
+    private BalancerPlan RemainingPlan(BalancerInput input) => _remaining.Count(Image, input with { Unfit = FrozenSet<NodeId>.Empty });
 
     private void RunChecks()
     {
@@ -172,7 +179,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (_settledVersion != Image.Version || isDue) StartNextMoves();
     }
 
-    /// <summary>Records which brokers are unreachable, and when the set of usable brokers changed.</summary>
+    /// <summary>Records which brokers are unreachable or unfit, and when the set of usable brokers changed.</summary>
     private void TrackBrokers()
     {
         long now = _setup.Node.Time.GetTimestamp();
@@ -183,7 +190,11 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             if (hasChanged) _settledVersion = null;
         }
 
-        IEnumerable<BrokerImage> usable = Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id));
+        BrokerImage[] usable = [.. Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id))];
+        HashSet<NodeId> unfit = [.. usable.Select(broker => broker.Id).Where(node => !_setup.Node.Fitness.Of(node).FollowsWell)];
+        if (!unfit.SetEquals(_unfit)) _settledVersion = null;
+        _unfit = unfit;
+
         string brokers = string.Join(',', usable.OrderBy(broker => broker.Id.Value).Select(broker => $"{broker.Id}/{broker.Place}"));
         if (brokers == _usableBrokers) return;
         _usableBrokers = brokers;
@@ -195,6 +206,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         Down = _downSince.ToDictionary(down => down.Key, down => _setup.Node.Time.GetElapsedTime(down.Value)),
         Stopping = Image.Brokers.Keys.Where(_setup.Node.Peers.IsStopping).ToHashSet(),
+        Unfit = _unfit,
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
         Settings = _setup.Settings,
         LeaderDataCenter = topic =>
@@ -275,7 +287,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             if (isPaused && _downSince.Count == 0) return;
             _settledVersion = Image.Version;
             _settledAt = _setup.Node.Time.GetTimestamp();
-            _isStartedByOperator &= isPaused; // The operator's request is fulfilled, unless a pause has prevented moves.
+            bool waitsForUnfit = _unfit.Count > 0 && RemainingPlan(input).Moves.Count > 0;
+            _isStartedByOperator &= isPaused || waitsForUnfit; // Otherwise the operator's request is fulfilled.
             return;
         }
 

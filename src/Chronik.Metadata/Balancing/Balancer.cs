@@ -17,6 +17,9 @@ public sealed record BalancerInput
 
     public int MaxReplicasPerBroker { get; init; } = int.MaxValue;
 
+    /// <summary>Brokers that would follow badly, such as with a full disk. They get only replicas that no other broker can take.</summary>
+    internal IReadOnlySet<NodeId> Unfit { get; init; } = ImmutableHashSet<NodeId>.Empty;
+
     /// <summary>The controller's settings, which may keep internal topics at fewer replicas.</summary>
     internal BrokerSettings Settings { get; init; } = new();
 }
@@ -69,7 +72,7 @@ public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 /// A broker without a rack or data centre counts as being alone in one.
 /// Each step that evens out counts reduces the sum of their squares, so repeated steps always end.
 /// The balancer ignores differences of 1, or of less than 5 % of the average. It neither empties nor fills unreachable brokers. If a
-/// broker is lost for good, an operator removes it, which drains it.
+/// broker is lost for good, an operator removes it, which drains it. Only goal 1 may give a replica to an unfit broker.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Balancer

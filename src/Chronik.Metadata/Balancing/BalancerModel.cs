@@ -26,6 +26,7 @@ internal sealed class BalancerModel
         {
             IsDraining = image.Brokers.GetValueOrDefault(id) is { IsDraining: true },
             IsDemoted = image.Brokers.GetValueOrDefault(id) is { IsDemoted: true },
+            IsUnfit = input.Unfit.Contains(id),
             IsDead = image.Brokers.GetValueOrDefault(id) is not { IsLive: true } || input.Down.ContainsKey(id),
         })];
         ReplicasMax = input.MaxReplicasPerBroker;

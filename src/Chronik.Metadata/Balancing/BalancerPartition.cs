@@ -47,6 +47,9 @@ internal sealed class BalancerBroker(int index, NodeId id, int rack, int center)
 
     public required bool IsDead { get; init; }
 
+    /// <summary>See <see cref="BalancerInput.Unfit"/>.</summary>
+    public required bool IsUnfit { get; init; }
+
     /// <summary>True if the broker should not become the preferred leader of more partitions.</summary>
     public required bool IsDemoted { get; init; }
 

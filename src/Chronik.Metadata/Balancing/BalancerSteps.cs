@@ -51,9 +51,9 @@ internal sealed class BalancerSteps(BalancerModel model)
             while (partition.Replicas.Length < factor)
             {
                 // Add the replica to the emptiest broker. Then move it if another broker spreads the partition better.
-                BalancerBroker emptiest = PossibleTargets(partition).MinBy(broker => broker.Partitions.Count)!;
+                BalancerBroker emptiest = PossibleTargets(partition).MinBy(broker => (broker.IsUnfit, broker.Partitions.Count))!;
                 model.Add(partition, emptiest.Index, Reason);
-                if (BestTarget(partition, emptiest.Index) is not { } other) continue;
+                if (BestTarget(partition, emptiest.Index) is not { IsUnfit: false } other) continue;
                 if (model.SpreadPenalty(partition, emptiest.Index, other.Index) < model.SpreadPenalty(partition))
                     model.Replace(partition, emptiest.Index, other.Index, Reason);
             }
@@ -76,7 +76,7 @@ internal sealed class BalancerSteps(BalancerModel model)
             // Try the last replicas first, so that the leader stays if possible.
             foreach (int from in partition.Replicas.Where(replica => model.Brokers[replica].AcceptsReplicas).Reverse())
             {
-                if (BestTarget(partition, from) is not { } to) continue;
+                if (BestTarget(partition, from) is not { IsUnfit: false } to) continue;
                 long after = model.SpreadPenalty(partition, from, to.Index);
                 if (after < (best?.SpreadPenalty ?? penalty)) best = (from, to, after);
             }
@@ -100,6 +100,7 @@ internal sealed class BalancerSteps(BalancerModel model)
         IEnumerable<(BalancerBroker, BalancerBroker)> pairs =
             from source in open
             from target in open
+            where !target.IsUnfit
             where source.Partitions.Count > target.Partitions.Count && target.Partitions.Count < model.ReplicasMax
             orderby source.Partitions.Count - target.Partitions.Count descending, source.Index, target.Index
             select (source, target);
@@ -248,7 +249,8 @@ internal sealed class BalancerSteps(BalancerModel model)
 
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
     private BalancerBroker? BestTarget(BalancerPartition partition, int from) => PossibleTargets(partition)
-        .OrderBy(broker => model.SpreadPenalty(partition, from, broker.Index))
+        .OrderBy(broker => broker.IsUnfit)
+        .ThenBy(broker => model.SpreadPenalty(partition, from, broker.Index))
         .ThenBy(broker => broker.IsDemoted && partition.Replicas[0] == from)
         .ThenBy(broker => broker.Partitions.Count)
         .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.Index])

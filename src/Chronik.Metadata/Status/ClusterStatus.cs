@@ -186,8 +186,8 @@ public sealed record MoveStatus(
 
 /// <param name="IsEnabled">True when it balances by itself (chronik.balancer.enabled on the controller).</param>
 /// <param name="State">
-/// One of: balanced, moving, paused (see the reason), waiting (for other nodes that may join at the same time), stopped (by an operator),
-/// off.
+/// One of: balanced, moving, paused (see the reason), waiting (for other nodes that may join at the same time, or for an unfit one),
+/// stopped (by an operator), off.
 /// </param>
 /// <param name="Reason">Why it does not move the rest; null when it does, or nothing is left.</param>
 /// <param name="MovesLeft">Partitions that still need another replica, without those that are moving.</param>

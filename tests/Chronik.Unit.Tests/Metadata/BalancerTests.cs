@@ -96,6 +96,36 @@ public sealed class BalancerTests
     }
 
     [Fact]
+    public void An_unfit_broker_gets_no_replicas_for_balance_or_racks_but_gives_some()
+    {
+        World world = World.Operable(0);
+        for (int id = 0; id < 2; id++) World.Granted(world.Register(id, rack: "a"));
+        world.Create("t", 12, 2);
+        World.Granted(world.Register(2, rack: "b"));
+        Assert.NotEmpty(Balancer.Plan(world.Image, Calm).Moves);
+        Assert.Empty(Balancer.Plan(world.Image, Unfit(2)).Moves);
+        Assert.True(Apply(world.Image, Balancer.Plan(world.Image, Unfit(0)).Moves).ReplicaCounts[new NodeId(0)] < 12);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unfit_broker_is_the_last_choice_for_a_drain_or_a_higher_factor(bool drains)
+    {
+        World world = World.Operable(2);
+        world.Create("t", 6, 2);
+        World.Granted(world.Register(2));
+        MetadataCommand need = drains ? new DrainBroker(new NodeId(0), IsDraining: true) : new ChangeReplicationFactor("t", 3);
+        Assert.Equal(KafkaError.None, world.Do(need).Results.Single().Error);
+        Assert.Equal(6, ReplicasOnUnfitBroker());
+
+        World.Granted(world.Register(3));
+        Assert.Equal(0, ReplicasOnUnfitBroker());
+
+        int ReplicasOnUnfitBroker() => Balancer.Plan(world.Image, Unfit(2)).Moves.Count(move => move.To.Contains(new NodeId(2)));
+    }
+
+    [Fact]
     public void Replicas_stuck_on_a_draining_broker_are_listed_and_led_elsewhere()
     {
         World world = World.Operable(3);
@@ -310,6 +340,8 @@ public sealed class BalancerTests
     }
 
     /// <summary>The image after some moves.</summary>
+    private static BalancerInput Unfit(int broker) => new() { Unfit = new HashSet<NodeId> { new(broker) } };
+
     private static MetadataImage Apply(MetadataImage image, IEnumerable<BalancerMove> moves)
     {
         foreach (IGrouping<string, BalancerMove> ofTopic in moves.ToList().GroupBy(move => move.Topic))
