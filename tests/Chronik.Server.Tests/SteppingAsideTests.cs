@@ -30,7 +30,7 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        for (int id = 1; id <= 3; id++) await _cluster.BeginAsync(id, expect: 3);
+        for (int id = 1; id <= 3; id++) await _cluster.BeginAsync(id, expect: 3, more: TestCluster.NoBalancer);
         foreach (ChronikHost host in _cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         await Eventually.TrueAsync(() => _cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 3));
         NewTopic shared = new() { Name = "t", Assignments = [new PartitionAssignment(0, [Ill, new NodeId(1), new NodeId(2)])] };
@@ -84,18 +84,40 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_full_disk_leads_only_what_it_alone_has_until_it_has_room()
     {
-        long plenty = _disk.Free;
-        _disk.Free = 1 << 20;
+        long plenty = await FillDiskAsync();
         await Eventually.TrueAsync(() => LeaderOf("t", _cluster[1]) is { IsSome: true } leader && leader != Ill);
-        await Eventually.TrueAsync(() => _cluster[1].Node!.Controller is { IsSome: true } controller && controller != Ill);
         Assert.Equal((UnfitReason.FullDisk, Ill), (_cluster[3].Node!.Fitness.Reason, LeaderOf("single", _cluster[3])));
-        Assert.False(_cluster[1].Node!.CanServeReads(Ill));
 
         await TestCluster.CreateTopicAsync(_cluster[1].Node!, "new", partitions: 6, replicas: 2);
         Assert.DoesNotContain(Ill, _cluster[1].Node!.Metadata.Topics["new"].Partitions.SelectMany(partition => partition.Replicas));
 
         _disk.Free = plenty;
         await Eventually.TrueAsync(() => LeaderOf("t", _cluster[1]) == Ill);
+    }
+
+    [Fact]
+    public async Task The_balancer_moves_replicas_to_a_full_disk_only_when_it_has_room_again()
+    {
+        long plenty = await FillDiskAsync();
+        ChronikNode node = (ChronikNode)_cluster[1].Node!;
+        NodeId ordered = NodeId.None;
+        await TestCluster.CreateTopicAsync(node, "new", partitions: 6, replicas: 2);
+
+        await Eventually.GetAsync(BalanceAsync, one => one is { State: "waiting", Reason: "broker 3 gets no replicas while it is unfit" });
+        Assert.False(HasNewReplicas());
+
+        _disk.Free = plenty;
+        await Eventually.GetAsync(BalanceAsync, _ => HasNewReplicas());
+
+        bool HasNewReplicas() => node.Metadata.Topics["new"].Partitions.Any(partition => partition.Replicas.Contains(Ill));
+
+        // Only a new controller gets the order again.
+        async Task<BalancerStatus?> BalanceAsync()
+        {
+            NodeId controller = node.Controller;
+            if (controller != ordered && await Record.ExceptionAsync(node.Operator.BalanceAsync) is null) ordered = controller;
+            return (await node.Operator.DescribeAsync()).Balancer;
+        }
     }
 
     [Fact]
@@ -116,6 +138,16 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
 
     private static NodeId LeaderOf(string topic, ChronikHost asked) =>
         asked.Node!.Metadata.Topics.TryGetValue(topic, out TopicImage? image) ? asked.Node.Locate(image.Id, 0)!.Leader : NodeId.None;
+
+    /// <summary>Waits until the other nodes know of the full disk, and one of them is the controller. Returns what was free.</summary>
+    private async Task<long> FillDiskAsync()
+    {
+        long free = _disk.Free;
+        _disk.Free = 1 << 20;
+        await Eventually.TrueAsync(() => !_cluster[1].Node!.CanServeReads(Ill) && !_cluster[2].Node!.CanServeReads(Ill));
+        await Eventually.TrueAsync(() => _cluster[1].Node!.Controller is { IsSome: true } controller && controller != Ill);
+        return free;
+    }
 
     private Task<KafkaClient> ConnectAsync(NodeId node) => KafkaClient.ConnectAsync(_cluster[node.Value].KafkaEndpoints[0]);
 

@@ -30,7 +30,7 @@ public sealed class SurvivorTests
     [Trait("Tier", "2")]
     public async Task The_last_of_three_disks_continues_and_topics_return_to_their_factors()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(3, ("chronik.balancer.enabled", "false"));
+        await using TestCluster cluster = await TestCluster.StartAsync(3, TestCluster.NoBalancer);
         NewTopic elsewhere = new() { Name = "elsewhere", Assignments = [new(0, [new NodeId(2), new NodeId(3)])] };
         await TestCluster.ApplyAsync(cluster[1].Node!, new CreateTopics([elsewhere]), KafkaError.TopicAlreadyExists);
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "kept", 1, 3);

@@ -30,6 +30,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Changes each node's options in ways that no setting can.</summary>
     public Func<ChronikOptions, ChronikOptions> Adjust { get; init; } = options => options;
 
+    /// <summary>For tests that place partitions unevenly: the balancer would move them, or their leaders, after a few seconds.</summary>
+    public static (string Key, string Value) NoBalancer => ("chronik.balancer.enabled", "false");
+
     public ChronikHost this[int id] => _hosts.Find(node => node.Id == id).Host;
 
     public IReadOnlyList<ChronikHost> Hosts => [.. _hosts.Select(node => node.Host)];

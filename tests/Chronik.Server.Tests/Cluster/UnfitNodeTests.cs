@@ -22,7 +22,7 @@ public sealed class UnfitNodeTests : IAsyncLifetime
     /// <summary>Node 3 leads the topics safe, with three replicas, and single.</summary>
     public async Task InitializeAsync()
     {
-        for (int id = 1; id <= _disks.Length; id++) await _cluster.BeginAsync(id, _disks.Length);
+        for (int id = 1; id <= _disks.Length; id++) await _cluster.BeginAsync(id, _disks.Length, more: TestCluster.NoBalancer);
         foreach (ChronikHost host in _cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         NewTopic safe = new() { Name = "safe", Assignments = [new PartitionAssignment(0, [new NodeId(3), new NodeId(1), new NodeId(2)])] };
         NewTopic single = new() { Name = "single", Assignments = [new PartitionAssignment(0, [new NodeId(3)])] };
@@ -53,7 +53,7 @@ public sealed class UnfitNodeTests : IAsyncLifetime
         Assert.NotEqual(new NodeId(3), _cluster[1].Node!.Controller);
 
         await _cluster.StopAsync(3);
-        await _cluster.BeginAsync(3, _disks.Length);
+        await _cluster.BeginAsync(3, _disks.Length, more: TestCluster.NoBalancer);
         await _cluster[3].Ready.WaitAsync(Eventually.Timeout);
         await AssertShownAsync("demoted", "an operator has demoted it", HttpStatusCode.OK);
         Assert.Equal(2, _cluster[1].Node!.Metadata.ReplicaCounts[new NodeId(3)]);

@@ -9,8 +9,6 @@ namespace Chronik.Server.Tests.Queues;
 [Trait("Tier", "2")]
 public sealed class MovingLockTests
 {
-    private static readonly (string, string) NoBalancer = ("chronik.balancer.enabled", "false");
-
     [Fact]
     public async Task A_job_goes_on_while_the_only_broker_restarts()
     {
@@ -30,7 +28,7 @@ public sealed class MovingLockTests
     [Fact]
     public async Task A_waiting_job_begins_only_if_the_next_leader_has_confirmed_its_lock()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(3, NoBalancer);
+        await using TestCluster cluster = await TestCluster.StartAsync(3, TestCluster.NoBalancer);
         string server = await FillAsync(cluster, "running\nconfirmed\nunconfirmed");
         LaggingDialer dialer = new(server);
         await using TestWorker worker = await JoinAsync(server, maxJobs: 3, dialer);
@@ -57,7 +55,7 @@ public sealed class MovingLockTests
     [Fact]
     public async Task Old_metadata_after_a_transfer_does_not_release_a_running_job()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(3, NoBalancer);
+        await using TestCluster cluster = await TestCluster.StartAsync(3, TestCluster.NoBalancer);
         string server = await FillAsync(cluster, "long");
         LaggingDialer dialer = new(server);
         await using TestWorker worker = await JoinAsync(server, maxJobs: 1, dialer);
