@@ -144,6 +144,20 @@ public sealed class BootstrapTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_first_node_with_an_empty_folder_returns_to_its_cluster_if_that_greets_it_soon()
+    {
+        BootstrapNode survivor = _world.Start(2, alone: true);
+        _world.SilenceTimeout = Eventually.Timeout;
+        BootstrapNode first = _world.Start(1, expect: 1);
+        _world.Introduce(first);
+        await SaysAsync(first, "listening for nodes of an existing cluster");
+
+        survivor.Bootstrap.Tell(new MemberSeen(first.Address));
+        await BootstrapWorld.FormedAsync(first);
+        Assert.Equal(survivor.ClusterId, first.ClusterId);
+    }
+
+    [Fact]
     public async Task A_grown_cluster_stays_when_its_first_node_creates_another_with_an_empty_folder()
     {
         _world.HaveControllers = true;

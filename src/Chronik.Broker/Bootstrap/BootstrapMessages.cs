@@ -176,7 +176,7 @@ internal sealed record ClusterBootstrapSetup(
 
     /// <summary>
     /// How long a node of another cluster waits for its own cluster before it exits. Also, how long a silent node that is known delays the
-    /// creation of a cluster.
+    /// creation of a cluster, and how long a node that knows no other listens for greetings before it creates one.
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 }

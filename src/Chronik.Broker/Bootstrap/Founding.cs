@@ -102,6 +102,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     /// <summary>The reason why no cluster is created although enough nodes are present; null when there is none.</summary>
     public string? WaitReason(List<NodeInfo> present)
     {
+        if (MayHaveLostItsCluster()) return "listening for nodes of an existing cluster";
         // A silent node may be creating a cluster itself, but only with more than half of the seed nodes.
         HashSet<string> addresses = [.. present.Select(facts => facts.Address)];
         bool LacksMostSeeds(NodeInfo node) => node.Seeds.Count > 0 && node.Seeds.Count(addresses.Contains) * 2 <= node.Seeds.Count;
@@ -118,6 +119,12 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
             ? WaitingFor(blocking)
             : null;
     }
+
+    /// <summary>
+    /// The first node of a grown cluster may know no other node, and may have lost its data directory. The others greet it within a moment.
+    /// </summary>
+    private bool MayHaveLostItsCluster() =>
+        setup is { Expect: 1, Seeds.Count: 0, Discovers: false } && effects.Facts().AgeMs < setup.SilenceTimeout.TotalMilliseconds;
 
     public static bool LacksFirstSeed(List<NodeInfo> present) =>
         present.Exists(facts => facts.Seeds is [var first, ..] && !present.Exists(other => other.Address == first));
