@@ -13,6 +13,8 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     public const int DefaultPort = BrokerSocket.DefaultPort;
 
     private const string ClientId = "chronik-cli";
+    private const string LoginAdvice = "If this port needs a login, store one with `chronik profile create`";
+    private const string UnfitAdvice = "A broker that is unfit may close connections: `chronik cluster status` shows that";
     private const int AttemptsToConnect = 3; // Leaves time to try several brokers within the timeout.
 
     /// <summary>The profile in use, for messages.</summary>
@@ -71,7 +73,7 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
                 Login = login,
                 Warn = problem => Warnings?.WriteLine($"chronik: note: {problem}"),
                 TimeoutOption = "--timeout",
-                AdviceIfUnanswered = Security?.Login is null ? "If this port needs a login, store one with `chronik profile create`" : null,
+                AdviceIfUnanswered = Security?.Login is null ? $"{LoginAdvice}. {UnfitAdvice}" : UnfitAdvice,
             };
         }
         catch (ClientException e)

@@ -19,6 +19,8 @@ internal sealed class NodeFailedException(string message) : CommandException(mes
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
 {
+    private const string RouteList = "There are /cluster/"; // Every release begins its answer to an unknown path so.
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
 
@@ -149,6 +151,8 @@ internal sealed class ClusterClient : IDisposable
         {
             HttpStatusCode.InternalServerError => new NodeFailedException(message is null ? other : $"{Address}{path}: {message}"),
             HttpStatusCode.ServiceUnavailable => new NodeUnavailableException(message ?? other),
+            HttpStatusCode.NotFound when message?.StartsWith(RouteList, StringComparison.Ordinal) == true => new CommandException(
+                $"{Address} does not know {path}: it probably runs an older version. Upgrade it first."),
             _ => new CommandException(message ?? other),
         };
     }

@@ -99,9 +99,11 @@ internal static class ClusterText
             $"{move.Topic}-{move.Partition}: {string.Join(',', move.From)} -> {string.Join(',', move.To)}  ({move.Reason})\n");
         return string.Concat(lines)
             + $"{replicas} partitions would move, and {plan.Moves.Count - replicas} only get another preferred leader"
-            + (plan.Stuck.Count > 0 ? $"; {plan.Stuck.Count} replicas have nowhere to go" : string.Empty)
+            + (plan.Stuck.Count > 0 ? $"; {plan.Stuck.Count} replicas have nowhere to go ({StuckTopics(plan)})" : string.Empty)
             + (plan.Reason is null ? string.Empty : $"; nothing moves now: {plan.Reason}");
     }
+
+    private static string StuckTopics(PlanAnswer plan) => string.Join(", ", plan.Stuck.Select(replica => replica.Topic).Distinct());
 
     /// <summary>Formats the time that is left, rounded because it is an estimate; empty if unknown.</summary>
     public static string FormatTimeLeft(double? seconds) => seconds switch

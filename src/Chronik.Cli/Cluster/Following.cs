@@ -51,7 +51,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 return new(
                     ExitCodes.NotDone,
                     $"broker {node} leads nothing, but {broker.Stuck} replicas cannot leave it: their partitions need more other brokers; "
-                    + "add one");
+                    + "add one. chronik cluster balance --dry-run names their topics");
             }
 
             List<MoveStatus> moving = status.Moves.Where(move => move.From.Any(from => from.Value == node)).ToList();
@@ -92,7 +92,10 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     }
 
     /// <summary>Follows until replicas and leaders are balanced.</summary>
-    public Task<int> BalanceAsync() => FollowAsync(BalanceStep);
+    /// <remarks>A balancer that is off says so again as soon as it has carried out the order.</remarks>
+    public Task<int> BalanceAsync() => FollowAsync(status => status is { Balancer: { State: "off", MovesLeft: 0 }, Moves.Count: 0 }
+        ? new(ExitCodes.Done, "replicas are balanced; the balancer is off again")
+        : BalanceStep(status));
 
     /// <summary>Follows until a new node has joined and has its share of replicas.</summary>
     public Task<int> JoinAsync(int node) => FollowAsync(status =>

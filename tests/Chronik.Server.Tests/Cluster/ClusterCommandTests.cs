@@ -221,6 +221,21 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Contains("the node is starting", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, 0, "replicas are balanced")]
+    [InlineData(1, 3, "nothing is moved")]
+    public async Task Balancing_is_done_when_a_balancer_that_is_off_has_no_moves_left(int movesLeft, int code, string said)
+    {
+        JsonNode status = JsonNode.Parse(Status)!;
+        status["moves"] = new JsonArray();
+        status["balancer"]!["state"] = "off";
+        status["balancer"]!["movesLeft"] = movesLeft;
+        _status = status.ToJsonString();
+        (int exit, string output, _) = await FollowAsync("cluster", "balance");
+        Assert.Equal(code, exit);
+        Assert.Contains(said, output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_status_of_a_starting_node_says_that_it_may_be_incomplete()
     {
