@@ -1,5 +1,6 @@
 using Chronik.Broker.Fitness;
 using Chronik.Broker.Partitions;
+using Chronik.Gateway.Forwarding;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
@@ -86,19 +87,21 @@ public sealed class FollowerReadTests
     }
 
     [Theory]
-    [InlineData(-1)]
-    [InlineData(0)]
-    public async Task An_unconfirmed_partition_does_not_delay_others_for_long(int sessionEpoch)
+    [InlineData(-1, false, false)]
+    [InlineData(0, false, true)]
+    [InlineData(-1, true, true)]
+    public async Task An_unconfirmed_partition_does_not_delay_others_for_long(int sessionEpoch, bool isForwarded, bool isListed)
     {
         await using GatewayHost host = await StartAsync(LongWaits);
         using KafkaClient client = await host.ConnectAsync();
         await client.CallAsync(KafkaClient.Produce("led", KafkaClient.Batch("x")), 9);
+        if (isForwarded) client.ClientId = Forwarder.ClientIdOf(Leader);
         host.Node.Confirms = null;
         FetchRequest both = Fetch(host, 0, maxWaitMs: 600_000);
         both.Topics.Add(new() { Topic = "led", Partitions = [new() { PartitionMaxBytes = 1 << 20 }] });
         both.SessionEpoch = sessionEpoch;
         FetchResponse response = await client.CallAsync(both, 12);
-        (string, int, long, bool)[] unconfirmed = sessionEpoch == 0 ? [("t", (int)KafkaError.OffsetNotAvailable, -1L, false)] : [];
+        (string, int, long, bool)[] unconfirmed = isListed ? [("t", (int)KafkaError.OffsetNotAvailable, -1L, false)] : [];
         Assert.Equal(
             [.. unconfirmed, ("led", 0, 1L, true)],
             response.Responses.Select(topic => (topic.Topic, topic.Partitions[0]))

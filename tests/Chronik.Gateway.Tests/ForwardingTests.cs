@@ -45,12 +45,35 @@ public sealed class ForwardingTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_new_login_waits_for_batches_without_acks()
+    {
+        FakeTimeProvider time = new(DateTimeOffset.UtcNow);
+        GatewayLimits limits = new() { ForwardPatience = TimeSpan.FromSeconds(3) };
+        await using Pair pair = await Pair.StartAsync(limits, new() { Mechanisms = ["SCRAM-SHA-512"], MaxReauthMs = 2_000 }, time);
+        await pair.SetPasswordAsync("right");
+        using KafkaClient client = await pair.Near.ConnectAsync();
+        pair.Far.Node.Hold("t");
+        ProduceRequest silent = pair.Produce("silent", acks: 0);
+        silent.TimeoutMs = int.MaxValue;
+        await client.SendAsync(silent, 9, expectsAnswer: false);
+        await Eventually.TrueAsync(() => Volatile.Read(ref pair.Far.Node.Appends) == 1);
+
+        time.Advance(TimeSpan.FromSeconds(3));
+        await client.SendAsync(pair.Produce("a"), 9);
+        await Task.Delay(limits.ForwardPatience * 1.2); // The link measures a call's wait in real time.
+        time.Advance(TimeSpan.FromSeconds(1));
+        await BadInputTests.AssertServesAsync(pair.Near);
+        pair.Far.Node.LetGo("t");
+        Assert.Equal(1, (await AnswerAsync(client)).BaseOffset);
+    }
+
+    [Fact]
     public async Task A_link_logs_in_again_when_it_is_idle_or_busy_and_reports_a_refusal()
     {
         FakeTimeProvider time = new(DateTimeOffset.UtcNow);
         await using Pair pair = await Pair.StartAsync(logins: new() { Mechanisms = ["SCRAM-SHA-512"], MaxReauthMs = 2_000 }, time: time);
-        pair.Far.Node.Apply(new LevelChanged(FeatureLevel.Secured));
-        await SetPasswordAsync("right");
+        await pair.SetPasswordAsync("right");
         using KafkaClient client = await pair.Near.ConnectAsync();
         pair.Far.Node.Hold("t");
         await client.SendAsync(pair.Produce("unanswered", acks: 1), 9);
@@ -63,7 +86,7 @@ public sealed class ForwardingTests
         await SendAfterLoginEndAsync();
         Assert.Equal(2, (await AnswerAsync(client)).BaseOffset);
 
-        await SetPasswordAsync("other");
+        await pair.SetPasswordAsync("other");
         await SendAfterLoginEndAsync();
         Assert.Equal((short)KafkaError.NotLeaderOrFollower, (await AnswerAsync(client)).ErrorCode);
         Assert.True(pair.Near.Log.Has("refuses the login"));
@@ -72,13 +95,6 @@ public sealed class ForwardingTests
         {
             time.Advance(TimeSpan.FromSeconds(3));
             return client.SendAsync(pair.Produce("a"), 9);
-        }
-
-        Task SetPasswordAsync(string password)
-        {
-            ScramCredential credential = Scram.CredentialOf(ScramMechanism.Sha512, password, new byte[16]);
-            CredentialChange change = new(new ScramUser("node", ScramMechanism.Sha512), credential);
-            return pair.Far.Node.SubmitAsync(new AlterCredentials([change]), TimeSpan.Zero);
         }
     }
 
@@ -212,12 +228,20 @@ public sealed class ForwardingTests
             Pair pair = new(
                 await GatewayHost.StartAsync(settings: settings, time: time),
                 await GatewayHost.StartAsync(settings: settings, time: time, connected: connection => connection.Features.Set(listener)));
+            if (logins is not null) pair.Far.Node.Apply(new LevelChanged(FeatureLevel.Secured));
             pair.Near.Node.CreateTopic("here");
             NodeId leader = pair.Near.Node.AddBroker(8, at: pair.Far.Endpoint);
             pair.Near.Node.Reachable.Add(leader);
             pair._topic = pair.Near.Node.CreateTopicOn(leader, "t").Id.Value;
             pair.Far.Node.CreateTopic("t", id: pair._topic);
             return pair;
+        }
+
+        public async Task SetPasswordAsync(string password)
+        {
+            ScramCredential credential = Scram.CredentialOf(ScramMechanism.Sha512, password, new byte[16]);
+            CredentialChange change = new(new ScramUser("node", ScramMechanism.Sha512), credential);
+            await far.Node.SubmitAsync(new AlterCredentials([change]), TimeSpan.Zero);
         }
 
         public ProduceRequest Produce(string value, short acks = -1)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Sessions;
 using Chronik.Model;
@@ -98,9 +99,10 @@ internal sealed class FetchOperation(
         bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
         request.Connection.UnconfirmedPartitions = hasWaitedFully ? null : Reader.Unconfirmed;
 
-        // An error would send the client back to the leader, so it comes only after the full wait, or where Java's client needs an
-        // entry for each partition: in the response that opens a session.
-        if (!hasWaitedFully && body.SessionEpoch != 0) _results.RemoveAll(result => result.IsPending);
+        // An error would send the client back to the leader, so it comes only after the full wait, or where an entry for each partition
+        // is needed: by Java's client in the response that opens a session, and by a broker that has forwarded the fetch.
+        bool needsAllEntries = body.SessionEpoch == 0 || Forwarder.IsForwarded(request.ClientId);
+        if (!hasWaitedFully && !needsAllEntries) _results.RemoveAll(result => result.IsPending);
         End();
         request.Complete(request.Connection.Quota.TryChargeFetch(request, Reader.Bytes) ? Respond() : RespondThrottled());
         return true;

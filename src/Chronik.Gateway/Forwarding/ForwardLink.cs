@@ -36,6 +36,7 @@ internal sealed class ForwardLink : IDisposable
     private int _correlationId;
     private long _loggedInAt;
     private TimeSpan? _renewAfter = TimeSpan.Zero; // Null if the login never ends.
+    private TimeSpan _longestWait; // Of the calls since the last login, also those with acks=0: the leader finishes them first.
     private bool _isLoggingIn;
     private bool _hasSentWithoutAcks;
     private bool _hasEnded; // Guarded by the lock of _inFlight.
@@ -110,16 +111,16 @@ internal sealed class ForwardLink : IDisposable
     }
 
     /// <summary>The steps are ordinary calls, so a login can follow requests that are still unanswered.</summary>
-    private async Task LogInAsync(SaslCredentials login)
+    private async ValueTask LogInIfDueAsync()
     {
+        bool isDue = _services.Time.GetElapsedTime(_loggedInAt) >= _renewAfter;
+        if (!isDue || _services.Settings.InterBrokerLogin is not { } login) return;
         _isLoggingIn = true;
         SaslLogin steps = new(login);
         while (steps.Request is { } request)
         {
-            TimeSpan maxWait; // The answer comes after those of the earlier calls.
-            lock (_inFlight) maxWait = _inFlight.Select(call => call.MaxWait).DefaultIfEmpty().Max();
             TaskCompletionSource<ForwardedAnswer?> answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            ForwardedCall step = new(request, SaslLogin.Version, ExpectsAnswer: true, maxWait, result => answered.TrySetResult(result));
+            ForwardedCall step = new(request, SaslLogin.Version, ExpectsAnswer: true, _longestWait, got => answered.TrySetResult(got));
             await WriteAsync(step).ConfigureAwait(false);
             using CancellationTokenRegistration closed = _closing.Token.Register(() => answered.TrySetCanceled(_closing.Token));
             ForwardedAnswer? answer = await answered.Task.ConfigureAwait(false);
@@ -129,17 +130,19 @@ internal sealed class ForwardLink : IDisposable
         if (steps.Refusal is { } refusal) throw new IOException($"{_leader.Host}:{_leader.Port} refuses the login of {login}: {refusal}");
         _loggedInAt = _services.Time.GetTimestamp();
         _renewAfter = steps.RenewAfter;
+        _longestWait = TimeSpan.Zero;
         _isLoggingIn = false;
     }
 
     private async Task WriteAsync()
     {
+        await LogInIfDueAsync().ConfigureAwait(false); // At once: the leader logs a failed login if none comes.
+
         // A call stays in the channel during a login, so that End finds it. An idle link may let its login end: the leader still accepts
         // a new one (KIP-368).
         while (await _calls.Reader.WaitToReadAsync(_closing.Token).ConfigureAwait(false))
         {
-            if (_services.Settings.InterBrokerLogin is { } login && _services.Time.GetElapsedTime(_loggedInAt) >= _renewAfter)
-                await LogInAsync(login).ConfigureAwait(false);
+            await LogInIfDueAsync().ConfigureAwait(false);
             if (_calls.Reader.TryRead(out ForwardedCall? call)) await WriteAsync(call).ConfigureAwait(false);
         }
     }
@@ -147,6 +150,7 @@ internal sealed class ForwardLink : IDisposable
     private async ValueTask WriteAsync(ForwardedCall call)
     {
         call.SentAt = Stopwatch.GetTimestamp();
+        if (call.MaxWait > _longestWait) _longestWait = call.MaxWait;
         if (!call.ExpectsAnswer) _writingWithoutAcks = call;
         else lock (_inFlight) _inFlight.Enqueue(call);
         using KafkaWriter writer = new();

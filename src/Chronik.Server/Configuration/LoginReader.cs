@@ -18,6 +18,8 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
     public const string NodesMechanismName = "sasl.mechanism.inter.broker.protocol";
     public const string JaasName = "sasl.jaas.config";
     public const string ReauthName = "connections.max.reauth.ms";
+
+    private const long ForwardedReauthMsMin = 2_000; // A link logs in again after half of that, but at most once a second.
     public const string RulesName = "ssl.principal.mapping.rules";
     public const string TokenSecretName = "delegation.token.secret.key";
 
@@ -53,6 +55,13 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
             if (!forwards) return null;
             throw new ChronikStartException(
                 $"chronik.gateway.forward: the listener {name} needs a login of this broker: {ListenerKeys.OwnKey(name, JaasName)}");
+        }
+
+        if (forwards && logins.MaxReauthMsOf(mechanism) is > 0 and < ForwardedReauthMsMin and var limitMs)
+        {
+            throw new ChronikStartException(
+                $"chronik.gateway.forward: {keys.Find(name, ReauthName, mechanism)!.Full} = {limitMs} leaves brokers no time to log in "
+                + $"again: use at least {ForwardedReauthMsMin}, or 0");
         }
 
         try

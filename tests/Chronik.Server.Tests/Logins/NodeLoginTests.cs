@@ -58,13 +58,14 @@ public sealed class NodeLoginTests
     [InlineData("needs a login of this broker", null, "User:admin")]
     [InlineData("needs username", "password=\"a\"", "User:admin")]
     [InlineData("add the user in", "username=\"bob\" password=\"a\"", "User:admin")]
-    public void A_login_that_cannot_work_ends_the_start_and_is_not_shown(string refusal, string? jaas, string superUsers)
+    [InlineData("reauth.ms = 1999 leaves brokers no time", "username=\"admin\" password=\"a\"", "User:admin", 1999)]
+    public void A_login_that_cannot_work_ends_the_start_and_is_not_shown(string refusal, string? jaas, string superUsers, int reauthMs = 0)
     {
         List<(string, string)> values =
         [
             ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), ("chronik.gateway.forward", "true"),
             ("chronik.broker.inter.broker.listener.name", "SASL_PLAINTEXT"), ("chronik.kafka.acls", "on"),
-            ("chronik.broker.super.users", superUsers),
+            ("chronik.broker.super.users", superUsers), ("chronik.broker.connections.max.reauth.ms", $"{reauthMs}"),
         ];
         if (jaas is not null) values.Add((Jaas, jaas));
         string message = Assert.Throws<ChronikStartException>(() => ChronikOptions.Load(values)).Message;
