@@ -16,6 +16,7 @@ public sealed class LostSectorTests : IAsyncLifetime
 {
     private const int Nodes = 3;
 
+    private static readonly TimeSpan LagMax = TimeSpan.FromMilliseconds(500);
     private static readonly byte[] Batch = KafkaClient.Batch(new string('x', 20_000));
 
     private readonly MemoryDisk[] _disks = [new(), new(), new()];
@@ -83,6 +84,8 @@ public sealed class LostSectorTests : IAsyncLifetime
         Assert.Equal(replicas, _cluster.Hosts.Select(ReplicaOf));
         foreach (ChronikHost host in _cluster.Hosts) Assert.True(await ShowsDamageAsync(host));
 
+        // In its turn, a replica that has just failed again is rightly dropped if the leader has healed a moment earlier.
+        await Eventually.TrueAsync(() => _cluster.Hosts.All(host => TimeUntilRepairTurn(host) > 4 * LagMax));
         foreach (ChronikHost host in _cluster.Hosts) LoseSector(host, position: null);
         foreach (ChronikHost host in _cluster.Hosts) await Eventually.TrueAsync(async () => !await ShowsDamageAsync(host));
         Assert.Equal(replicas, _cluster.Hosts.Select(ReplicaOf));
@@ -151,7 +154,11 @@ public sealed class LostSectorTests : IAsyncLifetime
     }
 
     private Task<ChronikHost> BeginAsync(int id, int? port) => _cluster.BeginAsync(
-        id, Nodes, new LockedWriter(_log), more: [("chronik.broker.replica.lag.time.max.ms", "500"), TestCluster.AkkaAt(port)]);
+        id, Nodes, new LockedWriter(_log),
+        more: [("chronik.broker.replica.lag.time.max.ms", $"{LagMax.TotalMilliseconds}"), TestCluster.AkkaAt(port)]);
+
+    private static TimeSpan TimeUntilRepairTurn(ChronikHost host) => RepairSchedule.TimeUntilTurn(
+        DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), [.. ReplicaOf(host)!.View.Replicas], host.Node!.Id, LagMax);
 
     private void FailIfUnopenable(string path)
     {

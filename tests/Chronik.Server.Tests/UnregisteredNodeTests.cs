@@ -11,12 +11,14 @@ namespace Chronik.Server.Tests;
 public sealed class UnregisteredNodeTests
 {
     private static readonly TopicPartition Name = new("t", 0);
-    private static readonly TimeSpan SaveTime = TimeSpan.FromSeconds(13); // A node saves its metadata every 10 s.
+
+    // The controller keeps its majority through one link. Another one would register the restarted node.
+    private static readonly (string, string) Patient = ("chronik.raft.election-timeout", "2 s");
 
     [Fact]
     public async Task It_gives_up_a_leadership_that_it_cannot_serve()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(nodes: 3);
+        await using TestCluster cluster = await TestCluster.StartAsync(nodes: 3, Patient);
         ChronikHost controller = await TestCluster.ControllerAsync(cluster.Hosts);
         ChronikHost[] others = [.. cluster.Hosts.Where(host => host != controller)];
         (NodeId id, int? port) = (others[1].Node!.Id, others[1].AkkaPort);
@@ -28,8 +30,9 @@ public sealed class UnregisteredNodeTests
 
         TestCluster.SetLink(controller, others[1], isBroken: true);
         await cluster.StopAsync(id.Value);
-        ChronikHost restarted =
-            await cluster.BeginAsync(id.Value, expect: 3, more: [TestCluster.AkkaAt(port), TestCluster.SeedAt(others[0].AkkaPort)]);
+        Guid incarnation = controller.Node.Metadata.Brokers[id].Incarnation;
+        ChronikHost restarted = await cluster.BeginAsync(
+            id.Value, expect: 3, more: [TestCluster.AkkaAt(port), TestCluster.SeedAt(others[0].AkkaPort), Patient]);
         TestCluster.SetLink(controller, restarted, isBroken: true);
 
         Partition peer = others[0].Node!.Find(Name)!;
@@ -41,7 +44,7 @@ public sealed class UnregisteredNodeTests
         });
 
         await Eventually.TrueAsync(() => TakesWriteAsync(others[0]));
-        Assert.False(restarted.Ready.IsCompleted);
+        Assert.Equal(incarnation, controller.Node.Metadata.Brokers[id].Incarnation);
 
         // An unfit node would not choose it either.
         TransferLeadership back = new(id) { NeedsFitNode = true };
@@ -58,7 +61,9 @@ public sealed class UnregisteredNodeTests
         NewTopic topic = new() { Name = "t", Assignments = [new PartitionAssignment(0, [id])], Configs = [new("retention.ms", "1")] };
         await TestCluster.ApplyAsync(controller.Node!, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
         await Eventually.TrueAsync(() => TakesWriteAsync(owner));
-        await Task.Delay(SaveTime);
+        Partition metadata = owner.Node.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
+        long known = metadata.View.HighWatermark.Value;
+        await Eventually.TrueAsync(() => metadata.View.Log.DurableTo >= known);
 
         Dictionary<int, int?> ports = cluster.Hosts.ToDictionary(host => host.Node!.Id.Value, host => host.AkkaPort);
         foreach (int node in ports.Keys) await cluster.StopAsync(node);
@@ -80,6 +85,13 @@ public sealed class UnregisteredNodeTests
     {
         using KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]);
         byte[] batch = KafkaClient.Batch("a");
-        return (await client.CallAsync(KafkaClient.Produce("t", batch), 9)).Responses[0].PartitionResponses[0].ErrorCode == 0;
+        try
+        {
+            return (await client.CallAsync(KafkaClient.Produce("t", batch), 9)).Responses[0].PartitionResponses[0].ErrorCode == 0;
+        }
+        catch (IOException)
+        {
+            return false; // A node closes the connection if a slow sync makes it stalled.
+        }
     }
 }

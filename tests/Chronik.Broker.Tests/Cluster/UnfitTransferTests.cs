@@ -132,7 +132,8 @@ public sealed class UnfitTransferTests
             {
                 InspectionInterval = TimeSpan.FromMilliseconds(50),
                 StalledAfter = Eventually.Timeout,
-                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, HealthyAfter = SyncTime },
+                // With the usual factor, one sync of a peer that waited 30 ms for a processor would make the slow disk count as well.
+                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, HealthyAfter = SyncTime, Factor = 1 },
             });
         }
 
