@@ -18,10 +18,10 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
     public const string NodesMechanismName = "sasl.mechanism.inter.broker.protocol";
     public const string JaasName = "sasl.jaas.config";
     public const string ReauthName = "connections.max.reauth.ms";
-
-    private const long ForwardedReauthMsMin = 2_000; // A link logs in again after half of that, but at most once a second.
     public const string RulesName = "ssl.principal.mapping.rules";
     public const string TokenSecretName = "delegation.token.secret.key";
+
+    private const long ForwardedReauthMsMin = 2_000; // A link logs in again after half of that, but at most once a second.
 
     /// <summary>The listener with its SASL settings, or with its rules that map certificates to user names.</summary>
     /// <exception cref="ChronikStartException">A value is wrong, or would send passwords in plain text.</exception>
