@@ -81,6 +81,9 @@ public sealed record ClusterOptions
     /// <summary>Called once a second until this node belongs to a cluster, with one line that says what the node waits for.</summary>
     public Action<string> Progress { get; init; } = _ => { };
 
+    /// <summary>False if the system chooses the port for other nodes. Then no earlier cluster knows this node's address.</summary>
+    internal bool HasFixedPort { get; init; } = true;
+
     /// <summary>The address of this node's actor system; null for the system's own.</summary>
     internal Address? Self { get; init; }
 

@@ -269,6 +269,7 @@ internal sealed class NodeParts : IDisposable
     {
         Seeds = [.. cluster.Seeds.Select(Address.Parse)],
         Discovers = cluster.Discovers,
+        HasFixedPort = cluster.HasFixedPort,
         Protocol = _registration.Protocol,
         Stored = ClusterMembers.Of(MetadataLog.StoredBrokers(_storage), SelfOf(system, cluster)),
         Left = Leave,

@@ -379,6 +379,7 @@ public sealed class ChronikHost : IAsyncDisposable
                     BootstrapExpect = cluster.BootstrapExpect,
                     Seeds = cluster.Seeds,
                     Discovers = cluster.Discovery is not null,
+                    HasFixedPort = cluster.Listener.Endpoint.Port != 0,
                     Progress = line => _log.LogLine(LogLevel.Information, line),
                 }
                 : null,

@@ -158,6 +158,17 @@ public sealed class BootstrapTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task New_nodes_that_greet_a_first_node_while_it_listens_do_not_hold_it_up()
+    {
+        BootstrapNode early = _world.Start(3, expect: 2, seeds: [7001, 7002]);
+        BootstrapNode first = _world.Start(1, expect: 1);
+        _world.Introduce(first, early);
+        await BootstrapWorld.FormedAsync(first, early);
+        Assert.Equal(first.ClusterId, early.ClusterId);
+        Assert.Equal([1], early.Founders);
+    }
+
+    [Fact]
     public async Task A_grown_cluster_stays_when_its_first_node_creates_another_with_an_empty_folder()
     {
         _world.HaveControllers = true;

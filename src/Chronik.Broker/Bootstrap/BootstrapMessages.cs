@@ -161,6 +161,9 @@ internal sealed record ClusterBootstrapSetup(
     /// <summary>True when discovery sends <see cref="ContactPoints"/> to this node.</summary>
     public bool Discovers { get; init; }
 
+    /// <inheritdoc cref="ClusterOptions.HasFixedPort"/>
+    public bool HasFixedPort { get; init; } = true;
+
     /// <summary>True while the metadata has a known leader.</summary>
     public Func<bool> IsLed { get; init; } = () => false;
 

@@ -47,6 +47,12 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
 
     private IReadOnlyList<FoundingPromise> Promises => Identity.Promises;
 
+    /// <summary>
+    /// True for a node that creates a cluster alone, but may be the first node of a grown one that has lost its data directory. The others
+    /// would greet it within a moment.
+    /// </summary>
+    private bool ListensFirst => setup is { Expect: 1, Seeds.Count: 0, Discovers: false, HasFixedPort: true };
+
     /// <summary>Takes back proposals of earlier processes of this node: they were not completed, and never will be.</summary>
     public void Recover()
     {
@@ -77,7 +83,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
 
         if (Identity.IsFormed || !effects.KnowsEarlierMembers || _wasRejected) return;
         NodeInfo proposer = effects.Facts();
-        List<NodeInfo> present = [proposer, .. knownNodes.Introductions];
+        // New nodes that have greeted a listening node meanwhile join afterwards, whatever number they expect.
+        List<NodeInfo> present = [proposer, .. knownNodes.Introductions.Where(facts => facts.IsFormed || !ListensFirst)];
         if (present.Count < setup.Expect || present.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
         if (present.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(present) is not null) return;
         // This node has accepted a proposal whose proposer is still present. That proposer will complete or withdraw it.
@@ -85,7 +92,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
         _round++;
         Propose proposal = new(proposer, setup.NewClusterId(), Founders(present)) { Round = _round, Participants = VotersOf(present) };
         if (!TrySavePromises([.. Promises, PromiseOf(proposal)])) return;
-        _proposed = new Proposal(proposal, [.. IntroducedAddresses]);
+        _proposed = new Proposal(proposal, ListensFirst ? [] : [.. IntroducedAddresses]);
         foreach (Address address in _proposed.Unanswered) effects.Tell(address, proposal);
         CompleteIfAllAccepted();
     }
@@ -102,7 +109,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
     /// <summary>The reason why no cluster is created although enough nodes are present; null when there is none.</summary>
     public string? WaitReason(List<NodeInfo> present)
     {
-        if (MayHaveLostItsCluster()) return "listening for nodes of an existing cluster";
+        bool isListening = ListensFirst && effects.Facts().AgeMs < setup.SilenceTimeout.TotalMilliseconds;
+        if (isListening) return "listening for nodes of an existing cluster";
         // A silent node may be creating a cluster itself, but only with more than half of the seed nodes.
         HashSet<string> addresses = [.. present.Select(facts => facts.Address)];
         bool LacksMostSeeds(NodeInfo node) => node.Seeds.Count > 0 && node.Seeds.Count(addresses.Contains) * 2 <= node.Seeds.Count;
@@ -119,12 +127,6 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
             ? WaitingFor(blocking)
             : null;
     }
-
-    /// <summary>
-    /// The first node of a grown cluster may know no other node, and may have lost its data directory. The others greet it within a moment.
-    /// </summary>
-    private bool MayHaveLostItsCluster() =>
-        setup is { Expect: 1, Seeds.Count: 0, Discovers: false } && effects.Facts().AgeMs < setup.SilenceTimeout.TotalMilliseconds;
 
     public static bool LacksFirstSeed(List<NodeInfo> present) =>
         present.Exists(facts => facts.Seeds is [var first, ..] && !present.Exists(other => other.Address == first));
