@@ -21,12 +21,15 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
     private readonly MemoryDisk _disk = new();
     private readonly HookedDisk _hooks;
     private readonly TestCluster _cluster;
+    private LeaderEpoch? _orderedIn;
 
     public SteppingAsideTests()
     {
         _hooks = new HookedDisk(_disk);
         _cluster = new TestCluster { Disks = id => id == Ill.Value ? _hooks : new MemoryDisk() };
     }
+
+    private ChronikNode First => (ChronikNode)_cluster[1].Node!;
 
     public async Task InitializeAsync()
     {
@@ -99,25 +102,22 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
     public async Task The_balancer_moves_replicas_to_a_full_disk_only_when_it_has_room_again()
     {
         long plenty = await FillDiskAsync();
-        ChronikNode node = (ChronikNode)_cluster[1].Node!;
-        NodeId ordered = NodeId.None;
-        await TestCluster.CreateTopicAsync(node, "new", partitions: 6, replicas: 2);
-
-        await Eventually.GetAsync(BalanceAsync, one => one is { State: "waiting", Reason: "broker 3 gets no replicas while it is unfit" });
+        await BalanceInVainAsync();
         Assert.False(HasNewReplicas());
 
         _disk.Free = plenty;
         await Eventually.GetAsync(BalanceAsync, _ => HasNewReplicas());
 
-        bool HasNewReplicas() => node.Metadata.Topics["new"].Partitions.Any(partition => partition.Replicas.Contains(Ill));
+        bool HasNewReplicas() => First.Metadata.Topics["new"].Partitions.Any(partition => partition.Replicas.Contains(Ill));
+    }
 
-        // Only a new controller gets the order again.
-        async Task<BalancerStatus?> BalanceAsync()
-        {
-            NodeId controller = node.Controller;
-            if (controller != ordered && await Record.ExceptionAsync(node.Operator.BalanceAsync) is null) ordered = controller;
-            return (await node.Operator.DescribeAsync()).Balancer;
-        }
+    [Fact]
+    public async Task A_move_by_hand_ends_an_order_to_balance_that_still_waits()
+    {
+        await FillDiskAsync();
+        await BalanceInVainAsync();
+        await TestCluster.ApplyAsync(First, new AlterReassignments([new Reassignment("t", 0, [new NodeId(1), new NodeId(2), Ill])]));
+        await Eventually.GetAsync(() => First.Operator.DescribeAsync(), status => status.Balancer?.State == "off");
     }
 
     [Fact]
@@ -147,6 +147,21 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(() => !_cluster[1].Node!.CanServeReads(Ill) && !_cluster[2].Node!.CanServeReads(Ill));
         await Eventually.TrueAsync(() => _cluster[1].Node!.Controller is { IsSome: true } controller && controller != Ill);
         return free;
+    }
+
+    /// <summary>Leaves the full disk with too few replicas, and waits until the balancer says why it gives it none.</summary>
+    private async Task BalanceInVainAsync()
+    {
+        await TestCluster.CreateTopicAsync(First, "new", partitions: 6, replicas: 2);
+        await Eventually.GetAsync(BalanceAsync, one => one is { State: "waiting", Reason: "broker 3 gets no replicas while it is unfit" });
+    }
+
+    /// <summary>Gives the order once in each epoch of the controller, and returns the balancer's status.</summary>
+    private async Task<BalancerStatus?> BalanceAsync()
+    {
+        LeaderEpoch epoch = First.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!.View.Epoch;
+        if (epoch != _orderedIn && await Record.ExceptionAsync(First.Operator.BalanceAsync) is null) _orderedIn = epoch;
+        return (await First.Operator.DescribeAsync()).Balancer;
     }
 
     private Task<KafkaClient> ConnectAsync(NodeId node) => KafkaClient.ConnectAsync(_cluster[node.Value].KafkaEndpoints[0]);

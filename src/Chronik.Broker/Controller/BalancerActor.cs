@@ -58,7 +58,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private bool _isBusy; // A command is being processed.
     private bool _isAsking; // Leaders are being asked for their progress.
     private bool _isStopped;
-    private bool _isStartedByOperator; // Ends when the cluster is balanced.
+    private bool _isStartedByOperator; // Ends when the cluster is balanced, or when an operator places partitions.
+    private long? _placedBeforeStart; // When an operator had last placed partitions, as of that start.
     private string? _refusal;
     private long _refusedAt;
 
@@ -105,6 +106,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             case BalancerCommand.Start:
                 _isStopped = false;
                 _isStartedByOperator = true;
+                _placedBeforeStart = _setup.OperatorMoves.LastAt;
                 _refusal = null;
                 _settledVersion = null;
                 RunChecks();
@@ -172,6 +174,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         TrackBrokers();
         _tracker.UpdateFrom(Image);
         AskLeaders();
+        _isStartedByOperator &= _setup.OperatorMoves.LastAt == _placedBeforeStart;
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
         if (RemoveLeavingBrokers()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;

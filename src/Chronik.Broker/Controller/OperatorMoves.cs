@@ -14,6 +14,9 @@ internal sealed class OperatorMoves(TimeProvider time)
 
     private volatile Placement? _last;
 
+    /// <summary>The timestamp of the last placement; null without one.</summary>
+    public long? LastAt => _last?.At;
+
     /// <summary>Records a command that was carried out. Cancelling a move does not count.</summary>
     public void RecordIfPlacement(MetadataCommand command, MetadataImage image)
     {

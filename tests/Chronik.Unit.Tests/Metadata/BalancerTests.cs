@@ -339,9 +339,9 @@ public sealed class BalancerTests
         return new BalancerMove(topic, partition, from, from.SetItem(0, new NodeId(to)), "test");
     }
 
-    /// <summary>The image after some moves.</summary>
     private static BalancerInput Unfit(int broker) => new() { Unfit = new HashSet<NodeId> { new(broker) } };
 
+    /// <summary>The image after some moves.</summary>
     private static MetadataImage Apply(MetadataImage image, IEnumerable<BalancerMove> moves)
     {
         foreach (IGrouping<string, BalancerMove> ofTopic in moves.ToList().GroupBy(move => move.Topic))
