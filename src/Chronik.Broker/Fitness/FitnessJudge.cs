@@ -82,9 +82,9 @@ internal sealed class FitnessJudge(FitnessLimits limits, TimeProvider time)
     {
         if (evidence.WalShortage is { } shortage) return shortage;
         long margin = _fullDisk is null ? 0 : evidence.ReserveBytes / ReserveMarginDivisor;
-        return evidence.FreeBytes - margin > evidence.ReserveBytes
-            ? null
-            : $"{evidence.FreeBytes} bytes are free, chronik.storage.reserve-bytes = {evidence.ReserveBytes}";
+        if (evidence.FreeBytes - margin > evidence.ReserveBytes) return null;
+        string problem = $"{evidence.FreeBytes} bytes are free, chronik.storage.reserve-bytes = {evidence.ReserveBytes}";
+        return evidence.FreeBytes > evidence.ReserveBytes ? $"{problem}; to lead again, it needs {margin} above that reserve" : problem;
     }
 
     /// <summary>A problem that has ended still counts for a while, so that leaderships do not go back and forth.</summary>

@@ -51,7 +51,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 return new(
                     ExitCodes.NotDone,
                     $"broker {node} leads nothing, but {broker.Stuck} replicas cannot leave it: their partitions need more other brokers; "
-                    + "add one. chronik cluster balance --dry-run names their topics");
+                    + "add one, or use chronik topic replicas. chronik cluster balance --dry-run names their topics");
             }
 
             List<MoveStatus> moving = status.Moves.Where(move => move.From.Any(from => from.Value == node)).ToList();
@@ -170,7 +170,8 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         return balancer.State switch
         {
             "balanced" => new(ExitCodes.Done, "replicas and leaders are balanced"),
-            "off" when status.Moves.Count == 0 => new(ExitCodes.NotDone, $"nothing is moved: {balancer.Reason}"),
+            "off" when status.Moves.Count == 0 =>
+                new(ExitCodes.NotDone, $"nothing is moved: {balancer.Reason}; chronik cluster balance moves the rest"),
             "stopped" when status.Moves.Count == 0 => new(ExitCodes.NotDone, $"nothing is moved: {balancer.Reason}"),
             var state => new(
                 null, $"{state}: {balancer.MovesLeft} partitions left{Progress(status.Moves)}{Estimate(status)}{Reason(status)}"),

@@ -56,6 +56,7 @@ public sealed class FitnessJudgeTests
             "the disk is full: 800 bytes are free, chronik.storage.reserve-bytes = 800", Judge(Healthy with { FreeBytes = 800 }).Problem);
         _clock.Advance(TimeSpan.FromHours(1));
         Assert.Equal(UnfitReason.FullDisk, Judge(Healthy with { FreeBytes = 900 }).Reason);
+        Assert.EndsWith("; to lead again, it needs 100 above that reserve", Judge(Healthy with { FreeBytes = 900 }).Problem);
         Assert.Equal(UnfitReason.FullDisk, Judge(Healthy with { FreeBytes = 901 }).Reason);
         _clock.Advance(TimeSpan.FromSeconds(10));
         Assert.True(Judge(Healthy with { FreeBytes = 901 }).IsFit);
