@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Chronik.Broker.Leadership;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
@@ -61,7 +62,9 @@ public sealed class SlowDiskTests
         // The console names only the worst problem.
         await Eventually.TrueAsync(async () => (await http.GetStringAsync(new Uri("/page/cluster", UriKind.Relative)))
             .Contains("work is stalled: ", StringComparison.Ordinal));
-        Assert.Matches(@"\nchronik_disk_slow\S* 1\b", (await Scrape.OfAsync(slow)).Text);
+
+        // A stalled node leaves out its meters if they are late.
+        await Eventually.TrueAsync(async () => Regex.IsMatch((await Scrape.OfAsync(slow)).Text, @"\nchronik_disk_slow\S* 1\b"));
         Assert.Matches(@"\nchronik_disk_slow\S* 0\b", (await Scrape.OfAsync(other)).Text);
         ItemResult refused = Assert.Single(await other.Node.MoveLeadersAsync([new LeaderMove(topic, 0, node)], Eventually.Timeout));
         Assert.StartsWith($"node {node} is not fit to lead: work ", refused.Message);
