@@ -1,20 +1,28 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Chronik.Broker.Partitions;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Metrics;
+using Chronik.Storage;
+using Chronik.Storage.Tests;
 
 namespace Chronik.Server.Tests;
 
 [Trait("Tier", "3")]
 public sealed class OldFolderTests
 {
-    [Fact]
-    public async Task A_node_sets_aside_the_records_and_the_topic_that_the_others_have_lost()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_sets_aside_the_records_and_the_topic_that_the_others_have_lost(bool needsSnapshot)
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        // A snapshot shows the leader's metadata before it replaces the node's own. A slow disk widens that gap.
+        await using TestCluster cluster = new() { Disks = _ => new HookedDisk(new FileDisk()) { CreatingDirectory = DelayIfForMetadata } };
+        for (int id = 1; id <= 3; id++) await cluster.BeginAsync(id, expect: 3);
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         int?[] ports = [.. cluster.Hosts.Select(host => host.AkkaPort)];
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "known", 1, 3);
         await WriteAsync(cluster, "known", "first");
@@ -37,6 +45,7 @@ public sealed class OldFolderTests
         await StartAsync(3);
         await WriteAsync(cluster, "known", "other");
         await cluster[2].Ready.WaitAsync(Eventually.Timeout);
+        if (needsSnapshot) await Task.WhenAll(cluster.Hosts.Select(CheckpointMetadataAsync));
         await StartAsync(1);
 
         string aside = Path.Combine(cluster.FolderOf(1), "set-aside");
@@ -51,6 +60,19 @@ public sealed class OldFolderTests
 
         bool IsAside(string value) => Directory.GetFiles(aside, "*.log", SearchOption.AllDirectories)
             .Any(file => File.ReadAllText(file, Encoding.Latin1).Contains(value, StringComparison.Ordinal));
+    }
+
+    private static Task CheckpointMetadataAsync(ChronikHost host)
+    {
+        Partition metadata = host.Node!.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
+        long known = metadata.View.HighWatermark.Value;
+        metadata.Replica.Tell(StartCheckpoint.Instance, sender: null);
+        return Eventually.TrueAsync(() => metadata.View.Log.DurableTo >= known);
+    }
+
+    private static void DelayIfForMetadata(string folder)
+    {
+        if (folder.Contains($"set-aside/{PartitionId.Metadata}", StringComparison.Ordinal)) Thread.Sleep(TimeSpan.FromSeconds(1));
     }
 
     /// <summary>Writes a record, and waits until all running nodes show it.</summary>

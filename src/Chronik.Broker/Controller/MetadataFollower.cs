@@ -195,8 +195,9 @@ internal sealed class MetadataFollower(
         if (!IsLoaded)
         {
             // The image is complete on the leader, which has every committed record. On other nodes, it is complete once it
-            // contains this process's registration.
-            IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.HasThisProcessIn(Image));
+            // contains this process's registration. But a snapshot must end first: only then does the replica notice records that the
+            // cluster has lost, so that replicas which only those records list are set aside, not deleted.
+            IsLoaded = !IsOfPredecessor && (view.IsLeader || (registration.HasThisProcessIn(Image) && !view.IsAhead));
             if (!IsLoaded) return;
             actor.Logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             localReplicas.ApplyImage(before, Image);

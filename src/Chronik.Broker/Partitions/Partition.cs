@@ -184,8 +184,9 @@ public sealed class Partition
     {
         PartitionView before = _view;
         _view = view;
-        if (view.IsLeader == before.IsLeader && view.Failure == before.Failure) Waiters.Advance(view.HighWatermark);
-        else Waiters.WakeAll(view.HighWatermark);
+        bool hasNewState = view.IsLeader != before.IsLeader || view.Failure != before.Failure || view.IsAhead != before.IsAhead;
+        if (hasNewState) Waiters.WakeAll(view.HighWatermark);
+        else Waiters.Advance(view.HighWatermark);
     }
 
     private sealed class Confirmation : IReadSink

@@ -57,6 +57,9 @@ public sealed record PartitionView
     /// <summary>True while the partition is being restored from the object store. It serves no clients until that is complete.</summary>
     public bool IsRestoring { get; init; }
 
+    /// <inheritdoc cref="StateMachine.IsAhead"/>
+    internal bool IsAhead { get; init; }
+
     /// <summary>Where read_committed stops: all transactions before it have ended.</summary>
     public KafkaOffset LastStableOffset => new(Math.Max(Transactions.StableBelow(HighWatermark).Value, LogStartOffset.Value));
 

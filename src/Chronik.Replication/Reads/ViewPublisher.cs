@@ -49,6 +49,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             Keys = machine.Keys,
             HeaderValues = machine.HeaderValues,
             IsRestoring = machine.IsRestoring,
+            IsAhead = machine.IsAhead,
             Failure = Failure ?? (machine.IsRestoring ? "it is being restored from the object store" : null),
         };
     }
