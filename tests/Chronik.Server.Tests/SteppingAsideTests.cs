@@ -21,7 +21,6 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
     private readonly MemoryDisk _disk = new();
     private readonly HookedDisk _hooks;
     private readonly TestCluster _cluster;
-    private LeaderEpoch? _orderedIn;
 
     public SteppingAsideTests()
     {
@@ -156,12 +155,12 @@ public sealed class SteppingAsideTests : IAsyncLifetime, IDisposable
         await Eventually.GetAsync(BalanceAsync, one => one is { State: "waiting", Reason: "broker 3 gets no replicas while it is unfit" });
     }
 
-    /// <summary>Gives the order once in each epoch of the controller, and returns the balancer's status.</summary>
+    /// <summary>Gives the order if the balancer has none, as after a lapse of its lease. Returns the status before.</summary>
     private async Task<BalancerStatus?> BalanceAsync()
     {
-        LeaderEpoch epoch = First.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!.View.Epoch;
-        if (epoch != _orderedIn && await Record.ExceptionAsync(First.Operator.BalanceAsync) is null) _orderedIn = epoch;
-        return (await First.Operator.DescribeAsync()).Balancer;
+        BalancerStatus? status = (await First.Operator.DescribeAsync()).Balancer;
+        if (status is { State: "off" }) await Record.ExceptionAsync(First.Operator.BalanceAsync);
+        return status;
     }
 
     private Task<KafkaClient> ConnectAsync(NodeId node) => KafkaClient.ConnectAsync(_cluster[node.Value].KafkaEndpoints[0]);
