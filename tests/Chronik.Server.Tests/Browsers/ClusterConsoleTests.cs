@@ -21,7 +21,7 @@ public sealed class ClusterConsoleTests(Browser browser)
             ("chronik.broker.super.users", "User:ANONYMOUS"));
         using ApiClient api = new(cluster[1]);
         await using Tab? tab = Chromium.Path is null ? null : await browser.OpenAsync(cluster[1].HttpAddress, "");
-        if (tab is not null) await WalkAsNewUserAsync(tab, cluster[2]);
+        if (tab is not null) await WalkAsNewUserAsync(tab, api, cluster[2]);
 
         // Each node has one partition of this topic. The records are larger than a piece between nodes.
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "single", partitions: 3, replicas: 1);
@@ -81,7 +81,7 @@ public sealed class ClusterConsoleTests(Browser browser)
     }
 
     /// <summary>Creates a topic, sends an order, finds it by its customer, sees why a consumer is behind, and resets it.</summary>
-    private static async Task WalkAsNewUserAsync(Tab tab, ChronikHost other)
+    private static async Task WalkAsNewUserAsync(Tab tab, ApiClient api, ChronikHost other)
     {
         await tab.ClickAsync("Create your first topic");
         await tab.Field("Name").FillAsync("orders");
@@ -90,6 +90,7 @@ public sealed class ClusterConsoleTests(Browser browser)
         await AgreeAsync("chronik produce orders -k order-1", "Send");
         await tab.ShowsAsync("1 record shown");
         await WriteAsync(other, "orders", 0, Record("order-2", """{"customer":"berta"}"""));
+        await Eventually.TrueAsync(async () => (await api.SearchAsync("orders")).Records.Length == 2); // The page searches only once.
         await tab.Field("Search records").FillAsync("customer = anna");
         await tab.PressAsync("Enter");
         await tab.ShowsAsync("1 record found. Searched all 2", "order-1");
