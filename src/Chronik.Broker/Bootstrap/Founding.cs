@@ -83,7 +83,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes knownNode
 
         if (Identity.IsFormed || !effects.KnowsEarlierMembers || _wasRejected) return;
         NodeInfo proposer = effects.Facts();
-        // New nodes that have greeted a listening node meanwhile join afterwards, whatever number they expect.
+        // A node that listens first leaves new nodes out of its proposal: they may expect another number of founders. They join later.
         List<NodeInfo> present = [proposer, .. knownNodes.Introductions.Where(facts => facts.IsFormed || !ListensFirst)];
         if (present.Count < setup.Expect || present.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
         if (present.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(present) is not null) return;

@@ -123,7 +123,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     private void RegisterOrLeave()
     {
         if (_metadata.Log is null || _metadata.Refusal is not null) return;
-        // Until the image is loaded, it may begin again empty, which is no removal.
+        // A starting node empties its image when its metadata replica is replaced. That must not count as a removal.
         if (_metadata.IsLoaded && _registration.IsRemovedFrom(_metadata.Image))
         {
             _setup.Left(); // A callback: reports that this node is no longer in the cluster.

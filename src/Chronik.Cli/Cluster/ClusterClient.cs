@@ -19,7 +19,7 @@ internal sealed class NodeFailedException(string message) : CommandException(mes
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
 {
-    private const string RouteList = "There are /cluster/"; // Every release begins its answer to an unknown path so.
+    private const string RouteList = "There are /cluster/"; // The first words of a node's answer to an unknown path.
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
