@@ -10,12 +10,12 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Decides what this node does with its object store: it copies, deletes and restores objects for the partitions that it leads. The
-/// scheduler itself never waits for the store or for a replica. It starts jobs, and takes their results.
+/// scheduler itself never waits for the store or for a replica. It starts jobs, and applies their results.
 /// </summary>
 /// <remarks>
 /// A lane runs its jobs one after the other. A scan visits all partitions, and asks each lane for the job that is due.
 /// <code>
-///   each partition has a lane:  reconcile, upload, repair, rewrite, note a deletion, write positions, clean; or restore
+///   each partition has a lane:  reconcile, upload, confirm, repair, rewrite, note a deletion, write positions, clean; or restore
 ///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, points, old objects
 /// </code>
 /// </remarks>
@@ -106,7 +106,6 @@ internal sealed class BackupScheduler
             if (view.IsRestoring && !RestoreJobs.IsTrial(_node, partition)) restoring.Add(partition);
             if (!PartitionBackups.IsLed(view) || partition.Id == PartitionId.Metadata) continue;
             PartitionBackup backup = _context.Backups.GetOrCreate(partition, view);
-            backup.Lane ??= new JobLane(() => _steps.NextJob(backup)) { Partition = partition };
             _steps.Observe(backup, view);
             _gate.Observe(backup, view);
             led.Add(backup);
@@ -118,7 +117,7 @@ internal sealed class BackupScheduler
         _warnings.Observe();
 
         // A restore point fails if its records are deleted before their upload, so the partitions at risk go first.
-        IEnumerable<JobLane> copying = led.OrderBy(backup => !backup.Partition.IsTrimmed).Select(backup => backup.Lane!);
+        IEnumerable<JobLane> copying = led.OrderBy(backup => !backup.Partition.IsTrimmed).Select(backup => backup.LaneFor(_steps));
         foreach (JobLane lane in _restores.LanesOf(restoring).Concat(copying)) _jobs.Offer(lane);
         _jobs.ForgetIdleProblems();
         StartNodeJobs(isRestoring: restoring.Count > 0);

@@ -167,7 +167,7 @@ internal sealed class NodeBackup
     }
 
     private bool HasBacklog(BarrierMark mark) => Backups.Partitions.Find(mark.Id)?.PublishedView is { Config.IsCopied: true } view
-        && PartitionBackup.UncopiedFrom(view) < view.HighWatermark;
+        && view.UncopiedFrom() < view.HighWatermark;
 
     private TopicRestore CreateTopicRestore(CancellationToken cancellation)
     {

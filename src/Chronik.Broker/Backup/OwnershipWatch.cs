@@ -68,15 +68,18 @@ internal sealed class OwnershipWatch
         bool isDue = _isStoreNeeded && AnswerAge >= (isForeign ? ForeignStorePause : _context.Options.CheckInterval);
         if (!isCheckDue && !isDue) return null;
         long began = _time.GetTimestamp();
-        return new Job(cancellation => Confirm(isCheckDue, cancellation)) { Succeeded = () => TakeResult(isCheckDue ? began : null) };
+        return new Job(cancellation =>
+        {
+            Confirm(isCheckDue, cancellation);
+            return JobResult.Done(() => TakeResult(isCheckDue ? began : null));
+        });
     }
 
-    private bool Confirm(bool isCheck, CancellationToken cancellation)
+    private void Confirm(bool isCheck, CancellationToken cancellation)
     {
         StoreOwnership ownership = _context.Ownership;
         if (isCheck) ownership.RepairOwnerObject(cancellation);
         if (!ownership.Confirm(cancellation) && _succession.TryTake(cancellation)) ownership.Confirm(cancellation);
-        return true;
     }
 
     private void TakeResult(long? checkedAt)

@@ -32,20 +32,11 @@ internal sealed class StoreWarnings(BackupContext context)
     public Job? NextProbe()
     {
         if (WantedProbe is not { } wanted || wanted == _probedFor) return null;
-        StoreTraits? found = null;
-        return new Job(Probe) { Succeeded = KeepResult };
-
-        bool Probe(CancellationToken cancellation)
+        return new Job(cancellation =>
         {
-            found = StoreProbe.Run(context.Options.Store, $"{context.Node.Self}", cancellation);
-            return true;
-        }
-
-        void KeepResult()
-        {
-            _traits = found;
-            _probedFor = wanted;
-        }
+            StoreTraits found = StoreProbe.Run(context.Options.Store, $"{context.Node.Self}", cancellation);
+            return JobResult.Done(() => (_traits, _probedFor) = (found, wanted));
+        });
     }
 
     private IEnumerable<string> WarningsOf(StoreTraits traits)

@@ -22,7 +22,7 @@ public sealed class JobQueueTests : IJobThreads
     [InlineData(500, 1)]
     public void Jobs_overlap_as_far_as_transfers_and_memory_allow(long bytes, int atOnce)
     {
-        for (int i = 0; i < 6; i++) _jobs.Offer(new JobLane(() => new Job(_ => false) { Bytes = bytes }));
+        for (int i = 0; i < 6; i++) _jobs.Offer(new JobLane(() => new Job(_ => JobResult.Waits) { Bytes = bytes }));
         _jobs.Dispatch();
         Assert.Equal(atOnce, _running.Count);
 
@@ -34,8 +34,8 @@ public sealed class JobQueueTests : IJobThreads
     [Fact]
     public void Chores_leave_most_transfers_to_uploads()
     {
-        JobLane[] chores = [.. Enumerable.Range(0, 100).Select(_ => new JobLane(() => new Job(_ => false) { IsChore = true }))];
-        JobLane[] uploads = [.. Enumerable.Range(0, 100).Select(_ => new JobLane(() => new Job(_ => false)))];
+        JobLane[] chores = [.. Enumerable.Range(0, 100).Select(_ => new JobLane(() => new Job(_ => JobResult.Waits) { IsChore = true }))];
+        JobLane[] uploads = [.. Enumerable.Range(0, 100).Select(_ => new JobLane(() => new Job(_ => JobResult.Waits)))];
         foreach (JobLane lane in chores.Concat(uploads)) _jobs.Offer(lane);
 
         _jobs.Dispatch();
@@ -49,7 +49,7 @@ public sealed class JobQueueTests : IJobThreads
     public void A_refused_job_is_a_problem_until_it_succeeds_after_a_pause()
     {
         int tries = 0;
-        JobLane lane = new(() => new Job(_ => ++tries == 1 ? throw new ObjectStoreException("slow down") : false));
+        JobLane lane = new(() => new Job(_ => ++tries == 1 ? throw new ObjectStoreException("slow down") : JobResult.Waits));
         _jobs.StartAtOnce(lane);
         EndOne();
         _jobs.StartAtOnce(lane);

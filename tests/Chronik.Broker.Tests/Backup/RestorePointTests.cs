@@ -114,7 +114,7 @@ public sealed class RestorePointTests : IDisposable
             await Eventually.TrueAsync(() =>
             {
                 orders.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-                return old.Node.Backup.Backups.GetOrCreate(orders, orders.View).Pinned is not null;
+                return old.Node.Backup.Backups.GetOrCreate(orders, orders.View).State.Pinned is not null;
             });
         }
 
@@ -193,11 +193,11 @@ public sealed class RestorePointTests : IDisposable
         await orders.DeleteRecordsAsync(new KafkaOffset(1));
         await BackUpAsync(node);
         PartitionBackup backup = node.Node.Backup.Backups.GetOrCreate(orders, orders.View);
-        Assert.NotNull(backup.Settled.Remote);
+        Assert.NotNull(backup.State.Settled.Remote);
 
         await ConfigureAsync(node, (Copied.Key, "false"), ("remote.log.delete.on.disable", "true"));
 
-        await Eventually.TrueAsync(() => backup.Settled is { Start.Value: 1, Remote: null });
+        await Eventually.TrueAsync(() => backup.State.Settled is { Start.Value: 1, Remote: null });
     }
 
     [Fact]

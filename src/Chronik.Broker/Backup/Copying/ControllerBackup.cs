@@ -11,8 +11,7 @@ namespace Chronik.Broker.Backup;
 /// </summary>
 /// <remarks>
 /// A deleted topic stays in the description until the <see cref="DeletionGate"/> releases it, that is, until the store has all records that
-/// were written before the deletion. The Next methods return the job that is due, or null. A job runs on a thread of its own, and its
-/// Succeeded action on the scheduler's thread.
+/// were written before the deletion. The Next methods return the job that is due, or null.
 /// </remarks>
 internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat heartbeat, StoreDeletions deletions, DeletionDelay delay)
 {
@@ -62,21 +61,20 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         bool hasChanged = term.DescribedTo != end || term.DeletedTopics.Keys.Any(term.ReleasedTopics.Contains);
         bool isDescriptionDue = (isRecheckDue || hasChanged) && term.Description.CanDescribe(image);
         if (!isDescriptionDue && !IsHeartbeatDue) return null;
+        if (!term.HasPassedCheck) return new Job(cancellation => CheckOrCloseStore(term, cancellation));
         HashSet<Guid> released = [.. term.ReleasedTopics];
-        WrittenDescription? written = null;
-        return new Job(Write) { Succeeded = TakeResult };
+        return new Job(Write);
 
-        bool Write(CancellationToken cancellation)
+        JobResult Write(CancellationToken cancellation)
         {
-            if (!PassCheckOrCloseStore(term, cancellation)) return false;
             if (IsHeartbeatDue) heartbeat.Write(term.View.Epoch, cancellation);
-            if (isDescriptionDue) written = term.Description.Write(image, end, released, isRecheckDue, cancellation);
-            return true;
+            if (!isDescriptionDue) return JobResult.Done();
+            WrittenDescription? written = term.Description.Write(image, end, released, isRecheckDue, cancellation);
+            return JobResult.Done(() => TakeResult(written));
         }
 
-        void TakeResult()
+        void TakeResult(WrittenDescription? written)
         {
-            if (!isDescriptionDue) return;
             if (written is not null) RememberDescription(term, written, image, end, now);
             term.DescribedTo = end;
             term.CheckedFor = checkedSince;
@@ -86,15 +84,18 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     public Job? NextCleaning()
     {
         if (_term is not { HasPassedCheck: true, Log.View.IsLeader: true } || !deletions.MayTry) return null;
-        if (heartbeat.IsCleaningDue) return new Job(cancellation => deletions.TryDelete(() => heartbeat.Clean(cancellation)));
+        if (heartbeat.IsCleaningDue) return new Job(cancellation => new(deletions.TryDelete(() => heartbeat.Clean(cancellation))));
         if (_nextCleaning is not { } due || _node.Time.GetElapsedTime(due.Since) < due.Wait) return null;
-        TimeSpan? wait = null;
-        return new Job(Clean) { Succeeded = TakeResult };
+        return new Job(Clean);
 
-        bool Clean(CancellationToken cancellation) =>
-            context.Ownership.Confirm(cancellation) && deletions.TryDelete(() => wait = _cleaner.Clean(cancellation));
+        JobResult Clean(CancellationToken cancellation)
+        {
+            TimeSpan? wait = null;
+            bool isClean = context.Ownership.Confirm(cancellation) && deletions.TryDelete(() => wait = _cleaner.Clean(cancellation));
+            return isClean ? JobResult.Done(() => TakeResult(wait)) : JobResult.Waits;
+        }
 
-        void TakeResult()
+        void TakeResult(TimeSpan? wait)
         {
             if (_nextCleaning != due) return; // A new description has planned its own cleaning meanwhile.
             TimeSpan shortest = context.Options.CheckInterval;
@@ -103,18 +104,14 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         }
     }
 
-    /// <summary>
-    /// Runs the <see cref="ControllerCheck"/> on the job's thread, unless it has passed in this term. If the cluster was started from
-    /// outdated data directories, closes the store for all nodes and returns false.
-    /// </summary>
-    private bool PassCheckOrCloseStore(Term term, CancellationToken cancellation)
+    /// <summary>Closes the store for all nodes if the cluster was started from outdated data directories.</summary>
+    private JobResult CheckOrCloseStore(Term term, CancellationToken cancellation)
     {
-        if (term.HasPassedCheck) return true;
         bool isOutdated = _node.Level >= FeatureLevel.Recoverable
             && ControllerCheck.IsOutdated(context.Store, context.Ownership.Number, term.Log, term.View, cancellation);
-        if (isOutdated) context.Ownership.CloseStore("it has a newer state of the cluster than the brokers", cancellation);
-        term.HasPassedCheck = !isOutdated;
-        return !isOutdated;
+        if (!isOutdated) return JobResult.Done(() => term.HasPassedCheck = true);
+        context.Ownership.CloseStore("it has a newer state of the cluster than the brokers", cancellation);
+        return JobResult.Waits;
     }
 
     /// <param name="takenAt">The timestamp at which the image was the latest.</param>
@@ -139,7 +136,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     private sealed record Term(Partition Log, PartitionView View, ClusterDescription Description, PointPublisher Points)
     {
         /// <summary>True once the <see cref="ControllerCheck"/> has passed.</summary>
-        public bool HasPassedCheck { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+        public bool HasPassedCheck { get; set; }
 
         /// <summary>The end of the metadata's log at the last description.</summary>
         public KafkaOffset DescribedTo { get; set; }

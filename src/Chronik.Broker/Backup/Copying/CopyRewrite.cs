@@ -22,7 +22,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     public static bool LacksTombstones(NodeContext node, PartitionView view)
     {
         if (node.Level < FeatureLevel.Recoverable) return false;
-        KafkaOffset copiedTo = PartitionBackup.CopyEndOf(view);
+        KafkaOffset copiedTo = view.CopyEnd();
         return copiedTo < view.Log.Cleaning.TombstonesTo && copiedTo < view.LastStableOffset;
     }
 
@@ -30,73 +30,64 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     /// True if compaction has passed the copy's end, and ordinary uploads can still catch up. They go first, because a rewrite would be
     /// the only copy of the newer records. A restore would have to take it, even if it lacks records whose deletion does not count yet.
     /// </summary>
-    public bool AwaitsUpload(PartitionBackup backup, PartitionView view)
+    public bool AwaitsUpload(Partition partition, PartitionView view, CopyState state)
     {
         if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
 
         // Only a rewrite stores the holes of erased records together with their marks. So it waits only if a deletion needs that.
-        if (HasErased(backup, view) && !backup.HasPendingDeletion(view)) return false;
-        KafkaOffset copiedTo = PartitionBackup.CopyEndOf(view);
+        if (HasErased(partition, view) && !state.HasPendingDeletion(view)) return false;
+        KafkaOffset copiedTo = view.CopyEnd();
         return copiedTo < view.Log.Cleaning.ChangedTo && copiedTo < view.LastStableOffset && !LacksTombstones(context.Node, view);
     }
 
     public bool IsDue(PartitionBackup backup, PartitionView view)
     {
         if (!view.Config.IsCopied || context.Node.Level < FeatureLevel.Recoverable) return false;
-        return LacksTombstones(context.Node, view) || HasErased(backup, view) || IsTooLarge(backup, view);
+        return LacksTombstones(context.Node, view) || HasErased(backup.Partition, view) || backup.IsTooLarge(view);
     }
 
-    /// <summary>Begins a rewrite, or does its next step. False if it has to wait.</summary>
-    public bool TryRunNextStep(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    /// <summary>True if the copy has outgrown the log.</summary>
+    public static bool IsTooLarge(PartitionView view) => view.Log.Cleaning.ChangedTo > view.LocalStartOffset
+        && view.Remote.Ranges.Where(view.IsLocal).Sum(range => range.Bytes) > GrowthMax * view.Log.SizeBytes;
+
+    /// <summary>Begins a rewrite, or does its next step.</summary>
+    public StepResult RunNextStep(StepInput input, CancellationToken cancellation)
     {
-        if (backup.Rewrite is null)
+        PartitionView view = input.View;
+        if (input.State.Rewrite is not { } rewrite)
         {
-            RunningRewrite planned = Begin(backup, view);
-            if (AwaitsUpload(backup, view)) return false; // A compaction has advanced since this step was chosen.
-            backup.BeginRewrite(planned);
+            RunningRewrite planned = Begin(input);
+            if (AwaitsUpload(input.Partition, view, input.State)) return StepResult.Waits; // A compaction has advanced meanwhile.
+            return StepResult.Done(state => state with { Phase = BackupPhase.Rewriting, Rewrite = planned });
         }
 
-        RunningRewrite rewrite = backup.Rewrite!;
         KafkaOffset from = rewrite.Next > view.LogStartOffset ? rewrite.Next : view.LogStartOffset;
         bool hasSameCopyEnd = view.Remote.End == rewrite.ExpectedEnd;
-        if (hasSameCopyEnd && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(backup, view, cancellation);
-        if (hasSameCopyEnd && from < rewrite.Until && TryAdvance(backup, view, from, cancellation)) return true;
+        if (hasSameCopyEnd && from >= rewrite.Until && !rewrite.IsOverIn(view)) return Propose(input, cancellation);
+        if (hasSameCopyEnd && from < rewrite.Until && TryAdvance(input, from, cancellation) is { } advanced)
+            return StepResult.Done(state => state with { Rewrite = advanced });
 
         // The rewrite is complete, or cannot continue. In both cases the store must be compared with the log again.
-        bool hasReplaced = backup.Phase == BackupPhase.Replacing;
-        backup.Invalidate();
-        return hasReplaced;
-    }
-
-    /// <summary>
-    /// True if the copy has outgrown the log. Only a compaction causes that, so a "no" is remembered in the backup until the next one.
-    /// </summary>
-    private static bool IsTooLarge(PartitionBackup backup, PartitionView view)
-    {
-        CleaningState cleaning = view.Log.Cleaning;
-        if (cleaning.ChangedTo <= view.LocalStartOffset || ReferenceEquals(backup.SizeCheckedFor, cleaning)) return false;
-        long bytes = view.Remote.Ranges.Where(range => PartitionBackup.IsLocal(range, view)).Sum(range => range.Bytes);
-        if (bytes > GrowthMax * view.Log.SizeBytes) return true;
-        backup.SizeCheckedFor = cleaning;
-        return false;
+        return new StepResult(HasAdvanced: input.State.Phase == BackupPhase.Replacing, state => state.Invalidated());
     }
 
     /// <summary>True if the copy still has records that the local log has erased, and the local log can replace all its objects.</summary>
-    private static bool HasErased(PartitionBackup backup, PartitionView view) =>
-        PartitionErasure.IsInCopy(view, backup.Partition.Erasure.CleanedTo) && PartitionBackup.IsLocal(view.Remote.Ranges[0], view);
+    private static bool HasErased(Partition partition, PartitionView view) =>
+        PartitionErasure.IsInCopy(view, partition.Erasure.CleanedTo) && view.IsLocal(view.Remote.Ranges[0]);
 
-    private RunningRewrite Begin(PartitionBackup backup, PartitionView view)
+    private RunningRewrite Begin(StepInput input)
     {
-        long cleanedTo = Math.Max(backup.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
+        PartitionView view = input.View;
+        long cleanedTo = Math.Max(input.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
-        KafkaOffset remoteOnlyTo = view.Remote.Ranges.TakeWhile(range => !PartitionBackup.IsLocal(range, view)).LastOrDefault().Next;
+        KafkaOffset remoteOnlyTo = view.Remote.Ranges.TakeWhile(range => !view.IsLocal(range)).LastOrDefault().Next;
         KafkaOffset from = remoteOnlyTo > view.LocalStartOffset ? remoteOnlyTo : view.LocalStartOffset;
         // The copy must reach the records that have replaced older ones.
         KafkaOffset until = changedTo > view.Remote.End ? view.LastStableOffset : view.Remote.End;
         return new RunningRewrite(view.Remote.End, from, until, changedTo)
         {
             ErasedTo = new KafkaOffset(view.Config.EraseMs is null ? 0 : cleanedTo),
-            ToCompare = new(FindKeepable(backup, view).Where(range => range.First >= from)),
+            ToCompare = [.. FindKeepable(input).Where(range => range.First >= from)],
         };
     }
 
@@ -104,55 +95,57 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
     /// The objects that an erasure may keep if they are unchanged. None below level 7, where an entry cannot say that an erasure is
     /// complete without replacing an object.
     /// </summary>
-    private IEnumerable<RemoteRange> FindKeepable(PartitionBackup backup, PartitionView view)
+    private IEnumerable<RemoteRange> FindKeepable(StepInput input)
     {
-        bool isOnlyErasure = HasErased(backup, view) && backup.MissingRanges.IsEmpty && !LacksTombstones(context.Node, view)
-            && !IsTooLarge(backup, view);
+        (Partition partition, PartitionView view, CopyState state) = input;
+        bool isOnlyErasure =
+            HasErased(partition, view) && state.MissingRanges.IsEmpty && !LacksTombstones(context.Node, view) && !IsTooLarge(view);
         if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
         long joinedUpToBytes = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
 
         // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.
         int rewrittenAtEnd = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
-        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(backup.LostRanges);
+        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(state.LostRanges);
     }
 
-    /// <summary>Compares or writes one object. False if the rewrite must begin again.</summary>
-    private bool TryAdvance(PartitionBackup backup, PartitionView view, KafkaOffset from, CancellationToken cancellation)
+    /// <summary>Compares or writes one object. Null if the rewrite must begin again.</summary>
+    private RunningRewrite? TryAdvance(StepInput input, KafkaOffset from, CancellationToken cancellation)
     {
-        RunningRewrite rewrite = backup.Rewrite!;
-        using RangeWriter writer = new(context, buffers, backup, view);
-        if (rewrite.ToCompare.TryPeek(out RemoteRange old))
+        PartitionView view = input.View;
+        RunningRewrite rewrite = input.State.Rewrite!;
+        using RangeWriter writer = new(context, buffers, input);
+        if (!rewrite.ToCompare.IsEmpty)
         {
-            if (view.Remote.Lists(old) && writer.IsUnchanged(old, cancellation)) rewrite.Unchanged.Enqueue(old);
-            rewrite.ToCompare.Dequeue();
-            return true;
+            RemoteRange old = rewrite.ToCompare.Peek();
+            return rewrite.WithCompared(view.Remote.Lists(old) && writer.IsUnchanged(old, cancellation));
         }
 
-        if (rewrite.TryKeepAt(from)) return true;
-        KafkaOffset until = rewrite.Unchanged.TryPeek(out RemoteRange kept) ? kept.First : rewrite.Until;
-        if (from < view.LocalStartOffset || writer.Read(from, until) is not { } read) return false;
+        rewrite = rewrite.KeepingFrom(from);
+        if (rewrite.Next > from) return rewrite;
+        KafkaOffset until = rewrite.Unchanged.IsEmpty ? rewrite.Until : rewrite.Unchanged.Peek().First;
+        if (from < view.LocalStartOffset || writer.Read(from, until) is not { } read) return null;
         // An earlier object may have a value whose tombstone has gone since. Compaction stops at the copy's end, so a later try succeeds.
-        if (view.Log.Cleaning.TombstonesTo > rewrite.ChangedTo) return false;
+        if (view.Log.Cleaning.TombstonesTo > rewrite.ChangedTo) return null;
         // While copying is paused, compaction removes records in favour of later ones that this rewrite does not reach.
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
-        if (changedTo > rewrite.Until && changedTo > rewrite.ChangedTo) return false;
+        if (changedTo > rewrite.Until && changedTo > rewrite.ChangedTo) return null;
         RemoteRange range = read with { Rewrite = Interlocked.Increment(ref _objectCount) };
         // A rewritten object reports transactions only for records that the store did not have before.
         if (range.TransactionsTo <= rewrite.ExpectedEnd) range = range with { TransactionsTo = KafkaOffset.Zero };
         writer.Write(range, cancellation);
-        rewrite.AddWritten(range);
-        return true;
+        return rewrite.WithWritten(range);
     }
 
-    /// <summary>False if the log has not taken the entry yet.</summary>
-    private bool Propose(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    /// <summary>The status must not call the backup whole once the log may name the new objects, so the phase changes first.</summary>
+    private StepResult Propose(StepInput input, CancellationToken cancellation)
     {
-        RunningRewrite rewrite = backup.Rewrite!;
-        backup.BeginReplacing();
-        backup.Partition.Erasure.ExpectDeletion(context.Node.Time);
+        if (input.State.Phase != BackupPhase.Replacing) return StepResult.Done(state => state with { Phase = BackupPhase.Replacing });
+        RunningRewrite rewrite = input.State.Rewrite!;
+        input.Partition.Erasure.ExpectDeletion(context.Node.Time);
         RemoteLogChange change =
-            new() { ExpectedEnd = view.Remote.End, End = rewrite.Next, Added = rewrite.Replacements, ErasedTo = rewrite.ErasedTo };
-        return context.Replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
-            && context.Replicas.Await(backup.Partition, rewrite.IsOverIn, RangeUpload.CommitTimeout, cancellation);
+            new() { ExpectedEnd = input.View.Remote.End, End = rewrite.Next, Added = rewrite.Replacements, ErasedTo = rewrite.ErasedTo };
+        return new StepResult(
+            context.Replicas.ChangeRemoteLog(input.Partition, change, cancellation)
+            && context.Replicas.Await(input.Partition, rewrite.IsOverIn, RangeUpload.CommitTimeout, cancellation));
     }
 }

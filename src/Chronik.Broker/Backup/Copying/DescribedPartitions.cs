@@ -11,7 +11,7 @@ namespace Chronik.Broker.Backup;
 internal sealed class DescribedPartitions(BackupContext context)
 {
     private readonly HashSet<PartitionId> _wanted = [];
-    private volatile Description _known = new([], long.MinValue);
+    private Description _known = new([], long.MinValue);
 
     public void BeginScan() => _wanted.Clear();
 
@@ -21,8 +21,7 @@ internal sealed class DescribedPartitions(BackupContext context)
     public bool Contains(PartitionId id)
     {
         if (context.Options.PlantedFault == BackupFault.CopyUndescribed) return true;
-        Description known = _known;
-        bool isKnown = known.ReadAt >= context.CheckedSince && known.Has(id);
+        bool isKnown = _known.ReadAt >= context.CheckedSince && _known.Has(id);
         if (!isKnown) _wanted.Add(id);
         return isKnown;
     }
@@ -36,8 +35,7 @@ internal sealed class DescribedPartitions(BackupContext context)
             long began = context.Node.Time.GetTimestamp();
             StoredCluster? cluster = StoredCluster.ReadLatest(context.Store, context.Ownership.Number, cancellation);
             Description read = new(cluster?.Topics.ToDictionary(topic => topic.Id, topic => topic.Partitions) ?? [], began);
-            _known = read;
-            return Array.Exists(wanted, read.Has);
+            return new JobResult(Array.Exists(wanted, read.Has), () => _known = read);
         });
     }
 

@@ -36,10 +36,9 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     public static bool IsLed(PartitionView view) => view is { IsLeader: true, Failure: null };
 
     /// <summary>True from a verification that has found a fault until this partition is checked again.</summary>
-    public bool NeedsRecheck(PartitionBackup backup, PartitionView view) =>
-        backup.CheckedAt < CheckWantedAt && view.Remote.End > KafkaOffset.Zero;
+    public bool NeedsRecheck(CopyState state, PartitionView view) => state.CheckedAt < CheckWantedAt && view.Remote.End > KafkaOffset.Zero;
 
-    public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !NeedsRecheck(backup, view) && backup.IsWhole;
+    public bool IsWhole(CopyState state, PartitionView view) => !NeedsRecheck(state, view) && state.IsWhole;
 
     /// <summary>The backup for the view's epoch; it is created if needed. Only the scheduler calls this.</summary>
     public PartitionBackup GetOrCreate(Partition partition, PartitionView view)
@@ -78,7 +77,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     public CopiesDescribed Answer(DescribeCopies request)
     {
         if (request.Damaged is { Count: > 0 } keys)
-            foreach (PartitionBackup backup in _backups.Values) backup.DamagedKeys = keys;
+            foreach (PartitionBackup backup in _backups.Values) backup.Requests.DamagedKeys = keys;
         // After any verification, lost objects are looked for again: an operator may have put them back.
         bool wantsCheck = request.Checks || (request.Damaged is not null && MeasureLag().LostObjects > 0);
         if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
@@ -94,9 +93,9 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
                 copies.Add(DescribeRestoring(id));
             if (!IsLed(view)) continue;
             PartitionBackup? backup = Find(partition, view);
-            if (request.Flushes) backup?.LastFlushRequest = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
-            if (request.Hurries)
-                isHurried |= backup is null || backup.TryHurryUploadTo(new KafkaOffset(Math.Min(end, view.HighWatermark.Value)));
+            if (request.Flushes) backup?.Requests.LastFlush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
+            KafkaOffset wantedTo = new(Math.Min(end, view.HighWatermark.Value));
+            if (request.Hurries) isHurried |= backup is null || backup.Requests.TryHurryUploadTo(wantedTo);
             copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
         }
 
@@ -126,16 +125,17 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     {
         // A request with Ends comes from a barrier, which needs no gaps. It asks often, and a partition may have thousands of ranges.
         long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
-        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.CopyEndOf(view);
-        bool isStartStored = backup?.HasPendingDeletion(view) == false;
+        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : view.CopyEnd();
+        CopyState state = backup?.State ?? CopyState.Unknown;
+        bool isStartStored = backup is not null && !state.HasPendingDeletion(view);
         return new CopyDescribed(
             id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value, view.HighWatermark.Value,
-            gaps, IsWhole(backup, view), MeasureLag(backup, view).Age.TotalSeconds)
+            gaps, IsWhole(state, view), MeasureLag(backup, view).Age.TotalSeconds)
         {
             StableEnd = view.LastStableOffset.Value,
-            StoredStart = isStartStored ? view.LogStartOffset.Value : backup?.StoredStart.Value ?? 0,
+            StoredStart = isStartStored ? view.LogStartOffset.Value : state.StoredStart.Value,
             PositionsAge = PositionsAgeOf(backup, view)?.TotalSeconds,
-            LostObjects = backup?.LostRanges.Count ?? 0,
+            LostObjects = state.LostRanges.Count,
         };
     }
 
@@ -161,16 +161,16 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     private BackupLag MeasureLag(PartitionBackup? backup, PartitionView view)
     {
         if (backup is null) return BackupLag.Unknown;
+        CopyState state = backup.State;
         Backlog backlog = backup.Backlog;
-        KafkaOffset from = PartitionBackup.UncopiedFrom(view);
+        KafkaOffset from = view.UncopiedFrom();
         bool hasBacklog = view.Config.IsCopied && from < view.HighWatermark;
-        bool isUnchecked = PartitionBackup.HasCopy(view)
-            && (NeedsRecheck(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
+        bool isUnchecked = view.HasCopy() && (NeedsRecheck(state, view) || state.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
         TimeSpan? positionsAge = PositionsAgeOf(backup, view);
         bool isKnown = !isUnchecked && positionsAge is not null;
-        bool isWhole = isKnown && backup.MissingRanges.IsEmpty;
-        long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.MissingRanges.Concat(backup.LostRanges).Sum(range => range.Bytes);
-        bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || backup.HasPendingDeletion(view);
+        bool isWhole = isKnown && state.MissingRanges.IsEmpty;
+        long bytes = (hasBacklog ? backlog.Bytes : 0) + state.MissingRanges.Concat(state.LostRanges).Sum(range => range.Bytes);
+        bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || state.HasPendingDeletion(view);
         TimeSpan recordsAge = hasBacklog ? node.Time.GetElapsedTime(backlog.Since) : TimeSpan.Zero;
         TimeSpan incompleteAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
         return new BackupLag
@@ -178,7 +178,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             Bytes = Math.Max(bytes, lacksAnything ? 1 : 0),
             Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, incompleteAge.Ticks), positionsAge?.Ticks ?? 0)),
             HasUnknownAge = !isWhole || (hasBacklog && from < backlog.InheritedTo),
-            LostObjects = backup.LostRanges.Count,
+            LostObjects = state.LostRanges.Count,
             KnownPartitions = isKnown ? 1 : 0,
             UnknownPartitions = isKnown ? 0 : 1,
         };

@@ -4,28 +4,6 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
-internal enum BackupStep
-{
-    /// <summary>Compares the store with the log, because the leader does not know what the store has.</summary>
-    Reconcile,
-
-    /// <summary>Stores a start of the log that the <see cref="DeletionGate"/> has let through.</summary>
-    NoteDeletion,
-
-    Upload,
-
-    /// <summary>Writes a missing object again.</summary>
-    Repair,
-
-    Rewrite,
-
-    /// <summary>Deletes objects that are no longer needed.</summary>
-    Clean,
-
-    /// <summary>Compares the store with the log again: once an hour, and after a verification has found a fault.</summary>
-    Recheck,
-}
-
 /// <summary>Decides what a partition's backup needs next, and makes a job of that. Only the scheduler's thread calls it.</summary>
 internal sealed class PartitionSteps
 {
@@ -57,10 +35,10 @@ internal sealed class PartitionSteps
         backup.MeasureBacklog(view, now);
         _positions.Observe(backup, view);
         // An earlier leader may have left erased records in old objects. Only this leader's first cleaning shows that.
-        bool mayHaveOldObjects = !backup.IsStartKnown && PartitionBackup.HasCopy(view) && view.Remote.End > KafkaOffset.Zero;
+        bool mayHaveOldObjects = !backup.State.IsStartKnown && view.HasCopy() && view.Remote.End > KafkaOffset.Zero;
         if (mayHaveOldObjects && view.Config.EraseMs is not null) backup.Partition.Erasure.ExpectDeletion(_context.Node.Time);
         bool hasPositions = _context.Node.Level < FeatureLevel.Recoverable || backup.Positions.IsKnown;
-        if (hasPositions && (_context.Backups.IsWhole(backup, view) || !PartitionBackup.HasCopy(view))) backup.WholeAt = now;
+        if (hasPositions && (_context.Backups.IsWhole(backup.State, view) || !view.HasCopy())) backup.NoteWhole(now);
     }
 
     /// <summary>Null if nothing is due, or if the leadership has ended.</summary>
@@ -71,26 +49,21 @@ internal sealed class PartitionSteps
         if (view.Config.MayBeOutdated) return null; // The settings decide which objects are deleted.
         Update(backup, view);
         if (_positions.NextWrite(backup) is { } write) return write;
-        if (Choose(backup, view) is not { } step) return null;
-        bool isChore = step == BackupStep.Recheck || (step == BackupStep.Clean && view.Config.EraseMs is null);
-        return new Job(cancellation => Run(step, backup, view, cancellation)) { Bytes = BytesOf(step, backup, view), IsChore = isChore };
+        return Choose(backup, view) is { } step ? JobOf(step, backup, view) : null;
     }
 
     /// <summary>Updates the backup's state, as far as that needs no request to the store.</summary>
     private void Update(PartitionBackup backup, PartitionView view)
     {
         backup.MeasureBacklog(view, _context.Node.Time.GetTimestamp());
-        bool hasCopy = PartitionBackup.HasCopy(view);
-        if (!hasCopy)
-        {
-            backup.Invalidate();
-            backup.ForgetSettledRanges();
-        }
-
-        backup.ForgetLost(range => !hasCopy || !view.Remote.Lists(range));
-        bool isStoreEmpty = backup.Phase == BackupPhase.Checked && !backup.HasFoundRanges && !backup.HasWritten;
+        CopyState state = backup.State;
+        bool hasCopy = view.HasCopy();
+        if (!hasCopy && state.IsStartKnown) state = state.WithoutCopy();
+        if (!state.LostRanges.IsEmpty) state = state with { LostRanges = state.LostRanges.FindAll(view.Remote.Lists) };
+        bool isStoreEmpty = state is { Phase: BackupPhase.Checked, HasFoundRanges: false, HasWritten: false };
         // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
-        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) backup.AdvanceStoredStart(view.LogStartOffset);
+        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) state = state.WithStoredStart(view.LogStartOffset);
+        if (!ReferenceEquals(state, backup.State)) backup.Apply(_ => state);
     }
 
     /// <summary>
@@ -99,26 +72,44 @@ internal sealed class PartitionSteps
     /// </summary>
     private BackupStep? Choose(PartitionBackup backup, PartitionView view)
     {
-        if (!PartitionBackup.HasCopy(view)) return CleaningOf(backup, view);
-        if (backup.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
-        if (backup.StoredStart < backup.Settled.Start) return BackupStep.NoteDeletion;
+        CopyState state = backup.State;
+        if (!view.HasCopy()) return CleaningOf(state, backup, view);
+        if (state.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
+        if (state.StoredStart < state.Settled.Start) return BackupStep.NoteDeletion;
         // In the two remaining phases, Rewriting and Replacing, a rewrite is running.
-        if (backup.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
-        if (_context.Backups.NeedsRecheck(backup, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
+        if (state.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
+        if (RangeUpload.AwaitsConfirmation(state, view)) return BackupStep.Confirm;
+        if (_context.Backups.NeedsRecheck(state, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
-        bool cleansFirst = view.Config.EraseMs is not null && backup.IsWhole && backup.LastStep != BackupStep.Clean;
-        if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;
-        if (_rewrite.AwaitsUpload(backup, view)) return BackupStep.Upload;
+        bool cleansFirst = view.Config.EraseMs is not null && state.IsWhole && state.LastStep != BackupStep.Clean;
+        if (cleansFirst && CleaningOf(state, backup, view) is { } cleaning) return cleaning;
+        if (_rewrite.AwaitsUpload(backup.Partition, view, state)) return BackupStep.Upload;
         if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
         if (_upload.IsDue(backup, view)) return BackupStep.Upload;
-        if (!backup.MissingRanges.IsEmpty) return BackupStep.Repair;
-        return MayRecheck(backup, view) ? BackupStep.Recheck : CleaningOf(backup, view);
+        if (!state.MissingRanges.IsEmpty) return BackupStep.Repair;
+        return MayRecheck(backup, view) ? BackupStep.Recheck : CleaningOf(state, backup, view);
     }
 
     private bool MayRecheck(PartitionBackup backup, PartitionView view) =>
-        backup.CheckedAt < _context.CheckedSince && view.Remote.End > KafkaOffset.Zero && _described.Contains(backup.Partition.Id);
+        backup.State.CheckedAt < _context.CheckedSince && view.Remote.End > KafkaOffset.Zero && _described.Contains(backup.Partition.Id);
 
-    private BackupStep? CleaningOf(PartitionBackup backup, PartitionView view) => _cleaner.IsDue(backup, view) ? BackupStep.Clean : null;
+    private BackupStep? CleaningOf(CopyState state, PartitionBackup backup, PartitionView view) =>
+        _cleaner.IsDue(backup.Partition.Id, view, state) ? BackupStep.Clean : null;
+
+    private Job JobOf(BackupStep step, PartitionBackup backup, PartitionView view)
+    {
+        StepInput input = new(backup.Partition, view, backup.State);
+        bool writes = step is BackupStep.Upload or BackupStep.Repair or BackupStep.Rewrite;
+        return new Job(cancellation => ResultOf(Run(step, input, backup.Requests, cancellation)))
+        {
+            Bytes = BytesOf(step, backup, view),
+            IsChore = step == BackupStep.Recheck || (step == BackupStep.Clean && view.Config.EraseMs is null),
+            // The store may get an object although its job fails.
+            Starting = () => backup.Apply(state => state with { LastStep = step, HasWritten = state.HasWritten || writes }),
+        };
+
+        JobResult ResultOf(StepResult result) => new(result.HasAdvanced, result.Change is { } change ? () => backup.Apply(change) : null);
+    }
 
     private long BytesOf(BackupStep step, PartitionBackup backup, PartitionView view) => step switch
     {
@@ -127,42 +118,35 @@ internal sealed class PartitionSteps
         _ => 0,
     };
 
-    /// <summary>On the job's thread. False if the step has to wait.</summary>
-    private bool Run(BackupStep step, PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    /// <summary>On the job's thread.</summary>
+    private StepResult Run(BackupStep step, StepInput input, BackupRequests requests, CancellationToken cancellation) => step switch
     {
-        backup.LastStep = step;
-        return step switch
-        {
-            BackupStep.Reconcile or BackupStep.Recheck => Reconcile(backup, view, cancellation),
-            BackupStep.NoteDeletion => NoteDeletion(backup, cancellation),
-            BackupStep.Upload => _upload.Upload(backup, view, cancellation),
-            BackupStep.Repair => Repair(backup, view, cancellation),
-            BackupStep.Rewrite => _rewrite.TryRunNextStep(backup, view, cancellation),
-            _ => _cleaner.Clean(backup, view, cancellation),
-        };
+        BackupStep.Reconcile or BackupStep.Recheck => _reconciler.Reconcile(input, requests.DamagedKeys, cancellation),
+        BackupStep.NoteDeletion => NoteDeletion(input, cancellation),
+        BackupStep.Upload => _upload.Upload(input, cancellation),
+        BackupStep.Confirm => _upload.Confirm(input, cancellation),
+        BackupStep.Repair => Repair(input, cancellation),
+        BackupStep.Rewrite => _rewrite.RunNextStep(input, cancellation),
+        _ => _cleaner.Clean(input, cancellation),
+    };
+
+    private StepResult NoteDeletion(StepInput input, CancellationToken cancellation)
+    {
+        KafkaOffset start = input.State.Settled.Start;
+        DeletionNote.WriteStart(_context.Store, input.Id, input.View.Epoch, start, cancellation);
+        return StepResult.Done(state => state.WithStoredStart(start));
     }
 
-    private bool Reconcile(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    private StepResult Repair(StepInput input, CancellationToken cancellation)
     {
-        _cleaner.Invalidate(backup.Partition.Id);
-        return _reconciler.TryReconcile(backup, view, cancellation);
-    }
+        PartitionView view = input.View;
+        RemoteRange range = input.State.MissingRanges[0];
+        if (_upload.TryRepair(input, range, cancellation)) return StepResult.Done(NoLongerMissing);
+        if (view.Log.LogStartOffset != view.LocalStartOffset) return StepResult.Waits; // The next view shows the new deletion.
+        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && view.IsLocal(range);
+        if (mayRewrite) return _rewrite.RunNextStep(input, cancellation);
+        return StepResult.Done(state => NoLongerMissing(state) with { LostRanges = state.LostRanges.Add(range) });
 
-    private bool NoteDeletion(PartitionBackup backup, CancellationToken cancellation)
-    {
-        KafkaOffset start = backup.Settled.Start;
-        DeletionNote.WriteStart(_context.Store, backup.Partition.Id, backup.Epoch, start, cancellation);
-        backup.AdvanceStoredStart(start);
-        return true;
-    }
-
-    private bool Repair(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
-    {
-        if (_upload.TryRepair(backup, view, cancellation)) return true;
-        if (view.Log.LogStartOffset != view.LocalStartOffset) return false; // Records were deleted meanwhile. The next view shows that.
-        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && PartitionBackup.IsLocal(backup.MissingRanges[0], view);
-        if (mayRewrite) return _rewrite.TryRunNextStep(backup, view, cancellation);
-        backup.GiveUpRepair();
-        return true;
+        CopyState NoLongerMissing(CopyState state) => state with { MissingRanges = state.MissingRanges.Remove(range) };
     }
 }

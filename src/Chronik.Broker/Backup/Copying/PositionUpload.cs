@@ -54,14 +54,11 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     {
         if (_unlisted.Count == 0) return null;
         PartitionBackup[] unlisted = [.. _unlisted];
-        ILookup<string, string>? stored = null;
-        return new Job(List) { Succeeded = () => NoteListing(unlisted, stored!) };
-
-        bool List(CancellationToken cancellation)
+        return new Job(cancellation =>
         {
-            stored = StoredPositions.List(context.Store, StoredPositions.Prefix(_ownership.Number), cancellation);
-            return true;
-        }
+            ILookup<string, string> stored = StoredPositions.List(context.Store, StoredPositions.Prefix(_ownership.Number), cancellation);
+            return JobResult.Done(() => NoteListing(unlisted, stored));
+        });
     }
 
     public Job? NextPoll()
@@ -72,28 +69,24 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         BackupBarrier[] due =
             [.. waiting.SelectMany(write => write.Barriers!).Distinct().Where(barrier => barrier.IsPollDue(shortest, longest))];
         if (due.Length == 0) return null;
-        HashSet<BackupBarrier> reached = [];
-        return new Job(Poll) { Succeeded = () => Array.ForEach(waiting, write => write.Barriers!.RemoveAll(reached.Contains)) };
-
-        bool Poll(CancellationToken cancellation)
+        return new Job(cancellation =>
         {
-            reached.UnionWith(due.Where(barrier => barrier.PollIsReached(cancellation)));
-            return reached.Count > 0;
-        }
+            HashSet<BackupBarrier> reached = [.. due.Where(barrier => barrier.PollIsReached(cancellation))];
+            return new JobResult(reached.Count > 0, () => Array.ForEach(waiting, write => write.Barriers!.RemoveAll(reached.Contains)));
+        });
     }
 
     /// <summary>A job for the partition's lane.</summary>
     public Job? NextWrite(PartitionBackup backup)
     {
         if (backup.Positions.PendingWrite is not { Barriers.Count: 0 } next) return null;
-        string? key = null;
-        return new Job(Write) { Succeeded = () => NoteWrite(backup.Positions, next, key!) };
+        long count = _writeCount + 1;
+        return new Job(Write) { Starting = () => _writeCount = count };
 
-        bool Write(CancellationToken cancellation)
+        JobResult Write(CancellationToken cancellation)
         {
-            long count = Interlocked.Increment(ref _writeCount);
-            key = next.Positions.Write(context.Store, _ownership.Number, backup.Partition.Id, backup.Epoch, count, cancellation);
-            return true;
+            string key = next.Positions.Write(context.Store, _ownership.Number, backup.Partition.Id, backup.Epoch, count, cancellation);
+            return JobResult.Done(() => NoteWrite(backup.Positions, next, key));
         }
     }
 
@@ -102,13 +95,11 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     {
         if (_replacedKeys.Count == 0 || !deletions.MayTry) return null;
         string[] keys = [.. _replacedKeys];
-        return new Job(Delete) { Succeeded = () => _replacedKeys.RemoveRange(0, keys.Length) };
-
-        bool Delete(CancellationToken cancellation)
+        return new Job(cancellation =>
         {
             deletions.TryDelete(() => context.Store.Delete(keys, cancellation));
-            return true;
-        }
+            return JobResult.Done(() => _replacedKeys.RemoveRange(0, keys.Length));
+        });
     }
 
     private static IEnumerable<string> GroupsOf(StoredPositions positions) => positions.ShareStarts?.Keys.AsEnumerable() ?? [];
@@ -143,7 +134,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         if (positions.SavedAt is not { } savedAt) return true;
         bool hasSameGroups = positions.StoredGroups is { } stored && stored.SequenceEqual(GroupsOf(positions.Current));
         if (!hasSameGroups) return true;
-        return savedAt <= backup.LastFlushRequest.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
+        return savedAt <= backup.Requests.LastFlush.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
     }
 
     /// <summary>

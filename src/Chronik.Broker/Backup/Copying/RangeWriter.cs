@@ -10,29 +10,28 @@ namespace Chronik.Broker.Backup;
 /// Makes objects from committed batches of the local log. Reading and writing are separate calls, so that the caller can check the range
 /// in between. Each job has its own writer.
 /// </summary>
-internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, PartitionBackup backup, PartitionView view) : IDisposable
+internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, StepInput input) : IDisposable
 {
     private const int ReadBytes = 1 << 20;
     private const int FooterRoom = 1 << 10; // Enough unless many transactions were aborted.
 
+    private readonly PartitionView _view = input.View;
     private byte[] _content = [];
     private int _length;
-
-    private PartitionId Id => backup.Partition.Id;
 
     /// <summary>Reads the batches of the next object. Null if the log has none there.</summary>
     /// <param name="until">The last batch begins before this offset. If that batch is a hole, it is cut off at this offset.</param>
     /// <exception cref="StorageException">The log is damaged.</exception>
     public RemoteRange? Read(KafkaOffset from, KafkaOffset until)
     {
-        Reserve((int)Math.Min(view.Log.RangesFrom(from).Sum(range => range.Bytes), context.Options.RangeBytes + ReadBytes) + FooterRoom);
+        Reserve((int)Math.Min(_view.Log.RangesFrom(from).Sum(range => range.Bytes), context.Options.RangeBytes + ReadBytes) + FooterRoom);
         return Read(from, until, context.Options.RangeBytes);
     }
 
     /// <summary>Reads the batches of an object that is gone. Deleted records become a hole. False if they do not make that range.</summary>
     public bool TryReadAgain(RemoteRange range)
     {
-        KafkaOffset from = range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
+        KafkaOffset from = range.First > _view.LogStartOffset ? range.First : _view.LogStartOffset;
         if (Read(from, range.Next, int.MaxValue) is not { } read || read.Next != range.Next) return false;
 
         // A range begins inside a batch only if its first writer had compacted that batch away, so the lost object had a hole there.
@@ -56,7 +55,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         ReadOnlySpan<byte> content = Seal(range).Span;
         // An object ends with its checksum of 4 bytes.
         byte[] stored = new byte[sizeof(uint) + 1]; // One byte more shows that the object ends there.
-        int? count = context.Store.ReadPart(StoreKeys.Range(Id, range), content.Length - sizeof(uint), stored, cancellation);
+        int? count = context.Store.ReadPart(StoreKeys.Range(input.Id, range), content.Length - sizeof(uint), stored, cancellation);
         return count == sizeof(uint) && content.EndsWith(stored.AsSpan(0, sizeof(uint)));
     }
 
@@ -66,11 +65,10 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
     {
         ReadOnlyMemory<byte> content = Seal(range);
         IObjectStore store = context.Store;
-        string key = StoreKeys.Range(Id, range);
-        backup.HasWritten = true;
+        string key = StoreKeys.Range(input.Id, range);
         // Other content is no error if the log lists the range: another leader may have copied the missing object again, with more deleted
         // records.
-        if (!store.TryCreate(key, content, cancellation) && !view.Remote.Lists(range))
+        if (!store.TryCreate(key, content, cancellation) && !_view.Remote.Lists(range))
             throw new ObjectStoreException($"{store.Name}: {key} exists with other content. Does another cluster write to this store?");
         context.Status.Uploaded(content.Length);
     }
@@ -82,12 +80,12 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
     {
         List<StoredAbort> aborts =
         [
-            .. view.Transactions.AbortedBetween(range.First, range.Next)
+            .. _view.Transactions.AbortedBetween(range.First, range.Next)
                 .Select(abort => new StoredAbort(abort.ProducerId, abort.FirstOffset, abort.LastOffset)),
         ];
         int whole = _length + RangeObject.FooterBytes(aborts.Count);
         Reserve(whole);
-        RangeObject.Seal(_content.AsSpan(0, whole), Id, range, aborts);
+        RangeObject.Seal(_content.AsSpan(0, whole), input.Id, range, aborts);
         return _content.AsMemory(0, whole);
     }
 
@@ -100,7 +98,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         _length = 0;
         while (next < until && _length < maxBytes)
         {
-            BufferSlice batches = view.Log.ReadNextBatches(next, view.LastStableOffset, Math.Min(ReadBytes, maxBytes - _length));
+            BufferSlice batches = _view.Log.ReadNextBatches(next, _view.LastStableOffset, Math.Min(ReadBytes, maxBytes - _length));
             if (batches.Length == 0) break;
             try
             {
@@ -116,8 +114,8 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
 
                 if (walk.Damage is { } damage)
                 {
-                    view.Log.Distrust(next);
-                    throw new StorageException($"the log of {backup.Partition.Name} is damaged, {damage}") { IsDamage = true };
+                    _view.Log.Distrust(next);
+                    throw new StorageException($"the log of {input.Partition.Name} is damaged, {damage}") { IsDamage = true };
                 }
 
                 Add(batches.Span[..walk.Bytes]);
@@ -135,7 +133,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         if (maxTimestamp < 0) maxTimestamp = context.Node.NowMs;
         // An object's name includes a log start, and a restore obeys the newest one. So the name gets the settled start: the last one that
         // the DeletionGate has released.
-        return new RemoteRange(first, next, view.Epoch, backup.Settled.Start, _length, maxTimestamp)
+        return new RemoteRange(first, next, _view.Epoch, input.State.Settled.Start, _length, maxTimestamp)
         {
             TransactionsTo = context.Node.Level >= FeatureLevel.Verifiable ? transactionsTo : KafkaOffset.Zero,
         };

@@ -44,16 +44,18 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         }
     }
 
-    /// <summary>Compares, and records the result in the backup. False if the store is, or may be, ahead of this log.</summary>
-    public bool TryReconcile(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    /// <summary>Compares. The result has not advanced if the store is, or may be, ahead of this log.</summary>
+    /// <param name="damagedKeys">The keys of any partition's objects in which a verification has found damage.</param>
+    public StepResult Reconcile(StepInput input, IReadOnlyList<string> damagedKeys, CancellationToken cancellation)
     {
-        PartitionId id = backup.Partition.Id;
+        PartitionId id = input.Id;
+        PartitionView view = input.View;
         long began = _node.Time.GetTimestamp();
         List<StoredObject> objects = [.. _store.List(StoreKeys.Partition(id), cancellation)];
         HashSet<RemoteRange> existing = [.. StoreKeys.RangesAmong(objects, id)];
         if (_node.Level >= FeatureLevel.Recoverable)
         {
-            if (HaltIfStoreIsAhead(backup, view, existing, cancellation)) return false;
+            if (HaltIfStoreIsAhead(input, existing, cancellation) is { } halt) return halt;
             UpdateRangeList(id, view, objects, cancellation);
         }
 
@@ -63,25 +65,32 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         List<RemoteRange> irreparable = [];
         foreach (RemoteRange range in missing)
         {
-            if (view.Config.IsCopied && PartitionBackup.IsLocal(range, view)) repairable.Add(range);
+            if (view.Config.IsCopied && view.IsLocal(range)) repairable.Add(range);
             else irreparable.Add(range);
         }
 
-        LogMissing(backup.Partition, repairable, irreparable);
-        ImmutableList<RemoteRange> lost = [.. irreparable, .. RecheckDamaged(backup, objects, cancellation)];
-        backup.HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
-        backup.AdvanceStoredStart(FindStoredStart(objects, id, view));
-        backup.CompleteCheck(began, [.. repairable], lost);
-        return true;
+        LogMissing(input.Partition, repairable, irreparable);
+        ImmutableList<RemoteRange> lost = [.. irreparable, .. RecheckDamaged(id, objects, damagedKeys, cancellation)];
+        KafkaOffset storedStart = FindStoredStart(objects, id, view);
+        return StepResult.Done(state => state.WithStoredStart(storedStart) with
+        {
+            Phase = BackupPhase.Checked,
+            CheckedAt = began,
+            IsStartKnown = true,
+            HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero, // A listing may lack the last objects.
+            MissingRanges = [.. repairable],
+            LostRanges = lost,
+            Cleaning = state.Cleaning with { Last = null }, // The store may have changed.
+        });
     }
 
     /// <summary>Returns the ranges that a verification has found damaged, and that still are. Deletes the notes of the others.</summary>
-    private List<RemoteRange> RecheckDamaged(PartitionBackup backup, List<StoredObject> objects, CancellationToken cancellation)
+    private List<RemoteRange> RecheckDamaged(
+        PartitionId id, List<StoredObject> objects, IReadOnlyList<string> damagedKeys, CancellationToken cancellation)
     {
-        PartitionId id = backup.Partition.Id;
         List<DamageNote> notes = [.. DamageNote.Among(objects, id)];
         IEnumerable<RemoteRange> suspects =
-            backup.DamagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>().Union(notes.Select(note => note.Range));
+            damagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>().Union(notes.Select(note => note.Range));
         List<RemoteRange> damaged = [.. suspects.Where(range => FindDamage(_store, id, range, cancellation) is not null)];
         List<string> outdated = [.. notes.Where(note => !damaged.Contains(note.Range)).Select(note => note.Key)];
         if (outdated.Count > 0) deletions.TryDelete(() => _store.Delete(outdated, cancellation));
@@ -107,10 +116,10 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     /// True if an object that the log does not list shows that this cluster has forgotten committed records. Records that a recovery or
     /// relaxed durability may have lost do not count.
     /// </summary>
-    private static bool IsForgotten(RemoteRange range, PartitionBackup backup, PartitionView view)
+    private static bool IsForgotten(RemoteRange range, CopyState state, PartitionView view)
     {
         // If this leader has written nothing yet, an object of its epoch shows that the epoch was used before.
-        if (range.Epoch == view.Epoch) return !backup.HasWritten;
+        if (range.Epoch == view.Epoch) return !state.HasWritten;
         IEnumerable<int> epochs = view.Epochs.Starts.Select(start => start.Epoch.Value);
         int nextEpoch = epochs.FirstOrDefault(epoch => epoch > range.Epoch.Value, view.Epoch.Value);
         // An election raises the epoch by little, and a recovery by about RecoveryGaps.Epochs. Half of that tells the two apart.
@@ -119,31 +128,31 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     }
 
     /// <summary>
-    /// Returns true if the comparison must stop. If this cluster has written objects that it no longer knows of, closes the store for all
+    /// Returns a result if the comparison must stop. If this cluster has written objects that it no longer knows of, closes the store for all
     /// nodes. If a new leader may have written the objects, only invalidates the backup, so that the comparison is repeated.
     /// </summary>
-    private bool HaltIfStoreIsAhead(
-        PartitionBackup backup, PartitionView view, HashSet<RemoteRange> existing, CancellationToken cancellation)
+    private StepResult? HaltIfStoreIsAhead(StepInput input, HashSet<RemoteRange> existing, CancellationToken cancellation)
     {
+        (Partition partition, PartitionView view, CopyState state) = input;
         // A repeated trial restore gives a topic the same id and epochs, so unknown objects may be from the earlier trial.
-        if (RestoreJobs.IsTrial(_node, backup.Partition)) return false;
-        int formerEpoch = _ownership.FormerEpochOf(backup.Partition.Id, view);
+        if (RestoreJobs.IsTrial(_node, partition)) return null;
+        int formerEpoch = _ownership.FormerEpochOf(input.Id, view);
         List<RemoteRange> unknown = [.. existing.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
-        if (!unknown.Exists(range => IsForgotten(range, backup, view)))
+        if (unknown.Exists(range => IsForgotten(range, state, view)))
         {
-            if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return false;
-            // An object has a later epoch. Usually another replica has just become the leader, and this replica will soon step down.
-            backup.Invalidate();
-            backup.SawLaterEpochAt ??= _node.Time.GetTimestamp();
-            TimeSpan seenFor = _node.Time.GetElapsedTime(backup.SawLaterEpochAt.Value);
-            bool rulesOutNewLeader = view.Replicas.Count == 1 || seenFor > context.Options.LateRequests;
-            if (!rulesOutNewLeader) return true;
-            bool stillLeads = backup.Partition.View is { IsLeader: true } now && now.Epoch == view.Epoch;
-            if (!stillLeads) return true;
+            CloseStore();
+            return StepResult.Waits;
         }
 
-        _ownership.CloseStore($"it has newer records of {backup.Partition.Name} than the brokers", cancellation);
-        return true;
+        if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return null;
+        // An object has a later epoch. Usually another replica has just become the leader, and this replica will soon step down.
+        long seenAt = state.SawLaterEpochAt ?? _node.Time.GetTimestamp();
+        bool rulesOutNewLeader = view.Replicas.Count == 1 || _node.Time.GetElapsedTime(seenAt) > context.Options.LateRequests;
+        bool stillLeads = partition.View is { IsLeader: true } now && now.Epoch == view.Epoch;
+        if (rulesOutNewLeader && stillLeads) CloseStore();
+        return new StepResult(HasAdvanced: false, present => present.Invalidated() with { SawLaterEpochAt = seenAt });
+
+        void CloseStore() => _ownership.CloseStore($"it has newer records of {partition.Name} than the brokers", cancellation);
     }
 
     /// <summary>Writes the list of the ranges up to the last rewritten one, unless the store's newest list has exactly these.</summary>

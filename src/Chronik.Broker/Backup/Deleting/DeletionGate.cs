@@ -43,14 +43,17 @@ internal sealed class DeletionGate(BackupContext context)
     public void Observe(PartitionBackup backup, PartitionView view)
     {
         bool isErasureUrgent = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
-        if (backup.Pinned is { IsReleased: false } pinned) QueueDeletion(pinned.Release, isUrgent: isErasureUrgent);
-        if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
+        CopyState state = backup.State;
+        if (state.Pinned is { IsReleased: false } pinned)
+            QueueDeletion(() => backup.Apply(now => now.WithReleased(pinned)), isUrgent: isErasureUrgent);
+        if (state.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
         SettledLog log = new(view.LogStartOffset, view.Remote);
         // A deliberate bug that the simulator must find: the deletion is released without waiting.
-        if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) backup.ReleaseDeletions(log);
-        if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
-        QueueDeletion(() => backup.ReleaseDeletions(log),
-            isUrgent: isErasureUrgent || backup.Settled.Start < backup.LastFlushRequest.LogStart);
+        if (context.Options.PlantedFault == BackupFault.DeleteBeforeCopy) Release();
+        if (!state.IsStartKnown || !view.HasCopy()) return;
+        QueueDeletion(Release, isUrgent: isErasureUrgent || backup.State.Settled.Start < backup.Requests.LastFlush.LogStart);
+
+        void Release() => backup.Apply(now => now.WithSettled(log));
     }
 
     /// <summary>Queues a deletion, and does not block. Call it in each scan until the action has run.</summary>
@@ -73,7 +76,7 @@ internal sealed class DeletionGate(BackupContext context)
         ObjectStoreOptions options = context.Options;
         if (_round is not { } round) return null;
         if (!round.Barrier.IsPollDue(options.CheckInterval / 2, options.UploadInterval / PollsInInterval)) return null;
-        return new Job(round.Barrier.PollIsReached) { Succeeded = () => End(round) };
+        return new Job(cancellation => round.Barrier.PollIsReached(cancellation) ? JobResult.Done(() => End(round)) : JobResult.Waits);
     }
 
     private Round Begin(List<Action> releases, bool hurries, int number) =>

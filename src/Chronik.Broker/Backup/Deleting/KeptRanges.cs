@@ -19,9 +19,10 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
     /// <param name="unneeded">The ranges among them that the log will never name.</param>
     /// <returns>The keys, and the time until the next call is due. That time is null if nothing waits.</returns>
     public (List<string> Keys, TimeSpan? Wait) FindDeletable(
-        PartitionBackup backup, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
+        StepInput input, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
-        PartitionId partition = backup.Partition.Id;
+        PartitionId partition = input.Id;
+        PartitionView view = input.View;
         // The notes of a cluster that this one has replaced may be about other records with the same offsets.
         int formerEpoch = ownership.FormerEpochOf(partition, view);
         List<Note> notes = [];
@@ -36,7 +37,7 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         // that note must not count when the new object is deleted.
         List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
         notes.RemoveAll(outdated.Contains);
-        bool hasNewNote = WriteMissingNotes(backup, notes, unneeded, cancellation);
+        bool hasNewNote = WriteMissingNotes(input, notes, unneeded, cancellation);
 
         List<Note> expired = notes.FindAll(note => note.Left == TimeSpan.Zero);
         KafkaOffset expiredTo = HighestStartIn(expired);
@@ -44,7 +45,7 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         // A range list may go once a later one is old enough. If oldestKept is 0 or -1, all lists stay.
         List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
         int oldestKept = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
-        if (oldestKept > 0 && backup.HasPendingDeletion(view) && !CoversStoredStart(lists[oldestKept])) oldestKept = 0;
+        if (oldestKept > 0 && input.State.HasPendingDeletion(view) && !CoversStoredStart(lists[oldestKept])) oldestKept = 0;
         List<string> keys =
         [
             .. unneeded.Where(range => range.Next <= expiredTo || expired.Exists(note => note.Unused.Contains(range)))
@@ -62,20 +63,19 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
 
         // Until the store has the new log start, a restore begins at the stored one. If a list begins later, the older lists are needed.
         bool CoversStoredStart(RangeList list) =>
-            RangeList.TryRead(store, list.Object.Key, cancellation) is [var first, ..] && first.First <= backup.StoredStart;
+            RangeList.TryRead(store, list.Object.Key, cancellation) is [var first, ..] && first.First <= input.State.StoredStart;
     }
 
     private static KafkaOffset HighestStartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);
 
     /// <summary>False if no note was missing.</summary>
-    private bool WriteMissingNotes(PartitionBackup backup, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
+    private bool WriteMissingNotes(StepInput input, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
-        PartitionId partition = backup.Partition.Id;
-        KafkaOffset start = backup.StoredStart;
+        KafkaOffset start = input.State.StoredStart;
         bool hasAdvanced = start > HighestStartIn(notes);
-        if (hasAdvanced) DeletionNote.WriteStart(store, partition, backup.Epoch, start, cancellation);
+        if (hasAdvanced) DeletionNote.WriteStart(store, input.Id, input.View.Epoch, start, cancellation);
         List<RemoteRange> unlisted = unneeded.FindAll(range => range.Next > start && !notes.Exists(note => note.Unused.Contains(range)));
-        if (unlisted.Count > 0) DeletionNote.WriteUnused(store, partition, backup.Epoch, unlisted, cancellation);
+        if (unlisted.Count > 0) DeletionNote.WriteUnused(store, input.Id, input.View.Epoch, unlisted, cancellation);
         return hasAdvanced || unlisted.Count > 0;
     }
 

@@ -1,8 +1,10 @@
 namespace Chronik.Broker.Backup;
 
-/// <summary>Work that waits for the object store or for a replica, so it runs on a thread of its own.</summary>
-/// <param name="Run">Returns false if the work could not advance. Its lane then waits for the scheduler's next scan.</param>
-internal sealed record Job(Func<CancellationToken, bool> Run)
+/// <summary>
+/// Work that waits for the object store or for a replica, so it runs on a thread of its own. It changes nothing that the scheduler owns,
+/// but returns a result.
+/// </summary>
+internal sealed record Job(Func<CancellationToken, JobResult> Run)
 {
     /// <summary>The memory that the job needs for objects.</summary>
     public long Bytes { get; init; }
@@ -10,8 +12,17 @@ internal sealed record Job(Func<CancellationToken, bool> Run)
     /// <summary>True for housekeeping. Thousands of such jobs must not hold up the uploads.</summary>
     public bool IsChore { get; init; }
 
-    /// <summary>Called on the scheduler's thread after <see cref="Run"/> has returned true.</summary>
-    public Action? Succeeded { get; init; }
+    /// <summary>Called on the scheduler's thread before the job runs. For what must be remembered even if the job fails.</summary>
+    public Action? Starting { get; init; }
+}
+
+/// <param name="HasAdvanced">False if the work could not advance. Its lane then waits for the scheduler's next scan.</param>
+/// <param name="Apply">Called on the scheduler's thread.</param>
+internal readonly record struct JobResult(bool HasAdvanced, Action? Apply = null)
+{
+    public static JobResult Waits => new(HasAdvanced: false);
+
+    public static JobResult Done(Action? apply = null) => new(HasAdvanced: true, apply);
 }
 
 /// <summary>The threads of a scheduler. The simulator has its own.</summary>

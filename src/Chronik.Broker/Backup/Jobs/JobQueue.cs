@@ -76,8 +76,8 @@ internal sealed class JobQueue(
             }
 
             MakeIdle(outcome.Lane);
-            if (!outcome.HasAdvanced) continue;
-            outcome.Job.Succeeded?.Invoke();
+            outcome.Result.Apply?.Invoke();
+            if (!outcome.Result.HasAdvanced) continue;
             if (outcome.IsTransfer) Offer(outcome.Lane);
             else hasUnqueuedJobAdvanced = true;
         }
@@ -115,12 +115,13 @@ internal sealed class JobQueue(
         lane.State = LaneState.Running;
         lane.Since = time.GetTimestamp();
         if (isTransfer) AdjustUsage(job, 1);
+        job.Starting?.Invoke();
         threads.Start(cancellation =>
         {
             Outcome outcome = new(lane, job, isTransfer);
             try
             {
-                outcome.HasAdvanced = job.Run(cancellation);
+                outcome.Result = job.Run(cancellation);
             }
             catch (Exception failure)
             {
@@ -168,7 +169,7 @@ internal sealed class JobQueue(
 
     private sealed record Outcome(JobLane Lane, Job Job, bool IsTransfer)
     {
-        public bool HasAdvanced { get; set; }
+        public JobResult Result { get; set; }
 
         public Exception? Failure { get; set; }
     }

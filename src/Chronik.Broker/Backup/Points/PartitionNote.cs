@@ -27,7 +27,7 @@ internal sealed class PartitionNote
     {
         _id = partition.Id;
         _epoch = view.Epoch;
-        _copiedTo = PartitionBackup.UncopiedFrom(view);
+        _copiedTo = view.UncopiedFrom();
         _openDeliveries = [.. view.Deliveries.Open.Values];
         Positions = PartitionPositions.Of(node, _id, view);
         if (view.IsRestoring) return;

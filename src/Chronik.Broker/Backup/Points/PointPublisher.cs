@@ -50,11 +50,14 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         TimeSpan overdue = _dueSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
         PointReport news =
             published with { Obstacle = _obstacle, Overdue = overdue, Age = (_time.GetUtcNow() - published.Time) ?? overdue };
-        return new Job(Poll) { Succeeded = MakePointDue };
+        return new Job(Poll);
 
-        bool Poll(CancellationToken cancellation) =>
-            context.Replicas.AskForPoint(new PointRequest(PointStep.Poll, news.Id) { News = news }, nodes: null, cancellation)
-                .Any(answer => answer.NeedsPoint);
+        JobResult Poll(CancellationToken cancellation)
+        {
+            PointRequest request = new(PointStep.Poll, news.Id) { News = news };
+            bool isNeeded = context.Replicas.AskForPoint(request, nodes: null, cancellation).Any(answer => answer.NeedsPoint);
+            return isNeeded ? JobResult.Done(MakePointDue) : JobResult.Waits;
+        }
 
         void MakePointDue()
         {
@@ -65,20 +68,14 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     public Job? NextPoint()
     {
         if (!context.Ownership.IsOwner) return null;
-        if (_published is null) return ReadNewest();
+        if (_published is null) return new Job(ReadNewest);
         return _dueSince is not null && _time.GetElapsedTime(_backoff.Since) >= _backoff.Length ? Attempt() : null;
     }
 
-    private Job ReadNewest()
+    private JobResult ReadNewest(CancellationToken cancellation)
     {
-        (string Key, byte[] Bytes)? found = null;
-        return new Job(Read) { Succeeded = TakeNewest };
-
-        bool Read(CancellationToken cancellation)
-        {
-            found = RestorePoint.FindLatest(context.Store, context.Ownership.Number, cancellation);
-            return true;
-        }
+        (string Key, byte[] Bytes)? found = RestorePoint.FindLatest(context.Store, context.Ownership.Number, cancellation);
+        return JobResult.Done(TakeNewest);
 
         void TakeNewest()
         {
@@ -100,24 +97,22 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     {
         _attempts++;
         PointId id = new(epoch.Value, _attempts);
-        IReadOnlyList<StoredTopic> described = DescribedTopics;
+        (IReadOnlyList<StoredTopic> described, RestorePoint? previous, TimeSpan holdLimit) = (DescribedTopics, _newest, _holdLimit);
         long began = _time.GetTimestamp();
-        RestorePoint? point = null;
-        TimeSpan heldFor = TimeSpan.Zero;
-        return new Job(Run) { Succeeded = () => NoteResult(point, heldFor, _time.GetElapsedTime(began)) };
+        return new Job(Run);
 
-        // Returns true also for a failed attempt, so that NoteResult runs. The point is null then.
-        bool Run(CancellationToken cancellation)
+        JobResult Run(CancellationToken cancellation)
         {
-            PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = _holdLimit };
-            RestorePoint? noted = attempt.Run(_newest, described);
-            heldFor = attempt.HoldDuration;
+            PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = holdLimit };
+            RestorePoint? noted = attempt.Run(previous, described);
             _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
-            if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return true;
+            if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return Ended(point: null);
             noted!.Write(context.Store, context.Ownership.Number, cancellation);
             deletions.TryDelete(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
-            point = noted;
-            return true;
+            return Ended(noted);
+
+            JobResult Ended(RestorePoint? point) =>
+                JobResult.Done(() => NoteResult(point, attempt.HoldDuration, _time.GetElapsedTime(began)));
         }
     }
 

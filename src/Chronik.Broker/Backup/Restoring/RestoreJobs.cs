@@ -59,7 +59,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
             PartitionView view = partition.PublishedView;
             if (view.Leader.IsSome) partition.Restore = null; // Another node leads.
             if (!view.IsRestoring || view.Leader.IsSome || partition.HasStopped) return null;
-            return new Job(cancellation => TryContinue(partition, ref restore, cancellation))
+            return new Job(cancellation => new(TryContinue(partition, ref restore, cancellation)))
             {
                 Bytes = restore?.NextBytes(view.HighWatermark) ?? 0,
             };
