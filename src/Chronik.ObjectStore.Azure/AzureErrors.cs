@@ -14,7 +14,12 @@ internal sealed class AzureErrors(AzureLocation location, string variable, TimeS
         OperationCanceledException => ConnectionErrors.TimeoutError(location.Name, timeout, failure),
         RequestFailedException { Status: 0, InnerException: { } cause } => ToStoreException(cause),
         HttpRequestException or IOException => ConnectionErrors.ToStoreException(location.Name, failure),
-        RequestFailedException refused => new($"{location.Name}: {AdviceFor(refused)}") { IsTransient = IsTransient(refused) },
+        RequestFailedException refused => new($"{location.Name}: {AdviceFor(refused)}")
+        {
+            IsTransient = IsTransient(refused),
+            IsBusy = IsTransient(refused),
+            IsArchived = refused.ErrorCode is "BlobArchived" or "BlobBeingRehydrated",
+        },
         AuthenticationFailedException => new(
             $"{location.Name}: credentials={location.Credentials} got no token: {FirstLine(failure)}. Check {variable}, and that the "
             + "identity is assigned to this machine or service account.",
@@ -40,8 +45,7 @@ internal sealed class AzureErrors(AzureLocation location, string variable, TimeS
             $"access is denied ({refused.ErrorCode}). An identity needs the role Storage Blob Data Contributor. A SAS needs to read, "
             + $"write, delete and list in the container {location.Container}.",
         "KeyBasedAuthenticationNotPermitted" => "the account forbids keys. Use credentials=workload-identity or managed-identity.",
-        "BlobArchived" or "BlobBeingRehydrated" =>
-            "an object is in the archive tier. Rehydrate it, and exclude the store from lifecycle rules that archive.",
+        "BlobArchived" or "BlobBeingRehydrated" => $"an object cannot be read: {ObjectStoreException.InArchive}.",
         "BlobImmutableDueToPolicy" or "BlobImmutableDueToLegalHold" =>
             "an immutability policy or a legal hold forbids deletions, so the store grows. Use a container without them.",
         "SnapshotsPresent" => "an object cannot be deleted, because it has snapshots. Delete them.",

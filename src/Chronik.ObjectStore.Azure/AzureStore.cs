@@ -10,7 +10,7 @@ using Chronik.Storage;
 namespace Chronik.ObjectStore;
 
 /// <summary>A container in Azure Blob Storage.</summary>
-internal sealed class AzureStore : IVersionedStore
+internal sealed class AzureStore : IVersionedStore, IScannedStore
 {
     /// <summary>The SDK's default is the newest version, which emulators and some regions do not know yet.</summary>
     private const BlobClientOptions.ServiceVersion ApiVersion = BlobClientOptions.ServiceVersion.V2025_01_05;
@@ -79,18 +79,38 @@ internal sealed class AzureStore : IVersionedStore
     public bool Exists(string key, CancellationToken cancellation) =>
         Call(() => UnlessMissingAsync(Blob(key).GetPropertiesAsync(cancellationToken: cancellation)), cancellation) is not null;
 
-    /// <summary>An account with a hierarchical namespace lists in another order, so the whole list must be sorted.</summary>
-    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
-        Call(() => ListAsync(prefix, cancellation), cancellation).OrderBy(found => found.Key, StringComparer.Ordinal);
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => this.ListInOrder(prefix, cancellation);
+
+    public IEnumerable<StoredObject> ScanPages(string prefix, CancellationToken cancellation)
+    {
+        string? next = null;
+        do
+        {
+            Page<BlobItem> page = Call(() => ReadPageAsync(prefix, next, cancellation), cancellation);
+            // An account with a hierarchical namespace lists its folders as blobs.
+            foreach (BlobItem found in page.Values.Where(blob => blob.Metadata?.ContainsKey("hdi_isfolder") != true))
+            {
+                yield return new StoredObject(found.Name[_prefix.Length..], found.Properties.LastModified ?? default)
+                {
+                    IsArchived = found.Properties.AccessTier == AccessTier.Archive,
+                };
+            }
+
+            next = page.ContinuationToken;
+        }
+        while (!string.IsNullOrEmpty(next));
+    }
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation)
     {
+        DeletionFailures failures = new();
         Call(DeleteAllAsync, cancellation);
+        failures.ThrowFirst();
 
         async Task<bool> DeleteAllAsync()
         {
             ParallelOptions options = new() { MaxDegreeOfParallelism = ConcurrentRequests.Usual, CancellationToken = cancellation };
-            await Parallel.ForEachAsync(keys, options, DeleteAsync).ConfigureAwait(false);
+            await Parallel.ForEachAsync(keys, options, (key, token) => DeleteAsync(key, failures, token)).ConfigureAwait(false);
             return true;
         }
     }
@@ -161,26 +181,25 @@ internal sealed class AzureStore : IVersionedStore
         }
     }
 
-    private async Task<List<StoredObject>> ListAsync(string prefix, CancellationToken cancellation)
+    private Task<Page<BlobItem>> ReadPageAsync(string prefix, string? marker, CancellationToken cancellation)
     {
-        List<StoredObject> objects = [];
         GetBlobsOptions options = new() { Prefix = _prefix + prefix, Traits = BlobTraits.Metadata };
         options.ResponseFormat = StorageResponseFormat.Xml; // ApiVersion supports no other format.
-        await foreach (BlobItem found in _container.Value.GetBlobsAsync(options, cancellation).ConfigureAwait(false))
-        {
-            // An account with a hierarchical namespace lists its folders as blobs.
-            if (found.Metadata?.ContainsKey("hdi_isfolder") == true) continue;
-            objects.Add(new StoredObject(found.Name[_prefix.Length..], found.Properties.LastModified ?? default));
-        }
-
-        return objects;
+        return _container.Value.GetBlobsAsync(options, cancellation).AsPages(marker).FirstAsync(cancellation).AsTask();
     }
 
-    private async ValueTask DeleteAsync(string key, CancellationToken cancellation)
+    private async ValueTask DeleteAsync(string key, DeletionFailures failures, CancellationToken cancellation)
     {
-        using Response? answer = await UnlessMissingAsync(Blob(key).DeleteAsync(cancellationToken: cancellation)).ConfigureAwait(false);
-        if (answer is null) return;
-        _wasDeletionSoft = answer.Headers.TryGetValue("x-ms-delete-type-permanent", out string? permanent) && permanent == "false";
+        try
+        {
+            using Response? answer = await UnlessMissingAsync(Blob(key).DeleteAsync(cancellationToken: cancellation)).ConfigureAwait(false);
+            if (answer is null) return;
+            _wasDeletionSoft = answer.Headers.TryGetValue("x-ms-delete-type-permanent", out string? permanent) && permanent == "false";
+        }
+        catch (RequestFailedException refused) when (failures.Tolerates(_errors.ToStoreException(refused)))
+        {
+            // The other blobs must still go.
+        }
     }
 
     /// <summary>The SDK's blocking methods would bypass <see cref="BufferingHandler"/>, so every request is asynchronous.</summary>

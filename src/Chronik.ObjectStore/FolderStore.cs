@@ -5,7 +5,7 @@ namespace Chronik.ObjectStore;
 
 /// <summary>Stores objects in a folder, on a disk of its own or mounted from another machine.</summary>
 /// <remarks>An object is first written to an "unfinished" file with a temporary name, which gets its final name after the sync.</remarks>
-internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
+internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
 {
     private const string UnfinishedPrefix = ".unfinished-";
 
@@ -73,27 +73,32 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 
     public bool Exists(string key, CancellationToken cancellation) => Call(() => File.Exists(PathOf(key)), cancellation);
 
-    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Call<IEnumerable<StoredObject>>(() =>
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => this.ListInOrder(prefix, cancellation);
+
+    public IEnumerable<StoredObject> ScanPages(string prefix, CancellationToken cancellation)
     {
-        return FilesBelow(prefix).Where(key => !IsUnfinished(key)).Order(StringComparer.Ordinal).Select(Describe).ToList();
+        using IEnumerator<StoredObject[]> pages = Call(
+            () => FilesBelow(prefix).Where(key => !IsUnfinished(key)).Select(Describe).Chunk(StoreScans.PageLength).GetEnumerator(),
+            cancellation);
+        while (Call(pages.MoveNext, cancellation))
+            foreach (StoredObject found in pages.Current) yield return found;
 
         StoredObject Describe(string key)
         {
             cancellation.ThrowIfCancellationRequested();
             return new StoredObject(key, File.GetLastWriteTimeUtc(PathOf(key)));
         }
-    }, cancellation);
+    }
 
-    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>
+    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation)
     {
-        foreach (string path in keys.Select(PathOf).Where(File.Exists))
+        cancellation.ThrowIfCancellationRequested();
+        DeletionFailures.DeleteEach(keys.Select(PathOf), path => Call(() =>
         {
-            cancellation.ThrowIfCancellationRequested();
-            disk.Delete(path);
-        }
-
-        return true;
-    }, cancellation);
+            if (File.Exists(path)) disk.Delete(path);
+            return true;
+        }, cancellation));
+    }
 
     /// <remarks>If a write is still running, it fails when it tries to give the deleted file its final name.</remarks>
     public void DeleteUnfinished(string prefix, CancellationToken cancellation) => Call(() =>

@@ -59,12 +59,25 @@ public interface IObjectStore : IDisposable
 /// <summary>An object in a list.</summary>
 /// <param name="Written">When it was written, by the store's clock.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StoredObject(string Key, DateTimeOffset Written);
+public readonly record struct StoredObject(string Key, DateTimeOffset Written)
+{
+    /// <summary>True if the object is in an archive tier, where nobody can read it.</summary>
+    internal bool IsArchived { get; init; }
+}
 
 /// <summary>The store failed. The message says how to fix it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ObjectStoreException(string message, Exception? inner = null) : Exception(message, inner)
 {
+    internal const string InArchive =
+        "it is in an archive tier. Rehydrate it, and exclude the store from lifecycle rules that archive";
+
     /// <summary>True if a later try may succeed without any action.</summary>
     public bool IsTransient { get; init; }
+
+    /// <summary>True if the store has answered, and wants the request again after a pause.</summary>
+    internal bool IsBusy { get; init; }
+
+    /// <summary>True if the object that should be read is in an archive tier.</summary>
+    internal bool IsArchived { get; init; }
 }

@@ -9,9 +9,10 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>A bucket in S3, or in a compatible server. Credentials come from the SDK's usual places.</summary>
-internal sealed class S3Store : IVersionedStore
+internal sealed class S3Store : IVersionedStore, IScannedStore
 {
     private const string ChecksumName = "chronik-crc32c";
+    private const string Archived = "InvalidObjectState";
     private const int MostDeletedAtOnce = 1000;
     private const int SendBufferBytes = 64 << 10; // With the SDK's 8 KiB, an upload spends its time in system calls.
 
@@ -129,7 +130,9 @@ internal sealed class S3Store : IVersionedStore
         }
     }
 
-    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation)
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => this.ListInOrder(prefix, cancellation);
+
+    public IEnumerable<StoredObject> ScanPages(string prefix, CancellationToken cancellation)
     {
         string? next = null;
         do
@@ -137,35 +140,41 @@ internal sealed class S3Store : IVersionedStore
             ListObjectsV2Request request = new() { BucketName = _bucket, Prefix = _prefix + prefix, ContinuationToken = next };
             ListObjectsV2Response page = Call(() => _client.ListObjectsV2Async(request, cancellation).GetAwaiter().GetResult());
             foreach (S3Object found in page.S3Objects ?? [])
-                yield return new StoredObject(found.Key[_prefix.Length..], found.LastModified ?? default(DateTime));
+            {
+                yield return new StoredObject(found.Key[_prefix.Length..], found.LastModified ?? default(DateTime))
+                {
+                    IsArchived = found.StorageClass == S3StorageClass.Glacier || found.StorageClass == S3StorageClass.DeepArchive,
+                };
+            }
+
             next = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (next is not null);
     }
 
-    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation)
-    {
-        foreach (string[] some in keys.Chunk(MostDeletedAtOnce))
-        {
-            DeleteObjectsRequest request = new()
-            {
-                BucketName = _bucket,
-                Quiet = true,
-                Objects = [.. some.Select(key => new KeyVersion { Key = _prefix + key })],
-            };
-            try
-            {
-                Call(() => _client.DeleteObjectsAsync(request, cancellation).GetAwaiter().GetResult());
-            }
-            catch (ObjectStoreException refused) when (RefusesBatchDelete(refused))
-            {
-                foreach (string key in some)
-                    Call(() => _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
-            }
-        }
-    }
+    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
+        DeletionFailures.DeleteEach(keys.Chunk(MostDeletedAtOnce), some => DeleteBatch(some, cancellation));
 
     public void Dispose() => _client.Dispose();
+
+    private void DeleteBatch(string[] keys, CancellationToken cancellation)
+    {
+        DeleteObjectsRequest request = new()
+        {
+            BucketName = _bucket,
+            Quiet = true,
+            Objects = [.. keys.Select(key => new KeyVersion { Key = _prefix + key })],
+        };
+        try
+        {
+            Call(() => _client.DeleteObjectsAsync(request, cancellation).GetAwaiter().GetResult());
+        }
+        catch (ObjectStoreException refused) when (RefusesBatchDelete(refused))
+        {
+            DeletionFailures.DeleteEach(
+                keys, key => Call(() => _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult()));
+        }
+    }
 
     /// <summary>False if the object does not exist.</summary>
     private bool TryGet(string key, ByteRange? range, Download download, CancellationToken cancellation)
@@ -195,7 +204,12 @@ internal sealed class S3Store : IVersionedStore
         }
         catch (AmazonS3Exception refused)
         {
-            throw new ObjectStoreException($"{Name}: {AdviceFor(refused)}", refused) { IsTransient = IsTransient(refused) };
+            throw new ObjectStoreException($"{Name}: {AdviceFor(refused)}", refused)
+            {
+                IsTransient = IsTransient(refused),
+                IsBusy = IsTransient(refused),
+                IsArchived = refused.ErrorCode == Archived,
+            };
         }
         catch (TimeoutException late)
         {
@@ -234,6 +248,7 @@ internal sealed class S3Store : IVersionedStore
     private string AdviceFor(AmazonS3Exception refused) => refused.ErrorCode switch
     {
         "NoSuchBucket" => $"there is no bucket {_bucket}. Create it, or correct its name in chronik.remote.store or --from.",
+        Archived => $"an object cannot be read: {ObjectStoreException.InArchive}.",
         "RequestTimeTooSkewed" => "the clock of this machine is wrong by 15 minutes or more, and the store refuses every request. Set it.",
         "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "ExpiredToken" or "InvalidToken" =>
             $"the credentials are refused ({refused.ErrorCode}). They come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, or "

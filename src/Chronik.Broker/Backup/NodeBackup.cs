@@ -182,6 +182,6 @@ internal sealed class NodeBackup
     {
         if (_node.ObjectStore is not { } store) throw new ObjectStoreException(ClusterRestore.NoStore);
         RequireLevel(_node.Metadata.Image, purpose, level);
-        return store.Options with { Store = store.Store };
+        return store.Options with { Store = new PatientStore(store.Store, store.Options.BusyPatience) };
     }
 }

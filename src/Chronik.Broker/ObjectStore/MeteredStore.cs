@@ -3,7 +3,7 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.ObjectStore;
 
 /// <summary>Counts the requests to a store, and their failures.</summary>
-internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status) : IObjectStore
+internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status) : IScannedStore
 {
     public string Name => store.Name;
 
@@ -19,6 +19,22 @@ internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status)
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
         Count("list", () => store.List(prefix, cancellation).ToList());
+
+    public IEnumerable<StoredObject> ScanPages(string prefix, CancellationToken cancellation)
+    {
+        // The inner store may fail before its first object.
+        using IEnumerator<StoredObject[]> pages = Lazily().Chunk(StoreScans.PageLength).GetEnumerator();
+        while (Count("list", pages.MoveNext))
+        {
+            foreach (StoredObject found in pages.Current) yield return found;
+            if (pages.Current.Length < StoreScans.PageLength) yield break;
+        }
+
+        IEnumerable<StoredObject> Lazily()
+        {
+            foreach (StoredObject found in store.Scan(prefix, cancellation)) yield return found;
+        }
+    }
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Count("delete", () =>
     {

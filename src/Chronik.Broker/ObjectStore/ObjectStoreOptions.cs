@@ -37,6 +37,9 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>How long a verification waits for uploads that do not advance.</summary>
     internal TimeSpan UploadPatience { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>For how long an operator's command repeats a request that a busy store refuses.</summary>
+    internal TimeSpan BusyPatience { get; init; } = PatientStore.UsualPatience;
+
     /// <summary>How long a stop and a verification wait for a restore point that does not advance.</summary>
     internal TimeSpan PointPatience { get; init; } = TimeSpan.FromSeconds(4);
 

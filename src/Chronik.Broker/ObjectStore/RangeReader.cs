@@ -43,6 +43,10 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
         {
             return Fail($"{name}: {key} in {store.Name} is damaged: {damage.Message}. Put an intact copy in its place.");
         }
+        catch (ObjectStoreException refusal) when (refusal.IsArchived)
+        {
+            return Fail($"{name}: {key} in {store.Name} cannot be read: {ObjectStoreException.InArchive}.");
+        }
         catch (OperationCanceledException)
         {
             return Fail($"{store.Name} did not answer within {options.ReadDeadline.TotalSeconds:0} s: old records cannot be read now");

@@ -70,7 +70,7 @@ public sealed class MemoryStore : IObjectStore
         {
             Calls++;
             StoreFault fault = NextFault();
-            if (fault == StoreFault.Throttled) throw new ObjectStoreException("slow down") { IsTransient = true };
+            if (fault == StoreFault.Throttled) throw new ObjectStoreException("slow down") { IsTransient = true, IsBusy = true };
             T result = call();
             if (fault == StoreFault.Repeated) result = call();
             return fault == StoreFault.AnswerLost ? throw new ObjectStoreException("no answer came") { IsTransient = true } : result;

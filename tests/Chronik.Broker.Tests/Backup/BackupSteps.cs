@@ -29,6 +29,7 @@ internal static class BackupSteps
         PauseAfterFailure = TimeSpan.FromMilliseconds(100),
         CleaningDelay = TimeSpan.Zero,
         PointPatience = TimeSpan.FromMilliseconds(500),
+        BusyPatience = TimeSpan.FromMilliseconds(200),
         RangeBytes = 5_000,
     };
 

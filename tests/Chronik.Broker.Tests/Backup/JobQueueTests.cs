@@ -63,6 +63,22 @@ public sealed class JobQueueTests : IJobThreads
     }
 
     [Fact]
+    public void A_busy_store_is_a_problem_only_if_it_stays_busy()
+    {
+        JobLane lane = new(() => new Job(_ => throw new ObjectStoreException("slow down") { IsBusy = true }));
+        List<string?> problems = [];
+        for (int tries = 0; tries < 4; tries++)
+        {
+            _jobs.StartAtOnce(lane);
+            EndOne();
+            problems.Add(_jobs.Problem);
+            _time.Advance(TimeSpan.FromSeconds(10));
+        }
+
+        Assert.Equal([null, null, null, "slow down"], problems);
+    }
+
+    [Fact]
     public void A_backlog_keeps_its_age_while_its_first_part_is_copied()
     {
         BacklogAge age = new(firstLook: 0);

@@ -16,9 +16,8 @@ namespace Chronik.Broker.Backup;
 internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat heartbeat, StoreDeletions deletions, DeletionDelay delay)
 {
     private readonly NodeContext _node = context.Node;
-    private readonly DescriptionCleaner _cleaner = new(context, delay);
+    private readonly DescriptionCleaner _cleaner = new(context, deletions, delay);
     private Term? _term; // Null unless this node is the controller.
-    private (long Since, TimeSpan Wait)? _nextCleaning; // Null if no old description waits for its deletion.
 
     /// <summary>Null unless this node is the controller at level 7, and has described the cluster in the store.</summary>
     public PointPublisher? Points =>
@@ -83,25 +82,12 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
 
     public Job? NextCleaning()
     {
-        if (_term is not { HasPassedCheck: true, Log.View.IsLeader: true } || !deletions.MayTry) return null;
-        if (heartbeat.IsCleaningDue) return new Job(cancellation => new(deletions.TryDelete(() => heartbeat.Clean(cancellation))));
-        if (_nextCleaning is not { } due || _node.Time.GetElapsedTime(due.Since) < due.Wait) return null;
-        return new Job(Clean);
+        if (_term is not { HasPassedCheck: true, Log.View.IsLeader: true }) return null;
+        bool cleansHeartbeats = heartbeat.IsCleaningDue && deletions.MayTry(heartbeat);
+        return cleansHeartbeats ? new Job(CleanHeartbeats) : _cleaner.NextJob();
 
-        JobResult Clean(CancellationToken cancellation)
-        {
-            TimeSpan? wait = null;
-            bool isClean = context.Ownership.Confirm(cancellation) && deletions.TryDelete(() => wait = _cleaner.Clean(cancellation));
-            return isClean ? JobResult.Done(() => TakeResult(wait)) : JobResult.Waits;
-        }
-
-        void TakeResult(TimeSpan? wait)
-        {
-            if (_nextCleaning != due) return; // A new description has planned its own cleaning meanwhile.
-            TimeSpan shortest = context.Options.CheckInterval;
-            if (wait is { } left) _nextCleaning = (_node.Time.GetTimestamp(), left > shortest ? left : shortest);
-            else _nextCleaning = null;
-        }
+        JobResult CleanHeartbeats(CancellationToken cancellation) =>
+            new(deletions.TryDelete(heartbeat, () => heartbeat.Clean(cancellation)));
     }
 
     /// <summary>Closes the store for all nodes if the cluster was started from outdated data directories.</summary>
@@ -117,7 +103,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     /// <param name="takenAt">The timestamp at which the image was the latest.</param>
     private void RememberDescription(Term term, WrittenDescription written, MetadataImage image, KafkaOffset end, long takenAt)
     {
-        if (written.Key != term.DescriptionKey) _nextCleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
+        if (written.Key != term.DescriptionKey) _cleaner.NoteWritten(written.Key);
         term.DescriptionKey = written.Key;
         term.Points.DescribedTopics = written.Topics;
         IEnumerable<Guid> deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)));

@@ -93,11 +93,11 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     /// <summary>Deletes the objects that newer ones have replaced. If that fails, the next listing finds them again.</summary>
     public Job? NextCleaning()
     {
-        if (_replacedKeys.Count == 0 || !deletions.MayTry) return null;
+        if (_replacedKeys.Count == 0 || !deletions.MayTry(this)) return null;
         string[] keys = [.. _replacedKeys];
         return new Job(cancellation =>
         {
-            deletions.TryDelete(() => context.Store.Delete(keys, cancellation));
+            deletions.TryDelete(this, () => context.Store.Delete(keys, cancellation));
             return JobResult.Done(() => _replacedKeys.RemoveRange(0, keys.Length));
         });
     }

@@ -93,7 +93,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
             damagedKeys.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>().Union(notes.Select(note => note.Range));
         List<RemoteRange> damaged = [.. suspects.Where(range => FindDamage(_store, id, range, cancellation) is not null)];
         List<string> outdated = [.. notes.Where(note => !damaged.Contains(note.Range)).Select(note => note.Key)];
-        if (outdated.Count > 0) deletions.TryDelete(() => _store.Delete(outdated, cancellation));
+        if (outdated.Count > 0) deletions.TryDelete(id, () => _store.Delete(outdated, cancellation));
         return damaged;
     }
 

@@ -5,18 +5,47 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Deletes older descriptions, and the objects of topics that only these contain. Such topics are deleted, unless a later restore has
-/// brought them back with their ids. The calls block.
+/// brought them back with their ids. Only the scheduler's thread calls it.
 /// </summary>
-internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay delay)
+/// <remarks>
+/// Leaders may still write to a topic that has just left the description. So a description replaces the older ones only when it has
+/// "settled": after <see cref="Partitions.ObjectStoreOptions.CleaningDelay"/>. Later descriptions do not postpone that.
+/// </remarks>
+internal sealed class DescriptionCleaner(BackupContext context, StoreDeletions deletions, DeletionDelay delay)
 {
     private readonly IObjectStore _store = context.Store;
+    private readonly TimeProvider _time = context.Node.Time;
+    private readonly Queue<(string Key, long WrittenAt)> _unsettled = [];
+    private string? _settledKey;
+    private Cleaning? _last;
 
-    /// <summary>Returns the time until more can be deleted; null if only the newest description is left.</summary>
+    public void NoteWritten(string key) => _unsettled.Enqueue((key, _time.GetTimestamp()));
+
+    public Job? NextJob()
+    {
+        TimeSpan settling = context.Options.CleaningDelay;
+        while (_unsettled.TryPeek(out (string Key, long WrittenAt) oldest) && _time.GetElapsedTime(oldest.WrittenAt) >= settling)
+            _settledKey = _unsettled.Dequeue().Key;
+        if (_settledKey is not { } key || !deletions.MayTry(this)) return null;
+        TimeSpan? wait = _last?.Key == key ? _last.Wait : settling / 2; // Metadata that change all the time cause few listings.
+        bool isDue = _last is null || _time.GetElapsedTime(_last.At) >= wait;
+        return isDue ? new Job(Run) : null;
+
+        JobResult Run(CancellationToken cancellation)
+        {
+            TimeSpan? left = null;
+            bool isClean = context.Ownership.Confirm(cancellation) && deletions.TryDelete(this, () => left = Clean(key, cancellation));
+            if (left < context.Options.CheckInterval) left = context.Options.CheckInterval;
+            return isClean ? JobResult.Done(() => _last = new Cleaning(key, _time.GetTimestamp(), left)) : JobResult.Waits;
+        }
+    }
+
+    /// <summary>Returns the time until more can be deleted; null if no description before the settled one is left.</summary>
     /// <exception cref="ObjectStoreException">The store refused a request.</exception>
-    public TimeSpan? Clean(CancellationToken cancellation)
+    private TimeSpan? Clean(string settledKey, CancellationToken cancellation)
     {
         string prefix = StoreKeys.ClustersOf(context.Ownership.Number);
-        StoredObject[] all = [.. _store.List(prefix, cancellation).OrderBy(found => found.Key, StringComparer.Ordinal)];
+        StoredObject[] all = [.. _store.List(prefix, cancellation).Where(found => string.CompareOrdinal(found.Key, settledKey) <= 0)];
         // A description is no longer needed from the moment when the next one is written. So left[i], the time for which all[i]
         // must still stay, is measured from all[i + 1].
         TimeSpan[] left = [.. all.Skip(1).Select(found => delay.TimeLeftAfter(found, cancellation))];
@@ -46,8 +75,12 @@ internal sealed class DescriptionCleaner(BackupContext context, DeletionDelay de
     private void DeleteTopic(TopicId topic, CancellationToken cancellation)
     {
         string[] prefixes = [StoreKeys.Topic(topic), StoredPositions.Prefix(context.Ownership.Number, topic)];
-        List<string> objects = [.. prefixes.SelectMany(prefix => _store.List(prefix, cancellation)).Select(found => found.Key)];
-        if (objects.Count > 0) _store.Delete(objects, cancellation);
+        IEnumerable<string> keys = prefixes.SelectMany(prefix => _store.Scan(prefix, cancellation)).Select(found => found.Key);
+        foreach (string[] page in keys.Chunk(StoreScans.PageLength)) _store.Delete(page, cancellation);
         _store.DeleteUnfinished(StoreKeys.Topic(topic), cancellation);
     }
+
+    /// <param name="Key">The description that had settled.</param>
+    /// <param name="Wait">From the timestamp <paramref name="At"/> until more can be deleted; null if nothing waits.</param>
+    private sealed record Cleaning(string Key, long At, TimeSpan? Wait);
 }

@@ -27,7 +27,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         bool mayRestart = !view.Remote.Ranges.IsEmpty || !AwaitsLateRequests(record);
         if (IsWantedAgain(view)) return mayRestart;
         if (MustForget(view)) return true; // The log can forget its ranges without the store.
-        if (!deletions.MayTry) return false;
+        if (!deletions.MayTry(id)) return false;
         if (state.Pinned is { IsReleased: true }) return true;
         if (record.Last is not { } last || last.Log != CleanedLog.Of(view, state)) return true;
         if (view.Config.EraseMs is not null && MayHaveLateObjects(record, last)) return true;
@@ -40,7 +40,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         PartitionView view = input.View;
         KafkaOffset end = view.Remote.End;
         CleaningRun run = new(context, delay, input, cancellation);
-        if (end == KafkaOffset.Zero) return new StepResult(deletions.TryDelete(run.SearchLeftovers), run.Apply);
+        if (end == KafkaOffset.Zero) return new StepResult(deletions.TryDelete(input.Id, run.SearchLeftovers), run.Apply);
         if (MustForget(view))
         {
             // First the log forgets its ranges. After that commit, the next call deletes the objects.
@@ -50,7 +50,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
 
         if (!IsWantedAgain(view))
         {
-            if (!deletions.TryDelete(run.DeleteUnneeded)) return new StepResult(HasAdvanced: false, run.Apply);
+            if (!deletions.TryDelete(input.Id, run.DeleteUnneeded)) return new StepResult(HasAdvanced: false, run.Apply);
             if (!IsCopyTurnedOff(view) || run.Record.Last!.Wait is not null) return StepResult.Done(run.Apply);
         }
 
@@ -71,7 +71,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     /// </summary>
     private bool IsSearchDue(PartitionId id, PartitionView view, CleaningRecord record)
     {
-        if (view.Config.EraseMs is null || context.Ownership.FormerEpochOf(id, view) == 0 || !deletions.MayTry) return false;
+        if (view.Config.EraseMs is null || context.Ownership.FormerEpochOf(id, view) == 0 || !deletions.MayTry(id)) return false;
         return record.Last is not { } last || _time.GetElapsedTime(last.At) >= last.Wait;
     }
 

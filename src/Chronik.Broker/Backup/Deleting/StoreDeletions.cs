@@ -1,36 +1,48 @@
+using System.Collections.Concurrent;
 using Akka.Event;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
 
 /// <summary>
-/// Deletes objects from the store. A store that refuses this, maybe forever, must not stop uploads. So after a failure, deletions pause for
-/// a while. Thread-safe.
+/// Deletes objects from the store. A store that refuses this, maybe for ever, must stop neither uploads nor the deletion of other objects.
+/// So after a failure, only the deletions of one scope pause, such as a partition or the heartbeats. Thread-safe.
 /// </summary>
 internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailure, ILoggingAdapter logger)
 {
-    private Failure? _failure; // Until a deletion succeeds.
+    private const int LongestPauseFactor = 64; // Thousands of partitions may ask a store that deletes nothing.
 
-    public bool MayTry => Volatile.Read(ref _failure) is not { } failure || time.GetElapsedTime(failure.At) >= pauseAfterFailure;
+    private readonly ConcurrentDictionary<object, Failure> _failures = [];
+    private string? _loggedMessage;
 
-    /// <summary>False when the deletion failed, or when deletions pause.</summary>
-    public bool TryDelete(Action delete)
+    public bool MayTry(object scope) =>
+        !_failures.TryGetValue(scope, out Failure? failure) || time.GetElapsedTime(failure.At) >= failure.Pause;
+
+    /// <summary>False when the deletion failed, or when the scope's deletions pause.</summary>
+    public bool TryDelete(object scope, Action delete)
     {
-        if (!MayTry) return false;
+        if (!MayTry(scope)) return false;
         try
         {
             delete();
-            if (Interlocked.Exchange(ref _failure, null) is not null) logger.Info("the object store deletes objects again");
+            bool wasLastFailure = _failures.TryRemove(scope, out _) && _failures.IsEmpty;
+            if (wasLastFailure && Interlocked.Exchange(ref _loggedMessage, null) is not null)
+                logger.Info("the object store deletes objects again");
             return true;
         }
         catch (Exception refused) when (refused is ObjectStoreException or InvalidDataException)
         {
-            Failure? before = Interlocked.Exchange(ref _failure, new Failure(time.GetTimestamp(), refused.Message));
-            if (refused.Message == before?.Message) return false;
-            logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", refused.Message);
+            Failure? before = _failures.GetValueOrDefault(scope);
+            bool lasts = before is not null && refused is not ObjectStoreException { IsTransient: true };
+            long ticks = lasts ? Math.Min(2 * before!.Pause.Ticks, LongestPauseFactor * pauseAfterFailure.Ticks) : pauseAfterFailure.Ticks;
+            _failures[scope] = new Failure(time.GetTimestamp(), TimeSpan.FromTicks(ticks), refused.Message);
+            bool isNews =
+                refused.Message != before?.Message && Interlocked.Exchange(ref _loggedMessage, refused.Message) != refused.Message;
+            if (isNews)
+                logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", refused.Message);
             return false;
         }
     }
 
-    private sealed record Failure(long At, string Message);
+    private sealed record Failure(long At, TimeSpan Pause, string Message);
 }

@@ -20,6 +20,8 @@ namespace Chronik.Broker.Backup;
 internal sealed class JobQueue(
     IJobThreads threads, TransferLimits limits, TimeProvider time, Random random, Action<JobLane, Exception> failed)
 {
+    private const int RefusalsOfBusyStore = 4; // With the usual pauses, the last one comes after about 6 s.
+
     private readonly Queue<JobLane> _urgent = [];
     private readonly Queue<JobLane> _chores = [];
     private readonly ConcurrentQueue<Outcome> _ended = [];
@@ -31,7 +33,7 @@ internal sealed class JobQueue(
     /// <summary>True while an offered job waits or runs.</summary>
     public bool HasTransfers => _urgent.Count + _chores.Count + _transfers > 0;
 
-    /// <summary>Why the store has refused a job that is still due; null if there is no such job.</summary>
+    /// <summary>Why the store has refused a job that is still due; null if there is none. A short busy spell does not count.</summary>
     public string? Problem => _problems.Values.FirstOrDefault();
 
     /// <summary>Queues the lane if it has a job.</summary>
@@ -155,13 +157,13 @@ internal sealed class JobQueue(
         lane.Since = time.GetTimestamp();
         lane.Failures++;
         lane.Backoff = limits.PauseAfterFailure;
-        if (failure is ObjectStoreException)
+        if (failure is ObjectStoreException refusal)
         {
             double doubled = limits.FirstBackoff.TotalSeconds * Math.Pow(2, lane.Failures - 1);
             double seconds = Math.Min(limits.LongestBackoff.TotalSeconds, doubled);
             // Exponential backoff with jitter: between 50% and 100% of the pause.
             lane.Backoff = TimeSpan.FromSeconds(seconds * (0.5 + (random.NextDouble() / 2)));
-            _problems[lane] = failure.Message;
+            if (!refusal.IsBusy || lane.Failures >= RefusalsOfBusyStore) _problems[lane] = failure.Message;
         }
 
         failed(lane, failure);

@@ -108,7 +108,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
             if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return Ended(point: null);
             noted!.Write(context.Store, context.Ownership.Number, cancellation);
-            deletions.TryDelete(() => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
+            deletions.TryDelete(typeof(RestorePoint), () => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
             return Ended(noted);
 
             JobResult Ended(RestorePoint? point) =>

@@ -137,7 +137,8 @@ public sealed class ClusterRestore
         if (!isRepeated) RequireUnused();
         if (StoreLocation.Refusal(location) is { } refusal)
             throw new ObjectStoreException($"the store {StoreLocation.WithoutSecrets(location)} {refusal}");
-        using IObjectStore store = StoreLocation.Open(location);
+        using IObjectStore opened = StoreLocation.Open(location);
+        using PatientStore store = new(opened, _options?.BusyPatience ?? PatientStore.UsualPatience);
         RestorePlanner planner = new(store, LastOwner.ReadFrom(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
         RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
         return isRepeated ? result.With(RepeatedTrial) : result;
@@ -147,7 +148,8 @@ public sealed class ClusterRestore
     {
         if (_options is null) throw new ObjectStoreException(NoStore);
         string ownClusterId = _metadata.Image.ClusterId;
-        LastOwner last = LastOwner.ReadFrom(_options.Store, Stopping);
+        using PatientStore store = new(_options.Store, _options.BusyPatience);
+        LastOwner last = LastOwner.ReadFrom(store, Stopping);
         bool isOurs = last.Owner.ClusterId == ownClusterId;
         // A cluster that finds newer records than its own closes the store, with an object that takes the next owner number.
         bool isClosed = last.Next > last.Number + 1;
