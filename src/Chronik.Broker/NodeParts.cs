@@ -110,6 +110,7 @@ internal sealed class NodeParts : IDisposable
         {
             Predecessor = identity.Predecessor,
             Workers = Node.Workers,
+            FreeBytes = () => Node.Storage.UsableBytes,
         };
         Task<IActorRef> leadershipsActor = ActorAsync(actors => actors.Leaderships);
         TransferClient = new LeaderTransferClient(identity.NodeId, Published, Locator, peers, rpc, leadershipsActor);
@@ -119,7 +120,11 @@ internal sealed class NodeParts : IDisposable
         Transactions = new TransactionRouter(Node, Locator, rpc, Router, TransactionCoordinators, Markers);
         MetadataReader metadata = new(Partitions, Published);
         _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, rpc).WaitAsync);
-        Shares = new ShareRouter(Node, Locator, Partitions, rpc);
+        Shares = new ShareRouter(Node, Locator, Partitions, rpc)
+        {
+            FindInStore = (partition, timestampMs) =>
+                new TimestampLookup(partition, RemoteReader, partition.View.HighWatermark).FindAsync(timestampMs),
+        };
         Jumps = new HiddenJumps(Node, Locator, Partitions, rpc);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,

@@ -51,7 +51,10 @@ public static class FeatureLevel
     /// </summary>
     public const int Verifiable = 7;
 
-    /// <summary>Level 8: an operator can demote a broker, so that others lead its partitions.</summary>
+    /// <summary>
+    /// Level 8: an operator can demote a broker, so that others lead its partitions. Leaders join small objects in the store, and a restore
+    /// point may leave a partition out.
+    /// </summary>
     public const int Demotable = 8;
 
     public const int Newest = Demotable;
@@ -68,6 +71,9 @@ public static class FeatureLevel
     internal const int ExtendedShares = Verifiable;
     internal const int Imports = Verifiable;
     internal const int DamageNotes = Demotable;
+    internal const int JoinedRanges = Demotable;
+    internal const int TieredGaps = Demotable; // Records on both sides of a gap may be only in the store.
+    internal const int PartialPoints = Demotable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

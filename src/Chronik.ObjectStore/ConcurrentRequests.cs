@@ -14,8 +14,18 @@ internal static class ConcurrentRequests
     /// <param name="most">How many requests may run at once. With 1, the caller's thread does all.</param>
     public static TResult[] Select<TItem, TResult>(IReadOnlyList<TItem> items, int most, Func<TItem, TResult> request)
     {
+        (TResult[] results, ExceptionDispatchInfo? failure) = SelectUntilFailure(items, most, request);
+        failure?.Throw();
+        return results;
+    }
+
+    /// <summary>As <see cref="Select"/>, but returns the results before the first item that has failed, and that failure.</summary>
+    public static (TResult[] Results, ExceptionDispatchInfo? Failure) SelectUntilFailure<TItem, TResult>(
+        IReadOnlyList<TItem> items, int most, Func<TItem, TResult> request)
+    {
         TResult[] results = new TResult[items.Count];
-        ExceptionDispatchInfo? failure = null;
+        ExceptionDispatchInfo?[] failures = new ExceptionDispatchInfo?[items.Count];
+        bool hasFailed = false;
         int lastTakenIndex = -1;
         Thread[] helpers = new Thread[Math.Max(0, Math.Min(most, items.Count) - 1)]; // The caller's thread works, too.
         for (int i = 0; i < helpers.Length; i++)
@@ -26,23 +36,24 @@ internal static class ConcurrentRequests
 
         Work();
         foreach (Thread helper in helpers) helper.Join();
-        failure?.Throw();
-        return results;
+        int failed = Array.FindIndex(failures, failure => failure is not null);
+        return failed < 0 ? (results, null) : (results[..failed], failures[failed]);
 
         void Work()
         {
-            try
+            while (!Volatile.Read(ref hasFailed))
             {
-                while (Volatile.Read(ref failure) is null)
+                int index = Interlocked.Increment(ref lastTakenIndex);
+                if (index >= items.Count) return;
+                try
                 {
-                    int index = Interlocked.Increment(ref lastTakenIndex);
-                    if (index >= items.Count) return;
                     results[index] = request(items[index]);
                 }
-            }
-            catch (Exception thrown)
-            {
-                Interlocked.CompareExchange(ref failure, ExceptionDispatchInfo.Capture(thrown), null);
+                catch (Exception thrown)
+                {
+                    failures[index] = ExceptionDispatchInfo.Capture(thrown);
+                    Volatile.Write(ref hasFailed, true);
+                }
             }
         }
     }

@@ -30,6 +30,12 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
         }
     }
 
+    /// <summary>The prefix of a partition's notes with a log start.</summary>
+    public static string StartPrefix(PartitionId partition) => $"{StoreKeys.Partition(partition)}{StartKind}-";
+
+    /// <summary>The prefix of a partition's notes that list ranges.</summary>
+    public static string UnusedPrefix(PartitionId partition) => $"{StoreKeys.Partition(partition)}{UnusedKind}-";
+
     /// <summary>True for the key of a note that lists ranges.</summary>
     public static bool ListsRanges(string key) => StoreKeys.NameOf(key).StartsWith($"{UnusedKind}-", StringComparison.Ordinal);
 

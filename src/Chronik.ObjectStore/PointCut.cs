@@ -10,34 +10,33 @@ namespace Chronik.ObjectStore;
 /// The "cut" is the first offset that is not restored. A "rewrite" is a set of objects with which a leader has copied a compacted log
 /// again. The "lost cluster" wrote the restore point, and may itself have begun with a restore (<c>planner.PreviousPlan</c>).
 /// </remarks>
-/// <param name="objects">All objects of the partition.</param>
-internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionId id, IEnumerable<StoredObject> objects)
+internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionObjects objects)
 {
     private const string ConsumerOffsets = "__consumer_offsets";
 
     // All that the store has, as a restore without a point would plan it.
-    private readonly RestoredPartition _latest = planner.PlanLatestPartition(id, objects);
+    private readonly RestoredPartition _latest = planner.PlanLatestPartition(objects);
 
     // The plan with which the lost cluster once restored this partition; empty if that cluster did not begin with a restore.
     private readonly RestoredPartition _former =
-        planner.PreviousPlan is { IsTakeOver: false } plan ? plan.Find(id) : RestoredPartition.Empty;
+        planner.PreviousPlan is { IsTakeOver: false } plan ? plan.Find(objects.Id) : RestoredPartition.Empty;
 
     /// <summary>The partition when the lost cluster began.</summary>
     private PartitionPoint Initial => new(Start: 0, StableEnd: _former.StableEnd ?? _former.End.Value, End: _former.End.Value)
     {
-        Positions = _former.Positions ?? (_former.Ranges.Count > 0 ? StoredPositions.None : null),
+        Positions = _former.Positions ?? (_former.Chosen().Count > 0 ? StoredPositions.None : null),
     };
 
     /// <summary>The partition at the point. A partition that the point does not list had served no client yet.</summary>
-    private PartitionPoint AtPoint => field ??= point.Find(id) ?? Initial;
+    private PartitionPoint AtPoint => field ??= point.Find(objects.Id) ?? Initial;
 
     /// <inheritdoc cref="RestoredPartition.IsNewerThanOffsets"/>
     private bool IsNewerThanOffsets
     {
         get
         {
-            if (point.Find(id) is not null) return false;
-            RestoredPartition? former = planner.PreviousPlan?.TryFind(id);
+            if (point.Find(objects.Id) is not null) return false;
+            RestoredPartition? former = planner.PreviousPlan?.TryFind(objects.Id);
             return former is null || former.IsNewerThanOffsets;
         }
     }
@@ -48,7 +47,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private long Start => Math.Max(AtPoint.Start, Math.Max(_latest.LogStart ?? 0, _latest.Chosen().LastOrDefault().LogStart.Value));
 
     /// <summary>The stored ranges that belong to no rewrite.</summary>
-    private IEnumerable<RemoteRange> OriginalRanges => planner.RangesOf(id, objects).Where(range => !range.IsRewritten);
+    private IEnumerable<RemoteRange> OriginalRanges => planner.RangesOf(objects).Where(range => !range.IsRewritten);
 
     public RestoredPartition Apply(StoredTopic topic)
     {
@@ -75,7 +74,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         if (HasOpenTransactions || topic.Name == ConsumerOffsets) return AtPoint.End;
         // Cut at the first object that has transactional records after the point, but never before the point.
         IEnumerable<RemoteRange> withLaterTransactions =
-            planner.RangesOf(id, objects).Where(range => range.TransactionsTo.Value > AtPoint.End && range.Next.Value > AtPoint.End);
+            planner.RangesOf(objects).Where(range => range.TransactionsTo.Value > AtPoint.End && range.Next.Value > AtPoint.End);
         return withLaterTransactions.Min(range => (long?)Math.Max(range.First.Value, AtPoint.End));
     }
 
@@ -100,32 +99,35 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     private RestoredPartition? RecordsBefore(long cut, long stableEnd)
     {
         bool isRewrittenLater = _latest.Chosen().Any(range => range.IsRewritten && range.Next.Value > stableEnd);
-        RestoredPartition plan = isRewrittenLater ? planner.PlanLatestPartition(id, WithoutRewritesAfter(stableEnd)) : _latest;
+        RestoredPartition plan = isRewrittenLater ? planner.PlanLatestPartition(WithoutRewritesAfter(stableEnd)) : _latest;
         if (CountOffsets(plan) < CountOffsets(_latest)) return null;
         plan = plan.WithRanges(plan.Chosen().Where(range => range.First.Value < cut));
         if (plan.Chosen() is not [.., var last] || last.Next.Value <= stableEnd) return plan;
         return plan with { Cut = Math.Min(cut, last.Next.Value), StableEnd = stableEnd };
 
-        long CountOffsets(RestoredPartition candidate) => planner.GapsOf(id).CountOffsets(candidate.Chosen(), Start, cut);
+        long CountOffsets(RestoredPartition candidate) => planner.GapsOf(objects.Id).CountOffsets(candidate.Chosen(), Start, cut);
     }
 
     /// <summary>
     /// The partition's objects, without the rewrites that end after an offset. A rewrite keeps only the last value of a key. If a cut
     /// removed that value, the key's older value would be missing, too.
     /// </summary>
-    private List<StoredObject> WithoutRewritesAfter(long end)
+    private PartitionObjects WithoutRewritesAfter(long end)
     {
-        HashSet<string> keysOfEarlierRewrites = [];
-        foreach (RangeList list in RangeList.Among(objects, id))
+        HashSet<string> earlierLists = [];
+        HashSet<RemoteRange> earlierRanges = [];
+        foreach (RangeList list in RangeList.Among(objects.Notes, objects.Id))
         {
             if (planner.TryRead(list) is not { } listed || listed.LastOrDefault().Next.Value > end) continue;
-            keysOfEarlierRewrites.Add(list.Object.Key);
-            keysOfEarlierRewrites.UnionWith(listed.Select(range => StoreKeys.Range(id, range)));
+            earlierLists.Add(list.Object.Key);
+            earlierRanges.UnionWith(listed);
         }
 
-        return [.. objects.Where(found => keysOfEarlierRewrites.Contains(found.Key) || !IsOfRewrite(found.Key))];
-
-        bool IsOfRewrite(string key) => RangeList.IsKey(key) || StoreKeys.RangeOf(id, key) is { IsRewritten: true };
+        return objects with
+        {
+            Ranges = RangeSequence.Of(objects.Ranges.Where(range => !range.IsRewritten || earlierRanges.Contains(range))),
+            Notes = [.. objects.Notes.Where(found => !RangeList.IsKey(found.Key) || earlierLists.Contains(found.Key))],
+        };
     }
 
     /// <summary>

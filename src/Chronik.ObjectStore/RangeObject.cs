@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Storage;
 
 namespace Chronik.ObjectStore;
 
@@ -57,12 +58,58 @@ public static class RangeObject
         BinaryPrimitives.WriteUInt32LittleEndian(content[^sizeof(uint)..], Crc32C.Compute(content[..^sizeof(uint)]));
     }
 
+    /// <summary>Makes the object of a range from others that have all its batches.</summary>
+    /// <param name="sources">In order. Each begins at or before the end of the previous one.</param>
+    /// <returns>The object, and the size of its batches. Null if the batches do not begin and end with the range.</returns>
+    internal static (byte[] Content, int BatchBytes)? Join(PartitionId partition, RemoteRange range, IReadOnlyList<RangeContent> sources)
+    {
+        List<ReadOnlyMemory<byte>> pieces = [];
+        KafkaOffset next = range.First;
+        foreach (RangeContent source in sources)
+        {
+            ReadOnlyMemory<byte> piece = source.Batches[source.PositionOf(next)..source.PositionOf(range.Next)];
+            BatchWalk walk = new(piece.Span, next);
+            while (walk.MoveNext()) next = walk.Next;
+            if (walk.Damage is not null) return null;
+            pieces.Add(piece);
+        }
+
+        if (next != range.Next) return null;
+        StoredAbort[] aborts =
+            [.. sources.SelectMany(source => source.AbortedBetween(range.First, range.Next)).Distinct().OrderBy(abort => abort.Last.Value)];
+        byte[] content = new byte[pieces.Sum(piece => piece.Length) + FooterBytes(aborts.Length)];
+        int length = 0;
+        foreach (ReadOnlyMemory<byte> piece in pieces)
+        {
+            piece.CopyTo(content.AsMemory(length));
+            length += piece.Length;
+        }
+
+        Seal(content, partition, range, aborts);
+        return (content, length);
+    }
+
     /// <summary>Checks an object against its name, and returns its content.</summary>
     /// <exception cref="InvalidDataException">The object is damaged, holds another range, or has a newer version.</exception>
     public static RangeContent Open(ReadOnlyMemory<byte> content, PartitionId partition, RemoteRange range)
     {
         StoredAbort[] aborts = Check(content.Span, crcBefore: 0, partition, range, out int end);
         return new RangeContent(content[..end], aborts);
+    }
+
+    /// <summary>Downloads and checks an object; null if it does not exist.</summary>
+    /// <exception cref="InvalidDataException">The object cannot be used: it is damaged, or archived.</exception>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    internal static RangeContent? Read(IObjectStore store, PartitionId partition, RemoteRange range, CancellationToken cancellation)
+    {
+        try
+        {
+            return store.Read(StoreKeys.Range(partition, range), cancellation) is { } bytes ? Open(bytes, partition, range) : null;
+        }
+        catch (ObjectStoreException refusal) when (refusal.IsArchived)
+        {
+            throw new InvalidDataException(ObjectStoreException.InArchive, refusal);
+        }
     }
 
     /// <summary>Checks an object by the bytes behind its batches, and returns its aborted transactions.</summary>

@@ -13,6 +13,7 @@ namespace Chronik.ObjectStore;
 internal sealed class RestorePlanner(IObjectStore store, int owner, int requests, CancellationToken cancellation)
 {
     private const int MaxPointsTried = 5;
+    private const int FewRanges = 5_000; // Larger partitions are planned one after the other, because each needs memory for its ranges.
 
     // The positions are read before the ranges are listed. A running cluster stores a position only after the store has the scheduled
     // records and dead letters that were delivered up to that position. So the later listing includes those records.
@@ -46,18 +47,20 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     }
 
     /// <summary>The records that a restore without a point brings back. Each epoch is the highest that the store shows.</summary>
-    public RestoredTopic PlanLatest(StoredTopic topic) => PlanPartitions(topic, ListCopy(topic), PlanLatestPartition);
+    public RestoredTopic PlanLatest(StoredTopic topic, PartitionObjects[] objects) =>
+        PlanPartitions(topic, topic.IsCopyDeleted ? PartitionObjects.None(topic) : objects, PlanLatestPartition);
 
     /// <summary>All records that the store keeps, also deleted ones.</summary>
     /// <param name="asOf">By the store's clock. Later rewrites and a later change of the owner are left out.</param>
     /// <param name="expiredUntil">By the store's clock. Records that were deleted until then are left out.</param>
-    public RestoredTopic PlanKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
+    public RestoredTopic PlanKept(StoredTopic topic, PartitionObjects[] objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
     {
         int ownerAfterAsOf = asOf < DateTimeOffset.MaxValue ? StoreKeys.FirstOwnerAfter(store, asOf, cancellation) : int.MaxValue;
         Lazy<RestorePlan?> planAfterAsOf = new(() => FirstPlanFrom(ownerAfterAsOf));
-        return PlanPartitions(topic, objects, (partition, itsObjects) =>
+        return PlanPartitions(topic, objects, itsObjects =>
         {
-            RestoredPartition latest = PlanLatestPartition(partition, itsObjects);
+            PartitionId partition = itsObjects.Id;
+            RestoredPartition latest = PlanLatestPartition(itsObjects);
             bool hasCutRanges = latest.CutRanges is not null;
 
             // A restore after asOf may have cut off records that existed at asOf. Include those records, and leave out the objects that
@@ -66,13 +69,11 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             int formerEpoch = laterRestore?.FormerEpochOf(partition) ?? 0;
             int lastEpoch = ownerAfterAsOf <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
             bool isBeforeRestore = lastEpoch < int.MaxValue;
-            IEnumerable<RemoteRange> stored =
-                isBeforeRestore && hasCutRanges ? StoreKeys.RangesAmong(itsObjects, partition) : RangesOf(partition, itsObjects);
-            List<RangeList> lists = [.. RangeList.Among(itsObjects, partition).Where(list => list.Epoch <= lastEpoch)];
-            List<RemoteRange> ranges = [.. stored.Where(range => range.Epoch.Value <= lastEpoch)];
+            IEnumerable<RemoteRange> stored = isBeforeRestore && hasCutRanges ? itsObjects.Ranges : RangesOf(itsObjects);
+            List<RangeList> lists = [.. RangeList.Among(itsObjects.Notes, partition).Where(list => list.Epoch <= lastEpoch)];
+            IEnumerable<RemoteRange> ranges = stored.Where(range => range.Epoch.Value <= lastEpoch);
 
-            IEnumerable<DeletionNote> expiredNotes =
-                NotesOfOwner(partition, itsObjects).Where(note => note.Object.Written <= expiredUntil);
+            IEnumerable<DeletionNote> expiredNotes = NotesOfOwner(itsObjects).Where(note => note.Object.Written <= expiredUntil);
             long start = expiredNotes.Max(note => note.LogStart?.Value) ?? 0;
             (string? key, List<RemoteRange> chosen) =
                 ExtendBackToStart(partition, ChooseAsOf(partition, lists, ranges, asOf), lists, ranges, start);
@@ -91,7 +92,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         });
     }
 
-    public List<StoredObject> List(StoredTopic topic) => [.. store.List(StoreKeys.Topic(new TopicId(topic.Id)), cancellation)];
+    public PartitionObjects[] List(StoredTopic topic) => PartitionObjects.List(store, [topic], requests, cancellation)[0];
 
     /// <summary>Null if the list is gone or damaged.</summary>
     public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
@@ -137,27 +138,19 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         return StoredOwner.Read(store, number, cancellation)?.Restores ?? FirstPlanFrom(number + 1);
     }
 
-    private List<StoredObject> ListCopy(StoredTopic topic) => topic.IsCopyDeleted ? [] : List(topic);
+    private IEnumerable<DeletionNote> NotesOfOwner(PartitionObjects objects) =>
+        DeletionNote.Among(objects.Notes, objects.Id).Where(note => note.Epoch.Value > FormerEpochOf(objects.Id));
 
-    private IEnumerable<DeletionNote> NotesOfOwner(PartitionId partition, IEnumerable<StoredObject> objects) =>
-        DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > FormerEpochOf(partition));
-
-    private RestoredTopic PlanPartitions(
-        StoredTopic topic, List<StoredObject> objects, Func<PartitionId, IEnumerable<StoredObject>, RestoredPartition> choose)
+    private RestoredTopic PlanPartitions(StoredTopic topic, PartitionObjects[] objects, Func<PartitionObjects, RestoredPartition> choose)
     {
-        ILookup<string, StoredObject> folders = objects.ToLookup(found => StoreKeys.FolderOf(found.Key));
-        PartitionId[] partitions = [.. Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(new TopicId(topic.Id), i))];
-        bool readsLists = objects.Exists(found => RangeList.IsKey(found.Key));
+        bool readsLists = objects.SelectMany(partition => partition.Notes).Any(found => RangeList.IsKey(found.Key));
+        bool areSmall = Array.TrueForAll(objects, partition => partition.Ranges.Count <= FewRanges);
         return new RestoredTopic
         {
             Topic = topic,
-            LatestUpload = partitions.SelectMany(Uploads).Max(found => (DateTimeOffset?)found.Written),
-            Partitions = ConcurrentRequests.Select(
-                partitions, readsLists ? requests : 1, partition => choose(partition, folders[StoreKeys.Partition(partition)])),
+            LatestUpload = objects.Max(partition => partition.LatestUpload),
+            Partitions = ConcurrentRequests.Select(objects, readsLists && areSmall ? requests : 1, choose),
         };
-
-        IEnumerable<StoredObject> Uploads(PartitionId partition) =>
-            folders[StoreKeys.Partition(partition)].Where(found => StoreKeys.RangeOf(partition, found.Key) is not null);
     }
 
     /// <summary>
@@ -199,7 +192,9 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         IEnumerable<StoredTopic>? described = cluster?.Topics ?? PreviousPlan?.Topics.Select(topic => topic.Topic);
         if (described is null) return null;
         List<StoredTopic> stored = [.. described.Where(topic => point is null || !point.Deleted.Contains(topic.Id))];
-        List<RestoredTopic> topics = [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), PlanTopic)];
+        Queue<PartitionObjects[]> listings = new(PartitionObjects.List(store, stored.FindAll(HasCopy), requests, cancellation));
+        List<RestoredTopic> topics =
+            stored.ConvertAll(topic => PlanTopic(topic, HasCopy(topic) ? listings.Dequeue() : PartitionObjects.None(topic)));
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
         return new RestorePlan
         {
@@ -211,28 +206,29 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             RestoredTo = point?.Time,
         };
 
-        RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
-            PlanPartitions(
-                topic, objects,
-                point is null ? PlanLatestPartition : (id, itsObjects) => new PointCut(this, point, id, itsObjects).Apply(topic));
+        static bool HasCopy(StoredTopic topic) => !topic.IsCopyDeleted;
+
+        RestoredTopic PlanTopic(StoredTopic topic, PartitionObjects[] objects) => PlanPartitions(
+            topic, objects, point is null ? PlanLatestPartition : itsObjects => new PointCut(this, point, itsObjects).Apply(topic));
     }
 
     /// <summary>
     /// Plans a partition with its latest records. The former cluster may have run on after it was replaced. So its notes, lists and
     /// positions count only if <see cref="PreviousPlan"/> has them.
     /// </summary>
-    public RestoredPartition PlanLatestPartition(PartitionId partition, IEnumerable<StoredObject> objects)
+    public RestoredPartition PlanLatestPartition(PartitionObjects objects)
     {
+        PartitionId partition = objects.Id;
         RestoredPartition former = PreviousPlan?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
         List<RangeList> lists =
-            [.. RangeList.Among(objects, partition).Where(found => found.Epoch > formerEpoch || found.Object.Key == former.List)];
-        List<RemoteRange> ranges = [.. RangesOf(partition, objects)];
+            [.. RangeList.Among(objects.Notes, partition).Where(found => found.Epoch > formerEpoch || found.Object.Key == former.List)];
+        IEnumerable<RemoteRange> ranges = RangesOf(objects);
         (string? list, List<RemoteRange> kept) = ChooseWith(lists.LastOrDefault(), ranges);
         List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
 
-        List<DeletionNote> notes = [.. NotesOfOwner(partition, objects)];
-        int epoch = chosen.Select(range => range.Epoch.Value).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
+        List<DeletionNote> notes = [.. NotesOfOwner(objects)];
+        int epoch = chosen.Select(range => range.WrittenIn).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
 
         // The node that took the cluster over may have missed the former cluster's last deletion of records. Once the new cluster has
         // written objects, only those say where the log begins.
@@ -242,7 +238,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         (list, chosen) = ExtendBackToStart(partition, new Choice(list, chosen), lists, ranges, begin);
 
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
-        HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
+        HashSet<string> cutOff = [.. objects.Ranges.Where(former.HasCutOff).Select(StoreKeys.Text)];
         RestoredPartition planned = RestoredPartition.Empty.WithRanges(chosen.Where(range => range.Next.Value > begin)) with
         {
             LogStart = start > 0 ? start : null,
@@ -263,7 +259,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// Chooses the ranges by the list that was newest at <c>asOf</c>. If the store has deleted some of their objects since, takes the first
     /// later list that is whole.
     /// </summary>
-    private Choice ChooseAsOf(PartitionId partition, List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
+    private Choice ChooseAsOf(PartitionId partition, List<RangeList> lists, IEnumerable<RemoteRange> ranges, DateTimeOffset asOf)
     {
         Choice choice = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
         foreach (RangeList later in lists.Where(list => list.Object.Written > asOf))
@@ -280,7 +276,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// A rewrite leaves out the records that were deleted at its time, so the chosen ranges may begin after <c>start</c>. This method then
     /// tries older lists. It replaces the whole choice, and never mixes two: a rewritten object may lack the tombstone of an old value.
     /// </summary>
-    private Choice ExtendBackToStart(PartitionId partition, Choice best, List<RangeList> lists, List<RemoteRange> ranges, long start)
+    private Choice ExtendBackToStart(PartitionId partition, Choice best, List<RangeList> lists, IEnumerable<RemoteRange> ranges, long start)
     {
         // The index -1 stands for the time before the first rewrite.
         for (int older = lists.FindIndex(list => list.Object.Key == best.ListKey) - 1; older >= -1; older--)
@@ -303,14 +299,14 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>
     /// The partition's usable ranges: those that the owner wrote, and those of the former cluster as far as the owner has restored them.
     /// </summary>
-    public IEnumerable<RemoteRange> RangesOf(PartitionId partition, IEnumerable<StoredObject> objects)
+    public IEnumerable<RemoteRange> RangesOf(PartitionObjects objects)
     {
-        RestoredPartition former = PreviousPlan?.Find(partition) ?? RestoredPartition.Empty;
-        int formerEpoch = FormerEpochOf(partition);
+        RestoredPartition former = PreviousPlan?.Find(objects.Id) ?? RestoredPartition.Empty;
+        int formerEpoch = FormerEpochOf(objects.Id);
         KafkaOffset end = former.End;
-        List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition).Where(range => !former.HasCutOff(range))];
+        IEnumerable<RemoteRange> ranges = objects.Ranges.Where(range => !former.HasCutOff(range));
         // If no object outside a rewrite ends where the former plan ends, a range that crosses that end is shortened to it.
-        bool lacksEnd = former.Cut is null && !ranges.Exists(range => range.Next == end && !range.IsRewritten);
+        bool lacksEnd = former.Cut is null && !ranges.Any(range => range.Next == end && !range.IsRewritten);
         foreach (RemoteRange range in ranges)
         {
             if (range.Epoch.Value > formerEpoch || former.MayReference(range)) yield return range;

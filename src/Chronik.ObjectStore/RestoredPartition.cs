@@ -18,18 +18,16 @@ public sealed record RestoredPartition
 {
     public static readonly RestoredPartition Empty = new() { Ranges = [] };
 
-    private IReadOnlyList<RemoteRange>? _chosen;
-
-    /// <summary>The names of the objects, in the order of their offsets.</summary>
+    /// <summary>The names of the objects, in the order of their offsets. They are made at each call.</summary>
     public required IReadOnlyList<string> Ranges
     {
-        get;
-        init
-        {
-            field = value;
-            _chosen = null; // A 'with' expression also copies the parsed old ranges.
-        }
+        get => [.. Sequence.Select(StoreKeys.Text)];
+        init => Sequence = RangeSequence.Of(value.Select(StoreKeys.Parse).OfType<RemoteRange>());
     }
+
+    /// <summary>Only in an owner object of format 4, where it takes the place of <see cref="Ranges"/>.</summary>
+    [JsonInclude]
+    internal byte[]? PackedRanges { get; init; }
 
     /// <summary>The log start offset after a deletion; null if none is known. The store may still keep earlier records.</summary>
     public long? LogStart { get; init; }
@@ -119,16 +117,30 @@ public sealed record RestoredPartition
     internal StoredPositions? Positions { get; init; }
 
     /// <summary>The parsed <see cref="Ranges"/>.</summary>
-    public IReadOnlyList<RemoteRange> Chosen() => _chosen ??= [.. Ranges.Select(text => StoreKeys.Parse(text)).OfType<RemoteRange>()];
+    public IReadOnlyList<RemoteRange> Chosen() => Sequence;
+
+    /// <inheritdoc cref="Chosen"/>
+    internal RangeSequence Sequence { get; private init; } = RangeSequence.Empty;
+
+    /// <summary>The size of the objects that the brokers download.</summary>
+    internal long LocalBytes => Sequence.Where(range => !StaysInStore(range)).Sum(range => range.Bytes);
+
+    internal bool StaysInStore(RemoteRange range) => range.Next.Value <= LocalStart;
+
+    internal RestoredPartition Packed() =>
+        Sequence.IsEmpty ? this : this with { Sequence = RangeSequence.Empty, PackedRanges = Sequence.Pack() };
+
+    internal RestoredPartition Unpacked() =>
+        PackedRanges is null ? this : this with { Sequence = RangeSequence.Unpack(PackedRanges), PackedRanges = null };
 
     /// <summary>Parses the result of <c>ToOutline</c>.</summary>
     internal static RestoredPartition ReadOutline(string outline) =>
         JsonSerializer.Deserialize(outline, StoredJsonContext.Default.RestoredPartition)!;
 
-    internal RestoredPartition WithRanges(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
+    internal RestoredPartition WithRanges(IEnumerable<RemoteRange> ranges) => this with { Sequence = RangeSequence.Of(ranges) };
 
     internal RestoredPartition WithRecordsOf(RestoredPartition other) =>
-        this with { Ranges = other.Ranges, List = other.List, Cut = other.Cut, StableEnd = other.StableEnd };
+        this with { Sequence = other.Sequence, List = other.List, Cut = other.Cut, StableEnd = other.StableEnd };
 
     /// <summary>Leaves out the records before an offset.</summary>
     internal RestoredPartition StartingAt(long start)
@@ -187,9 +199,11 @@ public sealed record RestoredPartition
         if (Chosen() is not [.., var last]) return this;
         List<RemoteRange> listed = ReadList(store, cancellation);
         HashSet<RemoteRange> inList = [.. listed];
-        IEnumerable<StoredObject> objects = store.List(StoreKeys.Partition(partition), cancellation);
-        IEnumerable<RemoteRange> candidates = StoreKeys.RangesAmong(objects, partition).Where(IsEarlier).Append(last);
-        return WithRanges(RemoteRanges.ChooseKept(listed, candidates).Where(range => range.Next > Begin));
+        RangeSequence stored = PartitionObjects.List(store, partition, cancellation).Ranges;
+        // The last range may have been joined with earlier ones since the outline was made.
+        IEnumerable<RemoteRange> spare = stored.Where(range => range.IsJoined && range.Overlaps(last) && range.IsOfSameCluster(last));
+        KafkaOffset begin = Begin;
+        return WithRanges(RemoteRanges.ChooseKept(listed, stored.Where(IsEarlier).Append(last), spare).Where(range => range.Next > begin));
 
         bool IsEarlier(RemoteRange range)
         {

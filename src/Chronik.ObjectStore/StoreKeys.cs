@@ -14,6 +14,7 @@ public static class StoreKeys
     internal const string Clusters = "cluster/";
     internal const string Topics = "topics/";
     private const string Owners = "owner/";
+    private const int RangeNumbersMax = 9;
 
     /// <summary>The object with a <see cref="StoredOwner"/>.</summary>
     public static string Owner(int number) => Owners + Format(number);
@@ -53,40 +54,48 @@ public static class StoreKeys
     public static RemoteRange? RangeOf(PartitionId partition, string key)
     {
         string prefix = Partition(partition);
-        return key.StartsWith(prefix, StringComparison.Ordinal) ? Parse(key[prefix.Length..]) : null;
+        return key.StartsWith(prefix, StringComparison.Ordinal) ? ParseName(key.AsSpan(prefix.Length)) : null;
     }
 
-    /// <summary>The partition's ranges among objects, which may include notes.</summary>
-    internal static IEnumerable<RemoteRange> RangesAmong(IEnumerable<StoredObject> objects, PartitionId partition) =>
-        objects.Select(found => RangeOf(partition, found.Key)).OfType<RemoteRange>();
-
-    /// <summary>The name of a range's object: FIRST-NEXT-EPOCH-LOGSTART[-BYTES-MAXTIMESTAMP[-REWRITE[-TRANSACTIONSTO]]].</summary>
+    /// <summary>An object's name: FIRST-NEXT-EPOCH-LOGSTART[-BYTES-MAXTIMESTAMP[-NUMBER[-TRANSACTIONSTO[-JOINEDIN]]]].</summary>
     public static string Text(RemoteRange range)
     {
         string text = $"{Format(range.First.Value)}-{Format(range.Next.Value)}-{Format(range.Epoch.Value)}-{Format(range.LogStart.Value)}";
         if (range.Bytes > 0) text = $"{text}-{Format(range.Bytes)}-{Format(range.MaxTimestamp)}";
-        if (range.HasTransactions) return $"{text}-{Format(range.Rewrite)}-{Format(range.TransactionsTo.Value)}";
-        return range.IsRewritten ? $"{text}-{Format(range.Rewrite)}" : text;
+        if (range.IsJoined) return $"{text}-{Format(range.Number)}-{Format(range.TransactionsTo.Value)}-{Format(range.JoinedIn)}";
+        if (range.HasTransactions) return $"{text}-{Format(range.Number)}-{Format(range.TransactionsTo.Value)}";
+        return range.IsRewritten ? $"{text}-{Format(range.Number)}" : text;
     }
 
     /// <summary>Null if the text is no range.</summary>
-    public static RemoteRange? Parse(string text)
+    public static RemoteRange? Parse(string text) => ParseName(text);
+
+    /// <inheritdoc cref="Parse"/>
+    internal static RemoteRange? ParseName(ReadOnlySpan<char> text)
     {
-        string[] parts = text.Split('-');
-        // The parts are in the order that Text describes.
-        if (parts.Length is not (8 or 7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
-        long[] numbers = [.. parts.Select(ParseNumber)];
-        bool isRange = numbers.All(number => number >= 0) && numbers[1] > numbers[0] && numbers[2] <= int.MaxValue;
+        Span<long> numbers = stackalloc long[RangeNumbersMax]; // In the order that Text describes.
+        numbers.Clear();
+        int count = 0;
+        foreach (Range part in text.Split('-'))
+        {
+            long number = ParseNumber(text[part]);
+            if (number < 0 || count == RangeNumbersMax) return null;
+            numbers[count++] = number;
+        }
+
+        bool hasSize = count >= 6; // Names with 4 numbers were written before ranges had sizes and times.
+        bool isRange = (hasSize || count == 4) && numbers[1] > numbers[0] && Math.Max(numbers[2], numbers[8]) <= int.MaxValue;
         if (!isRange) return null;
         RemoteRange range = new(
             new KafkaOffset(numbers[0]), new KafkaOffset(numbers[1]), new LeaderEpoch((int)numbers[2]), new KafkaOffset(numbers[3]));
-        if (parts.Length == 4) return range;
+        if (!hasSize) return range;
         return range with
         {
             Bytes = numbers[4],
             MaxTimestamp = numbers[5],
-            Rewrite = numbers.ElementAtOrDefault(6),
-            TransactionsTo = new KafkaOffset(numbers.ElementAtOrDefault(7)),
+            Number = numbers[6],
+            TransactionsTo = new KafkaOffset(numbers[7]),
+            JoinedIn = (int)numbers[8],
         };
     }
 
@@ -107,6 +116,6 @@ public static class StoreKeys
     internal static string Format(long number) => number.ToString("D19", CultureInfo.InvariantCulture);
 
     /// <summary>Parses a number in a key; -1 if the text is no number.</summary>
-    internal static long ParseNumber(string text) =>
+    internal static long ParseNumber(ReadOnlySpan<char> text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1;
 }

@@ -99,6 +99,9 @@ public static class StoredJson
     /// <summary>Since level 7. The last field is a checksum.</summary>
     internal const int FormatWithChecksum = 3;
 
+    /// <summary>Since level 8. Older programs must refuse such a store: they would overlook the records of joined objects.</summary>
+    internal const int FormatWithJoins = 4;
+
     private const string Guide = "See docs/troubleshooting.md#an-object-is-damaged";
 
     private const string NewerAdvice = "Use a newer version.";
@@ -115,22 +118,30 @@ public static class StoredJson
     /// <summary>The format that a cluster writes at a level.</summary>
     internal static int FormatAt(int level) => level switch
     {
-        >= FeatureLevel.Verifiable => FormatWithChecksum,
+        >= FeatureLevel.JoinedRanges => FormatWithJoins,
+        FeatureLevel.Verifiable => FormatWithChecksum,
         FeatureLevel.Recoverable => FormatWithSettings,
         _ => Format,
     };
 
     public static byte[] ToBytes(StoredCluster cluster) => Write(cluster, StoredJsonContext.Default.StoredCluster, cluster.Format);
 
-    public static byte[] ToBytes(StoredOwner owner) => Write(owner, StoredJsonContext.Default.StoredOwner, owner.Format);
+    public static byte[] ToBytes(StoredOwner owner)
+    {
+        if (owner.Format >= FormatWithJoins) owner = owner with { Restores = owner.Restores?.MapPartitions((_, plan) => plan.Packed()) };
+        return Write(owner, StoredJsonContext.Default.StoredOwner, owner.Format);
+    }
 
     /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
     public static StoredCluster ReadCluster(string key, byte[] bytes) =>
         Read(key, bytes, StoredJsonContext.Default.StoredCluster, cluster => cluster.Format, ClusterAdvice);
 
     /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
-    public static StoredOwner ReadOwner(string key, byte[] bytes) =>
-        Read(key, bytes, StoredJsonContext.Default.StoredOwner, owner => owner.Format, OwnerAdvice);
+    public static StoredOwner ReadOwner(string key, byte[] bytes)
+    {
+        StoredOwner read = Read(key, bytes, StoredJsonContext.Default.StoredOwner, owner => owner.Format, OwnerAdvice);
+        return read with { Restores = read.Restores?.MapPartitions((_, plan) => plan.Unpacked()) };
+    }
 
     internal static byte[] ToBytes(RestorePoint point) => Write(point, StoredJsonContext.Default.RestorePoint, point.Format);
 
@@ -154,8 +165,8 @@ public static class StoredJson
             if (hasChecksum && !StoredChecksum.MatchesField(bytes)) throw new JsonException("its checksum is wrong");
             T value = JsonSerializer.Deserialize(bytes, type) ?? throw new JsonException("it is empty");
             int format = formatOf(value);
-            if (format > FormatWithChecksum)
-                throw new ObjectStoreException($"{key} has format {format}, this version reads up to {FormatWithChecksum}. {NewerAdvice}");
+            if (format > FormatWithJoins)
+                throw new ObjectStoreException($"{key} has format {format}, this version reads up to {FormatWithJoins}. {NewerAdvice}");
             if (format < Format) throw new JsonException($"there is no format {format}");
             return hasChecksum || format < FormatWithChecksum ? value : throw new JsonException("it does not end with its checksum");
         }

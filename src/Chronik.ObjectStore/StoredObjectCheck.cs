@@ -5,12 +5,13 @@ internal sealed class StoredObjectCheck(IObjectStore store, int owner, Cancellat
 {
     /// <summary>Returns a text for each damaged object, with its key and what to do.</summary>
     /// <exception cref="ObjectStoreException">The store failed.</exception>
-    public List<string> FindFaults()
+    /// <param name="notes">The keys of the objects without records in the partitions' folders.</param>
+    public List<string> FindFaults(IEnumerable<string> notes)
     {
         // A restore reads only the newest positions of a partition.
         IEnumerable<string> positions =
             StoredPositions.List(store, StoredPositions.Prefix(owner), cancellation).Select(keys => keys.Last());
-        IEnumerable<string> listsAndNotes = KeysBelow(StoreKeys.Topics).Where(key => RangeList.IsKey(key) || DeletionNote.ListsRanges(key));
+        IEnumerable<string> listsAndNotes = notes.Where(key => RangeList.IsKey(key) || DeletionNote.ListsRanges(key));
         List<string?> faults =
         [
             FaultOfJson(StoreKeys.Owner(owner), StoredJson.ReadOwner),

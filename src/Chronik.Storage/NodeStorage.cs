@@ -171,6 +171,9 @@ public sealed class NodeStorage : IDisposable
     /// <summary>Free bytes on the data directory's file system, at most 1 s old.</summary>
     public long FreeBytes => _space.FreeBytes;
 
+    /// <summary>The free bytes beyond chronik.storage.reserve-bytes; null if they are unknown.</summary>
+    internal long? UsableBytes => FreeBytes is >= 0 and var free ? free - _options.ReserveBytes : null;
+
     /// <inheritdoc cref="Writeback.AwaitDisk"/>
     public void AwaitDisk() => _writeback.AwaitDisk();
 

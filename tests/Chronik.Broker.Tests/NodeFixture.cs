@@ -32,6 +32,9 @@ internal sealed class NodeFixture : IAsyncDisposable
     /// <summary>New options for each node, because they hold its meters.</summary>
     public static StorageOptions DefaultStorage => new() { DataDirectory = "/data", WalFileBytes = 1 << 20 };
 
+    /// <summary>The tests' records are from 1970. With a retention, a restore would not download them.</summary>
+    private static BrokerSettings WithStore => new([new("log.retention.ms", "-1")]) { HasObjectStore = true };
+
     public ActorSystem Actors { get; }
 
     public MemoryDisk Disk { get; }
@@ -59,7 +62,7 @@ internal sealed class NodeFixture : IAsyncDisposable
             MetadataLogRecords = metadataLogRecords,
             NewestLevel = newestLevel,
             ObjectStore = objectStore,
-            Settings = new BrokerSettings { HasObjectStore = objectStore is not null },
+            Settings = objectStore is null ? new BrokerSettings() : WithStore,
         });
         try
         {

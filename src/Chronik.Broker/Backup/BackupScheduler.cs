@@ -15,7 +15,8 @@ namespace Chronik.Broker.Backup;
 /// <remarks>
 /// A lane runs its jobs one after the other. A scan visits all partitions, and asks each lane for the job that is due.
 /// <code>
-///   each partition has a lane:  reconcile, upload, confirm, repair, rewrite, note a deletion, write positions, clean; or restore
+///   each partition has a lane:  reconcile, upload, confirm, repair, rewrite, join, note a deletion, write positions, clean;
+///                               or restore
 ///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, points, old objects
 /// </code>
 /// </remarks>
@@ -55,7 +56,11 @@ internal sealed class BackupScheduler
         _positions = new PositionUpload(context, deletions);
         _steps = new PartitionSteps(
             context, _described, _positions, new RangeCleaner(context, deletions, delay), new Reconciler(context, deletions));
-        _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger) { OwnBackup = context };
+        _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger)
+        {
+            OwnBackup = context,
+            RequestsOfJob = context.Options.RequestsOfJob,
+        };
         _storeLanes =
         [
             new(_controller.NextWrite), new(_described.NextRead), new(_positions.NextListing), new(_controller.NextCleaning),

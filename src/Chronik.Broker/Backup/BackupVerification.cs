@@ -15,6 +15,7 @@ internal sealed class BackupVerification(
     PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
 {
     private const int FaultsMax = 100;
+    private const int ObjectsAtOnce = 1_000;
     private const int Tries = 3; // A running cluster changes the store meanwhile. A fault counts if it lasts.
 
     private readonly NodeContext _node = backups.Node;
@@ -22,7 +23,10 @@ internal sealed class BackupVerification(
     private readonly Lock _lock = new();
     private readonly List<string> _faults = [];
     private readonly List<string> _damaged = [];
-    private readonly HashSet<PartitionRange> _checked = [];
+    private readonly Dictionary<PartitionId, RangeSequence> _checked = [];
+    private readonly HashSet<string> _notes = []; // The keys of the objects without records in the partitions' folders.
+    private int _unlistedFaults; // After the first FaultsMax.
+    private int _transientFaults;
     private volatile VerifyAnswer _progress = new();
 
     /// <summary>Thread-safe.</summary>
@@ -42,7 +46,8 @@ internal sealed class BackupVerification(
         return _progress with
         {
             Ended = true,
-            FaultCount = _faults.Count,
+            FaultCount = _faults.Count + _unlistedFaults,
+            IsUnfinished = _transientFaults > 0 && _transientFaults == _faults.Count,
             Faults = [.. _faults.Take(FaultsMax)],
             Uncopied = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)],
         };
@@ -61,7 +66,7 @@ internal sealed class BackupVerification(
         long start = after.LogStart;
         long end = before.CopiedTo;
         if (end <= start) return null;
-        List<RemoteRange> ranges = [.. plan.Chosen().Where(range => range.Next.Value > start)];
+        RangeSequence ranges = plan.Sequence.Replace(0, plan.Sequence.IndexOfFirstAfter(new KafkaOffset(start)), []);
         if (ranges.Count == 0) return Lacks(start, end);
         if (plan.Begin.Value > start) return Lacks(start, plan.Begin.Value);
         bool hasNewGap = RemoteRanges.CountMissing(ranges) > before.Gaps;
@@ -81,7 +86,9 @@ internal sealed class BackupVerification(
         }
         catch (ObjectStoreException failure)
         {
-            if (!_faults.Contains(failure.Message)) _faults.Add(failure.Message); // Two checks read the descriptions of the cluster.
+            if (_faults.Contains(failure.Message)) return; // Two checks read the descriptions of the cluster.
+            _faults.Add(failure.Message);
+            if (failure.IsTransient) _transientFaults++;
         }
     }
 
@@ -115,29 +122,27 @@ internal sealed class BackupVerification(
         // A partition's fault begins with "TOPIC-PARTITION:". An unfinished upload is reported only if the partition has no such fault.
         HashSet<string> reported = [.. faults.Select(fault => fault.Split(':')[0])];
         _faults.AddRange(uncopied.Where(mark => !reported.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
-        _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
+        Attempt(() => CheckUndo(owner, readsRecords));
+        List<string> damaged = new StoredObjectCheck(_store, owner, cancellation).FindFaults(_notes.Order(StringComparer.Ordinal));
+        _faults.AddRange(damaged.FindAll(fault => !_faults.Contains(fault)));
         CheckRestorePoint(owner, hasNewPoint);
-        CheckUndo(owner, readsRecords);
     }
 
-    /// <summary>Checks the objects of deleted topics, of deleted records, and those that a rewrite has replaced.</summary>
+    /// <summary>Checks the objects of deleted topics, of deleted records, and those that a rewrite or a join has replaced.</summary>
     private void CheckUndo(int owner, bool readsRecords)
     {
         TopicRestore undo = new(backups, replicas, options, owner, cancellation);
-        foreach ((KeptTopic topic, List<StoredObject> stored) in undo.Find(name: null))
+        foreach ((KeptTopic topic, PartitionObjects[] stored) in undo.Find(name: null))
         {
-            ILookup<string, StoredObject> folders = stored.ToLookup(found => StoreKeys.FolderOf(found.Key));
-            IEnumerable<PartitionRange> objects =
-                from number in Enumerable.Range(0, topic.Latest.Partitions)
-                let id = new PartitionId(new TopicId(topic.Latest.Id), number)
-                from range in StoreKeys.RangesAmong(folders[StoreKeys.Partition(id)], id)
-                select new PartitionRange(id, range);
             string need = topic.DeletedAt is null ? "An undo may need it" : "The undo of this deleted topic needs it";
-            foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(objects, readsRecords))
-                _faults.Add(
+            foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(stored, Unchecked, readsRecords))
+                AddFault(
                     $"{topic.Latest.Name}-{id.Partition}: {StoreKeys.Range(id, range)} cannot be used: {damage}. {need}. "
                     + "Put an intact copy there, or move it out of the store to give up its records.");
         }
+
+        IEnumerable<RemoteRange> Unchecked(PartitionObjects objects) =>
+            objects.Ranges.Where(range => _checked.GetValueOrDefault(objects.Id, RangeSequence.Empty).IndexOf(range) < 0);
     }
 
     /// <summary>Adds a fault if the next restore point is far too late, and reports the time of the store's newest point.</summary>
@@ -159,7 +164,8 @@ internal sealed class BackupVerification(
         if (stored is null || stored.Partitions < topic.Partitions.Length)
             return [$"{topic.Name}: the description of the cluster lacks it. The controller writes that again."];
         ILookup<int, CopyDescribed> before = AskLeaders(topic);
-        RestoredTopic planned = planner.PlanLatest(stored);
+        PartitionObjects[] objects = planner.List(stored);
+        RestoredTopic planned = planner.PlanLatest(stored, objects);
         ILookup<int, CopyDescribed> after = AskLeaders(topic);
         bool hasCopy = RemoteConfigs.IsRemote(_node.Metadata.Image, topic, _node.Self, _node.Settings)
             || before.Any(copies => copies.Any(copy => copy.CopiedTo > copy.LogStart));
@@ -171,32 +177,53 @@ internal sealed class BackupVerification(
         }
 
         if (faults.Count > 0 && !isLastTry) return faults;
-        CheckObjects(topic, planned, after, readsRecords);
+        CheckObjects(topic, planned, objects, after, readsRecords);
         return faults;
     }
 
-    private void CheckObjects(TopicImage topic, RestoredTopic planned, ILookup<int, CopyDescribed> copies, bool readsRecords)
+    private void CheckObjects(
+        TopicImage topic, RestoredTopic planned, PartitionObjects[] objects, ILookup<int, CopyDescribed> copies, bool readsRecords)
     {
-        IEnumerable<PartitionRange> objects = planned.Partitions.SelectMany(
-            (partition, i) => partition.Chosen().Select(range => new PartitionRange(new PartitionId(topic.Id, i), range)));
-        foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(objects, readsRecords))
+        foreach (PartitionObjects partition in objects) _checked[partition.Id] = planned.Partitions[partition.Id.Partition].Sequence;
+        foreach (((PartitionId id, RemoteRange range), string damage) in FindDamage(objects, one => _checked[one.Id], readsRecords))
             AddDamage(topic, id.Partition, range, damage, copies[id.Partition].FirstOrDefault());
         _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
     }
 
-    /// <summary>Skips the objects that an earlier call has checked.</summary>
-    private IEnumerable<(PartitionRange Object, string Damage)> FindDamage(IEnumerable<PartitionRange> candidates, bool readsRecords)
+    /// <summary>Checks some ranges of each partition. The smaller the objects, the more are read at once.</summary>
+    private IEnumerable<(PartitionRange Object, string Damage)> FindDamage(
+        PartitionObjects[] partitions, Func<PartitionObjects, IEnumerable<RemoteRange>> rangesOf, bool readsRecords)
     {
-        List<PartitionRange> objects = [.. candidates.Where(_checked.Add)];
-        int readers = (int)Math.Clamp(options.TransferBytes / options.RangeBytes, 1, options.Transfers);
-        string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, item =>
+        _notes.UnionWith(partitions.SelectMany(partition => partition.Notes).Select(note => note.Key));
+        foreach ((PartitionRange Object, bool IsArchived)[] some in partitions.SelectMany(ObjectsOf).Chunk(ObjectsAtOnce))
         {
-            string? damage = readsRecords ? Reconciler.FindDamage(_store, item.Partition, item.Range, cancellation) : null;
+            long largest = some.Max(item => item.Object.Range.Bytes is > 0 and var bytes ? bytes : options.RangeBytes);
+            int readers = readsRecords ? (int)Math.Clamp(options.TransferBytes / largest, 1, options.Transfers) : 1;
+            string?[] damages = ConcurrentRequests.Select(some, readers, item => Check(item.Object, item.IsArchived));
+            for (int i = 0; i < some.Length; i++)
+                if (damages[i] is { } damage) yield return (some[i].Object, damage);
+        }
+
+        IEnumerable<(PartitionRange, bool)> ObjectsOf(PartitionObjects partition)
+        {
+            HashSet<RemoteRange> archived = [.. partition.Archived];
+            return rangesOf(partition).Select(range => (new PartitionRange(partition.Id, range), archived.Contains(range)));
+        }
+
+        string? Check(PartitionRange item, bool isArchived)
+        {
+            string? damage = isArchived ? ObjectStoreException.InArchive : null;
+            if (readsRecords) damage ??= Reconciler.FindDamage(_store, item.Partition, item.Range, cancellation);
             lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + item.Range.Bytes };
             return damage;
-        });
-        foreach ((PartitionRange item, string? damage) in objects.Zip(damages))
-            if (damage is not null) yield return (item, damage);
+        }
+    }
+
+    /// <summary>For the faults of objects, which may be as many as the objects.</summary>
+    private void AddFault(string fault)
+    {
+        if (_faults.Count < FaultsMax) _faults.Add(fault);
+        else _unlistedFaults++;
     }
 
     private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
@@ -223,7 +250,8 @@ internal sealed class BackupVerification(
         string key = StoreKeys.Range(new PartitionId(topic.Id, partition), range);
         bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
         string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
-        _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage}. {advice}");
+        bool hasOwnAdvice = damage == ObjectStoreException.InArchive;
+        AddFault($"{topic.Name}-{partition}: {key} cannot be used: {damage}.{(hasOwnAdvice ? "" : $" {advice}")}");
         if (_damaged.Count < FaultsMax) _damaged.Add(key);
     }
 

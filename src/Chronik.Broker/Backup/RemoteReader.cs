@@ -21,6 +21,7 @@ public sealed class RemoteReader : IDisposable
     private const int MostAwaitedBytes = 4 << 20;
     private const int MostAheadBytes = 16 << 20;
     private const int ReadAheadGrowthFactor = 4;
+    private const int MostAheadObjects = 16;
 
     // After a failure the same part is not requested again for this time.
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(1);
@@ -69,7 +70,7 @@ public sealed class RemoteReader : IDisposable
 
     /// <summary>
     /// Releases a part that the client has read to its end. Once the client has passed the middle of the part, also starts to download the
-    /// next part, if memory allows.
+    /// next part, if memory allows. Of small objects, it downloads several at once.
     /// </summary>
     /// <param name="reached">The offset after the batches that the client got from this range.</param>
     public void ReadAhead(Partition partition, RemoteRange range, KafkaOffset reached)
@@ -81,11 +82,18 @@ public sealed class RemoteReader : IDisposable
             if (_cache.Find(partition.Id, range, new KafkaOffset(reached.Value - 1)) is not { } part) return;
             if (reached >= part.Next || reached >= localLogStart) _cache.Release(part);
             bool isBeforeMiddle = reached - part.First < (part.Next - part.First) / 2;
-            if (isBeforeMiddle || view.Remote.FindFrom(part.Next) is not { } following) return;
-            KafkaOffset from = AtLeastFirstOf(following, part.Next);
-            if (from >= localLogStart || UseCachedPart(partition, following, from) is not null) return;
+            if (isBeforeMiddle) return;
             int mostBytes = (int)Math.Min(ReadAheadGrowthFactor * part.Bytes, MostAheadBytes);
-            if (_cache.SizeFor(following, mostBytes, isEarly: true) is { } bytes) StartDownload(partition, following, from, bytes);
+            KafkaOffset next = part.Next;
+            long aheadBytes = 0;
+            RangeSequence ranges = view.Remote.Listed;
+            foreach (RemoteRange following in ranges.From(ranges.IndexOfFirstAfter(next)).Take(MostAheadObjects))
+            {
+                KafkaOffset from = AtLeastFirstOf(following, next);
+                if (from >= localLogStart || !TryStartEarly(partition, following, from, mostBytes)) return;
+                aheadBytes += following.Bytes;
+                if (following.Bytes == 0 || aheadBytes >= PartCache.LeastPartBytes) return;
+            }
         }
     }
 
@@ -130,7 +138,17 @@ public sealed class RemoteReader : IDisposable
 
     private static KafkaOffset AtLeastFirstOf(RemoteRange range, KafkaOffset offset) => offset > range.First ? offset : range.First;
 
-    private static bool IsDeleted(Partition partition, RemoteRange range) => partition.PublishedView.LogStartOffset >= range.Next;
+    /// <summary>True if the range has expired or is joined. The client's next request finds the log's present state.</summary>
+    private static bool IsDeleted(Partition partition, RemoteRange range) => !partition.PublishedView.Remote.Lists(range);
+
+    /// <summary>Starts a download for which no client waits yet, unless the part is known. False if memory is short.</summary>
+    private bool TryStartEarly(Partition partition, RemoteRange range, KafkaOffset from, int mostBytes)
+    {
+        if (UseCachedPart(partition, range, from) is not null) return true;
+        if (_cache.SizeFor(range, mostBytes, isEarly: true) is not { } bytes) return false;
+        StartDownload(partition, range, from, bytes);
+        return true;
+    }
 
     /// <summary>
     /// Finds the cached part that holds the offset, and marks it as used; null if it must be downloaded. A part whose download has failed

@@ -1,8 +1,10 @@
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Groups;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.Replication;
 using Chronik.Storage;
 
@@ -31,6 +33,10 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
 {
     /// <summary>A replica that hangs or has stopped must not hold back the offsets, which its view has.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Finds the first record with at least a timestamp, also in the object store.</summary>
+    public required Func<Partition, long, Task<TimestampedOffset?>> FindInStore { get; init; }
 
     /// <summary>Returns one answer for each partition, and never fails.</summary>
     public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder request, LeaderEpoch coordinatorEpoch) =>
@@ -80,7 +86,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         if (request.Kind != ShareOrderKind.Describe)
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            KafkaOffset wantedStart = StartOf(target, partition.View);
+            KafkaOffset wantedStart = await StartOfAsync(target, partition).ConfigureAwait(false);
             partition.Share(
                 new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), wantedStart, answer.SetResult));
             error = await answer.Task.ConfigureAwait(false);
@@ -117,17 +123,26 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         }
     }
 
-    /// <summary>
-    /// The offset at which the group is to begin; unknown for the end of the log. In the object store, a search by time finds only the
-    /// first offset of an object, so the group may also get records that are older than it wanted.
-    /// </summary>
-    private static KafkaOffset StartOf(ShareStatePartition target, PartitionView view)
+    /// <summary>The offset at which the group is to begin; unknown for the end of the log.</summary>
+    private async Task<KafkaOffset> StartOfAsync(ShareStatePartition target, Partition partition)
     {
+        PartitionView view = partition.View;
         if (target.Offset >= 0) return new KafkaOffset(target.Offset);
         if (target.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;
         if (target.SinceMs < 0) return view.LogStartOffset; // SharePlace.Earliest.
-        foreach (RemoteRange range in view.Remote.Ranges.TakeWhile(range => range.First < view.Log.LogStartOffset))
-            if (range.MaxTimestamp >= target.SinceMs) return range.First > view.LogStartOffset ? range.First : view.LogStartOffset;
-        return view.Log.FindByTimestamp(target.SinceMs, view.HighWatermark)?.Offset ?? KafkaOffset.Unknown;
+        IEnumerable<RemoteRange> onlyStored = view.Remote.Listed.TakeWhile(range => range.First < view.Log.LogStartOffset);
+        if (onlyStored.Where(range => range.MaxTimestamp >= target.SinceMs).Take(1).ToList() is not [var first])
+            return view.Log.FindByTimestamp(target.SinceMs, view.HighWatermark)?.Offset ?? KafkaOffset.Unknown;
+        try
+        {
+            Task<TimestampedOffset?> search = FindInStore(partition, target.SinceMs);
+            search.Abandon();
+            return (await search.WaitAsync(SearchTimeout, node.Time).ConfigureAwait(false))?.Offset ?? KafkaOffset.Unknown;
+        }
+        catch (Exception failure) when (failure is ObjectStoreException or TimeoutException)
+        {
+            // The group then also gets the object's older records, but skips none.
+            return first.First > view.LogStartOffset ? first.First : view.LogStartOffset;
+        }
     }
 }

@@ -16,4 +16,7 @@ internal enum BackupFault
 
     /// <summary>The same for the deletion of a topic.</summary>
     DropTopicBeforeCopy,
+
+    /// <summary>The cleaning does not wait until the log has taken a joined object, and so takes it for a failed one.</summary>
+    CleanDuringJoin,
 }

@@ -8,6 +8,8 @@ namespace Chronik.Broker.Partitions;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ObjectStoreOptions(IObjectStore Store)
 {
+    internal const int UsualRequests = 32;
+
     /// <summary>The longest time that committed records wait to be uploaded while they do not yet fill an object.</summary>
     public TimeSpan UploadInterval { get; init; } = TimeSpan.FromMinutes(10);
 
@@ -51,6 +53,15 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
 
     /// <summary>The size at which gathered records are uploaded without waiting for <see cref="UploadInterval"/>.</summary>
     internal int RangeBytes { get; init; } = 16 << 20;
+
+    /// <summary>How many small objects are joined at least, unless they fill an object.</summary>
+    internal int JoinedParts { get; init; } = 32;
+
+    /// <summary>The largest size of a joined object; null for <see cref="RangeBytes"/>.</summary>
+    internal int? JoinedBytes { get; init; }
+
+    /// <summary>How many requests a job for one partition may have under way.</summary>
+    internal int RequestsOfJob { get; init; } = UsualRequests;
 
     internal TimeSpan PauseAfterFailure { get; init; } = TimeSpan.FromSeconds(30);
 

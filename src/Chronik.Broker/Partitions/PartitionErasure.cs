@@ -62,7 +62,7 @@ internal sealed class PartitionErasure
 
     /// <summary>True if the copy may have records that the marks before an offset erase.</summary>
     public static bool IsInCopy(PartitionView view, KafkaOffset markedTo) =>
-        view.Remote.ErasedTo < markedTo && view.Remote.Ranges is [var first, ..] && first.First < markedTo;
+        view.Remote.ErasedTo < markedTo && view.Remote.Listed is [var first, ..] && first.First < markedTo;
 
     /// <summary>The keys of the leftovers that may have erased records. Only an operator deletes them. Thread-safe.</summary>
     public IEnumerable<string> LeftoversWithErased(PartitionView view)

@@ -9,6 +9,7 @@ namespace Chronik.Cli;
 internal static class BackupText
 {
     private const int NamesShown = 10;
+    private const int ShownBytes = 1 << 20;
 
     public static IEnumerable<string> LinesOf(ClusterStatus status)
     {
@@ -55,6 +56,8 @@ internal static class BackupText
         if (answer is { Topics.Count: 0, Notes.Count: > 0 }) return string.Join('\n', answer.Notes);
         string topics = string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"));
         string notes = string.Concat(answer.Notes?.Select(note => note + "\n") ?? []);
+        if (answer.BytesPerBroker >= ShownBytes)
+            notes += $"Each broker needs about {ClusterText.Size(answer.BytesPerBroker)} of disk space.\n";
         string lost = answer.RestoredTo is null ? "Later" : "Uncopied";
         return $"The object store has these topics of the cluster {answer.ClusterId}:\n\n{topics}\n{notes}"
             + $"{RestorePointText(answer, isLatest)}\n{lost} records are lost. Transactions that were still open are aborted.";
@@ -93,7 +96,8 @@ internal static class BackupText
         if (result.Uncopied.Count > 0) lines.Add(Uncopied(result.Uncopied, result.Uncopied.Count));
         string point = Restorable(result.RestorableTo, result.HeldBackBy) is { } text ? $"; {text}" : "";
         string faults = result.FaultCount == 0 ? "no fault" : Words.Count(result.FaultCount, "fault");
-        lines.Add($"the backup has {faults}: checked {Words.Count(result.TopicsDone, "topic")}, {Amount(result)}{point}");
+        string verdict = result.IsUnfinished ? "the check is not complete, so run it again" : $"the backup has {faults}";
+        lines.Add($"{verdict}: checked {Words.Count(result.TopicsDone, "topic")}, {Amount(result)}{point}");
         return string.Join('\n', lines);
     }
 

@@ -1,3 +1,4 @@
+using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Fetch;
@@ -87,7 +88,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             case EarliestLocal:
                 KafkaOffset local = view.Log.LogStartOffset > view.LogStartOffset ? view.Log.LogStartOffset : view.LogStartOffset;
                 return Found(asked, local, NoTimestamp, EpochAt(view, local));
-            case LatestTiered when view.Remote.Ranges is [.., { } newest]:
+            case LatestTiered when view.Remote.Listed is [.., { } newest]:
                 KafkaOffset last = new(newest.Next.Value - 1);
                 return Found(asked, last, NoTimestamp, EpochAt(view, last));
             case EarliestPendingUpload when FirstOffsetToUpload(view) is { } pending:

@@ -8,6 +8,9 @@ internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTop
 
     /// <summary>The time of the restore point; null if the restore has none.</summary>
     public DateTimeOffset? RestoredTo { get; init; }
+
+    /// <summary>About how much each broker downloads to its disk; 0 for a single topic, and from a node of an older version.</summary>
+    public long BytesPerBroker { get; init; }
 }
 
 /// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
@@ -64,6 +67,9 @@ internal sealed record VerifyAnswer
 
     /// <summary>In the result: the partition that the next restore point waits for, and why; null if there is none.</summary>
     public string? HeldBackBy { get; init; }
+
+    /// <summary>In the result: true if the only fault is that the store was busy or did not answer. The backup may be intact.</summary>
+    public bool IsUnfinished { get; init; }
 
     /// <summary>In the progress: why the node cannot use the store now; null if it can.</summary>
     public string? Problem { get; init; }

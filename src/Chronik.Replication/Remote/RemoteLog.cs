@@ -9,30 +9,34 @@ namespace Chronik.Replication;
 /// </summary>
 /// <remarks>
 /// Ranges are only added at the end. So an object that is not listed here, and ends at <see cref="End"/> or before, will never be listed:
-/// it may be deleted, even by a node that knows an older state. The exception is a rewrite, which replaces the last ranges. Only the
-/// leader that wrote its objects can list them.
+/// it may be deleted, even by a node that knows an older state. The exceptions are a rewrite, which replaces the last ranges, and a
+/// join, which replaces neighbours by one range. Only the leader that wrote their objects can list them.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemoteLog
 {
-    public static readonly RemoteLog Empty = new([], KafkaOffset.Zero, isRestored: false, KafkaOffset.Unknown);
+    public static readonly RemoteLog Empty = new(RangeSequence.Empty, KafkaOffset.Zero, isRestored: false, KafkaOffset.Unknown);
 
     private const byte Restored = 1;
     private const byte WithLogStart = 2; // The ranges also have sizes and times.
     private const byte WithRewrites = 4; // Level 6.
     private const byte WithErasure = 8; // Level 6.
     private const byte WithTransactions = 16; // Level 7.
+    private const byte Packed = 32; // Level 8.
 
-    private RemoteLog(ImmutableList<RemoteRange> ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
+    private RemoteLog(RangeSequence ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
     {
-        Ranges = ranges;
+        Listed = ranges;
         End = end;
         IsRestored = isRestored;
         LogStart = logStart;
     }
 
+    /// <summary>A copy of the ranges, made at each call.</summary>
+    public ImmutableList<RemoteRange> Ranges => [.. Listed];
+
     /// <summary>In order, without overlaps. A gap means that records were deleted, or that the store lost them.</summary>
-    public ImmutableList<RemoteRange> Ranges { get; }
+    internal RangeSequence Listed { get; }
 
     /// <summary>Where the next range begins, unless the log begins later.</summary>
     public KafkaOffset End { get; }
@@ -44,7 +48,7 @@ public sealed class RemoteLog
     public bool MayDelete(RemoteRange range) => range.Next <= End && !Lists(range);
 
     /// <summary>True if the ranges were forgotten, so that copying must begin again with the log's first record.</summary>
-    public bool IsForgotten(KafkaOffset logStart) => Ranges.IsEmpty && End > logStart;
+    public bool IsForgotten(KafkaOffset logStart) => Listed.IsEmpty && End > logStart;
 
     /// <summary>Where the partition begins, maybe before the replicas' logs. Unknown: where the replica's log begins.</summary>
     internal KafkaOffset LogStart { get; }
@@ -57,30 +61,39 @@ public sealed class RemoteLog
     /// </summary>
     internal KafkaOffset TransactionsTo { get; private init; }
 
-    internal bool HasRewrites => Ranges.Exists(range => range.IsRewritten);
+    internal bool HasRewrites => Listed.Any(range => range.IsRewritten);
 
     internal bool Lists(RemoteRange range) => FindFrom(range.First) == range;
 
-    internal bool IsEmpty => Ranges.IsEmpty && End == KafkaOffset.Zero && !IsRestored;
+    internal bool IsEmpty => Listed.IsEmpty && End == KafkaOffset.Zero && !IsRestored;
 
     /// <summary>The range that holds an offset, or the next one after it; null if there is none.</summary>
     public RemoteRange? FindFrom(KafkaOffset offset)
     {
-        int at = IndexOf(offset);
-        return at < Ranges.Count ? Ranges[at] : null;
+        int at = Listed.IndexOfFirstAfter(offset);
+        return at < Listed.Count ? Listed[at] : null;
     }
 
     /// <summary>The ranges from an offset on, up to the first gap.</summary>
-    internal IReadOnlyList<RemoteRange> CoveringFrom(KafkaOffset offset)
+    internal IEnumerable<RemoteRange> CoveringFrom(KafkaOffset offset)
     {
-        List<RemoteRange> ranges = [];
-        for (int at = IndexOf(offset); at < Ranges.Count && Ranges[at].First <= offset; at++)
+        foreach (RemoteRange range in Listed.From(Listed.IndexOfFirstAfter(offset)))
         {
-            ranges.Add(Ranges[at]);
-            offset = Ranges[at].Next;
+            if (range.First > offset) yield break;
+            yield return range;
+            offset = range.Next;
         }
+    }
 
-        return ranges;
+    /// <summary>Where the first gap from an offset on begins, or else the end of the ranges.</summary>
+    internal KafkaOffset CoveredFrom(KafkaOffset offset) => CoveringFrom(offset).Select(range => range.Next).LastOrDefault(offset);
+
+    /// <summary>True if listed ranges have exactly the offsets of a joined one, and are older. None of them may be rewritten.</summary>
+    internal bool HasPartsOf(RemoteRange joined)
+    {
+        List<RemoteRange> parts = [.. CoveringFrom(joined.First).TakeWhile(part => part.First < joined.Next)];
+        return parts is [var first, ..] && first.First == joined.First && parts[^1].Next == joined.Next
+            && parts.TrueForAll(part => !part.IsRewritten && (!part.IsJoined || part.Order.CompareTo(joined.Order) < 0));
     }
 
     /// <summary>
@@ -91,13 +104,11 @@ public sealed class RemoteLog
     /// <returns>The offset; <paramref name="localStart"/> if nothing must stay that is only in the store.</returns>
     internal KafkaOffset RetainedFrom(KafkaOffset localStart, long localBytes, long nowMs, long? retentionMs, long? retentionBytes)
     {
-        int end = IndexOf(localStart); // The range there is counted in localBytes.
-        long bytes = localBytes;
-        for (int i = 0; i < end; i++) bytes += Ranges[i].Bytes;
-        for (int i = 0; i < Ranges.Count && Ranges[i].First < localStart; i++)
+        // A range that reaches into the local log is counted in localBytes.
+        long bytes = localBytes + Listed.TakeWhile(range => range.Next <= localStart).Sum(range => range.Bytes);
+        foreach (RemoteRange range in Listed.TakeWhile(range => range.First < localStart))
         {
-            RemoteRange range = Ranges[i];
-            long remoteOnlyBytes = i < end ? range.Bytes : 0;
+            long remoteOnlyBytes = range.Next <= localStart ? range.Bytes : 0;
             bool isOld = retentionMs is { } ms && nowMs - range.MaxTimestamp > ms;
             bool isSurplus = retentionBytes is { } maxBytes && bytes - remoteOnlyBytes >= maxBytes;
             if (!isOld && !isSurplus) return range.First;
@@ -111,17 +122,21 @@ public sealed class RemoteLog
     internal RemoteLog With(RemoteLogChange change)
     {
         if (change.ExpectedEnd != End) return this;
-        ImmutableList<RemoteRange> ranges = change.Forgets ? [] : Ranges;
+        RangeSequence ranges = change.Forgets ? RangeSequence.Empty : Listed;
+        int kept = ranges.Count;
         KafkaOffset erasedTo = change.Forgets ? KafkaOffset.Zero : ErasedTo;
         // A rewrite replaces all ranges from its first one on.
         if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..])
         {
-            ranges = ranges.GetRange(0, IndexOf(first.First));
+            kept = ranges.IndexOfFirstAfter(first.First);
             erasedTo = change.ErasedTo;
         }
 
         if (change.ErasedTo > erasedTo) erasedTo = change.ErasedTo; // An erasure may have changed no object.
-        return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart)
+        if (change.Joined is { } joined && HasPartsOf(joined))
+            ranges = ranges.Replace(ranges.IndexOfFirstAfter(joined.First), ranges.IndexOfFirstAfter(joined.Next), [joined]);
+        else if (change.Added.Count > 0) ranges = ranges.Replace(kept, ranges.Count, change.Added);
+        return new RemoteLog(ranges, change.End, IsRestored || change.CompletesRestore, LogStart)
         {
             ErasedTo = erasedTo,
             TransactionsTo = change.Forgets ? KafkaOffset.Zero
@@ -133,9 +148,9 @@ public sealed class RemoteLog
     internal RemoteLog From(KafkaOffset logStart)
     {
         if (IsEmpty) return Empty;
-        int gone = IndexOf(logStart);
+        int gone = Listed.IndexOfFirstAfter(logStart);
         if (gone == 0 && logStart == LogStart) return this;
-        return new RemoteLog(Ranges.RemoveRange(0, gone), End, IsRestored, logStart)
+        return new RemoteLog(gone == 0 ? Listed : Listed.Replace(0, gone, []), End, IsRestored, logStart)
         {
             ErasedTo = ErasedTo,
             TransactionsTo = TransactionsTo,
@@ -147,7 +162,9 @@ public sealed class RemoteLog
         bool hasRewrites = HasRewrites;
         bool hasErasure = ErasedTo > KafkaOffset.Zero;
         bool hasTransactions = TransactionsTo > KafkaOffset.Zero;
+        bool isPacked = Listed.Any(range => range.IsJoined);
         byte flags = WithLogStart;
+        if (isPacked) flags |= Packed;
         if (IsRestored) flags |= Restored;
         if (hasRewrites) flags |= WithRewrites;
         if (hasErasure) flags |= WithErasure;
@@ -156,7 +173,8 @@ public sealed class RemoteLog
         writer.Write(End.Value);
         writer.Write(flags);
         writer.Write(LogStart.Value);
-        Write(writer, Ranges, hasRewrites, hasTransactions);
+        if (isPacked) WritePacked(writer, Listed);
+        else Write(writer, Listed, hasRewrites, hasTransactions);
         if (hasErasure) writer.Write(ErasedTo.Value);
         if (hasTransactions) writer.Write(TransactionsTo.Value);
     }
@@ -168,8 +186,9 @@ public sealed class RemoteLog
         bool hasStartAndSizes = (flags & WithLogStart) != 0;
         KafkaOffset logStart = hasStartAndSizes ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
         bool hasTransactions = (flags & WithTransactions) != 0;
-        RemoteRange[] ranges = ReadRanges(reader, hasStartAndSizes, (flags & WithRewrites) != 0, hasTransactions);
-        return new RemoteLog([.. ranges], end, (flags & Restored) != 0, logStart)
+        RangeSequence ranges =
+            (flags & Packed) != 0 ? ReadPacked(reader) : ReadRanges(reader, hasStartAndSizes, (flags & WithRewrites) != 0, hasTransactions);
+        return new RemoteLog(ranges, end, (flags & Restored) != 0, logStart)
         {
             ErasedTo = new KafkaOffset((flags & WithErasure) != 0 ? reader.ReadInt64() : 0),
             TransactionsTo = new KafkaOffset(hasTransactions ? reader.ReadInt64() : 0),
@@ -188,41 +207,42 @@ public sealed class RemoteLog
             writer.Write(range.LogStart.Value);
             writer.Write(range.Bytes);
             writer.Write(range.MaxTimestamp);
-            if (withRewrites) writer.Write(range.Rewrite);
+            if (withRewrites) writer.Write(range.Number);
             if (withTransactions) writer.Write(range.TransactionsTo.Value);
         }
     }
 
     /// <summary><c>areComplete</c> is false for the oldest format, whose ranges have no size and no timestamp.</summary>
-    internal static RemoteRange[] ReadRanges(
+    internal static RangeSequence ReadRanges(
         BinaryReader reader, bool areComplete, bool withRewrites = false, bool withTransactions = false)
     {
-        RemoteRange[] ranges = new RemoteRange[reader.ReadInt32()];
-        for (int i = 0; i < ranges.Length; i++)
+        RangeSequence.Builder ranges = new();
+        for (int left = reader.ReadInt32(); left > 0; left--)
         {
             RemoteRange range = new(
                 new KafkaOffset(reader.ReadInt64()), new KafkaOffset(reader.ReadInt64()), new LeaderEpoch(reader.ReadInt32()),
                 new KafkaOffset(reader.ReadInt64()));
-            ranges[i] = areComplete ? range with { Bytes = reader.ReadInt64(), MaxTimestamp = reader.ReadInt64() } : range;
-            if (withRewrites) ranges[i] = ranges[i] with { Rewrite = reader.ReadInt64() };
-            if (withTransactions) ranges[i] = ranges[i] with { TransactionsTo = new KafkaOffset(reader.ReadInt64()) };
+            if (areComplete) range = range with { Bytes = reader.ReadInt64(), MaxTimestamp = reader.ReadInt64() };
+            if (withRewrites) range = range with { Number = reader.ReadInt64() };
+            if (withTransactions) range = range with { TransactionsTo = new KafkaOffset(reader.ReadInt64()) };
+            ranges.Add(range);
         }
 
-        return ranges;
+        return ranges.Build();
     }
 
-    /// <summary>The first range that ends after an offset. There may be tens of thousands of ranges.</summary>
-    private int IndexOf(KafkaOffset offset)
+    /// <summary>The only format that holds joined ranges.</summary>
+    internal static void WritePacked(BinaryWriter writer, IEnumerable<RemoteRange> ranges)
     {
-        int low = 0;
-        int high = Ranges.Count;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (Ranges[middle].Next <= offset) low = middle + 1;
-            else high = middle;
-        }
+        byte[] packed = RangeSequence.Of(ranges).Pack();
+        writer.Write(packed.Length);
+        writer.Write(packed);
+    }
 
-        return low;
+    internal static RangeSequence ReadPacked(BinaryReader reader)
+    {
+        int length = reader.ReadInt32();
+        bool fits = length >= 0 && length <= reader.BaseStream.Length - reader.BaseStream.Position;
+        return fits ? RangeSequence.Unpack(reader.ReadBytes(length)) : throw new EndOfStreamException();
     }
 }

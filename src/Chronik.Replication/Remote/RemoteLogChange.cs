@@ -6,6 +6,7 @@ namespace Chronik.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoteLogChange
 {
+    private const byte VersionPacked = 6; // Level 8.
     private const byte VersionWithTransactions = 5; // Level 7.
     private const byte VersionWithErasure = 4; // Level 6.
     private const byte VersionWithRewrites = 3; // Level 6.
@@ -39,6 +40,12 @@ public sealed record RemoteLogChange
     /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>. Since level 7, it may come without ranges.</summary>
     internal KafkaOffset ErasedTo { get; init; }
 
+    /// <summary>Replaces its parts, if the log still lists them. Such a change adds no ranges.</summary>
+    internal RemoteRange? Joined { get; init; }
+
+    /// <summary>True if the local log has no records in the gaps of the ranges before <see cref="LocalStart"/>.</summary>
+    internal bool PassesGaps { get; init; }
+
     /// <summary>Where the share groups of a restored partition continue. Each becomes an entry of its own.</summary>
     internal IReadOnlyList<(string GroupId, KafkaOffset Start)> ShareStarts { get; init; } = [];
 
@@ -52,19 +59,27 @@ public sealed record RemoteLogChange
     internal KafkaOffset AddedStart =>
         Added.Count == 0 ? KafkaOffset.Zero : new KafkaOffset(Math.Max(Added[0].First.Value, Added[^1].LogStart.Value));
 
-    internal byte[] ToBytes()
+    /// <param name="mayPack">True if all nodes can read packed ranges, which keep the entry of a restore small.</param>
+    internal byte[] ToBytes(bool mayPack = false)
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        byte version = OldestVersion();
+        byte version = mayPack && Added.Count > 1 ? VersionPacked : OldestVersion();
         writer.Write(version);
         writer.Write(Forgets);
         writer.Write(CompletesRestore);
         writer.Write(ExpectedEnd.Value);
         writer.Write(End.Value);
         writer.Write(LocalStart.Value);
-        RemoteLog.Write(writer, Added, version >= VersionWithRewrites, version >= VersionWithTransactions);
+        if (version >= VersionPacked) RemoteLog.WritePacked(writer, Added);
+        else RemoteLog.Write(writer, Added, version >= VersionWithRewrites, version >= VersionWithTransactions);
         if (version >= VersionWithErasure) writer.Write(ErasedTo.Value);
+        if (version >= VersionPacked)
+        {
+            writer.Write(PassesGaps);
+            RemoteLog.WritePacked(writer, Joined is { } joined ? [joined] : []);
+        }
+
         writer.Flush();
         return bytes.ToArray();
     }
@@ -74,9 +89,8 @@ public sealed record RemoteLogChange
     {
         using BinaryReader reader = new(new MemoryStream(payload.ToArray(), writable: false));
         byte version = reader.ReadByte();
-        if (version is < VersionWithoutSizes or > VersionWithTransactions)
-            throw new InvalidDataException(
-                $"an entry about the object store has format {version}, this version reads {VersionWithTransactions}");
+        if (version is < VersionWithoutSizes or > VersionPacked)
+            throw new InvalidDataException($"an entry about the object store has format {version}, this version reads {VersionPacked}");
         return new RemoteLogChange
         {
             Forgets = reader.ReadBoolean(),
@@ -84,14 +98,19 @@ public sealed record RemoteLogChange
             ExpectedEnd = new KafkaOffset(reader.ReadInt64()),
             End = new KafkaOffset(reader.ReadInt64()),
             LocalStart = version >= Version ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown,
-            Added = RemoteLog.ReadRanges(reader, version >= Version, version >= VersionWithRewrites, version >= VersionWithTransactions),
+            Added = version >= VersionPacked
+                ? RemoteLog.ReadPacked(reader)
+                : RemoteLog.ReadRanges(reader, version >= Version, version >= VersionWithRewrites, version >= VersionWithTransactions),
             ErasedTo = new KafkaOffset(version >= VersionWithErasure ? reader.ReadInt64() : 0),
+            PassesGaps = version >= VersionPacked && reader.ReadBoolean(),
+            Joined = version >= VersionPacked && RemoteLog.ReadPacked(reader) is [var joined] ? joined : null,
         };
     }
 
     /// <summary>The oldest version that holds this change, so that older nodes can read all that their level allows.</summary>
     private byte OldestVersion()
     {
+        if (Joined is not null || PassesGaps || Added.Any(range => range.IsJoined)) return VersionPacked;
         if (Added.Any(range => range.HasTransactions)) return VersionWithTransactions;
         if (ErasedTo > KafkaOffset.Zero) return VersionWithErasure;
         return Added.Any(range => range.IsRewritten) ? VersionWithRewrites : Version;

@@ -38,7 +38,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
             Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start > logStart ? start : logStart }.ToBytes());
         if (change.Cursor is { } cursor)
             Add(EntryKind.Move, new DeliveryChange(DeliveryChange.Schedule, null) { Cursor = cursor }.ToBytes());
-        Add(EntryKind.Remote, change.ToBytes());
+        Add(EntryKind.Remote, change.ToBytes(mayPack: group.Node.Level() >= FeatureLevel.JoinedRanges));
         bool accepted = raft.Step(RaftInput.Propose(entries));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();
         return accepted;

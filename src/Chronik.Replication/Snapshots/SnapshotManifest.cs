@@ -14,6 +14,7 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
     private const byte VersionWithTombstones = 2; // Only written if tombstones may be missing.
     private const byte VersionWithStored = 3; // Only written if objects are listed.
     private const byte VersionWithTransactions = 4; // Only written if the objects' names show transactions, so from level 7 on.
+    private const byte VersionPacked = 5; // Only written if objects are joined, so from level 8 on.
 
     /// <summary>Below it, tombstones may be missing in the sender's log.</summary>
     public KafkaOffset TombstonesTo { get; init; } = KafkaOffset.Zero;
@@ -33,7 +34,9 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
         bool lacksTombstones = TombstonesTo > KafkaOffset.Zero;
         bool isStored = Stored.Count > 0;
         bool hasTransactions = Stored.Any(range => range.HasTransactions);
-        if (hasTransactions) writer.Write(VersionWithTransactions);
+        bool isPacked = Stored.Any(range => range.IsJoined);
+        if (isPacked) writer.Write(VersionPacked);
+        else if (hasTransactions) writer.Write(VersionWithTransactions);
         else if (isStored) writer.Write(VersionWithStored);
         else if (lacksTombstones) writer.Write(VersionWithTombstones);
         else writer.Write(Version);
@@ -52,7 +55,8 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
             writer.Write(HasVote);
         }
 
-        if (isStored) RemoteLog.Write(writer, Stored, withTransactions: hasTransactions);
+        if (isPacked) RemoteLog.WritePacked(writer, Stored);
+        else if (isStored) RemoteLog.Write(writer, Stored, withTransactions: hasTransactions);
 
         writer.Flush();
         return bytes.ToArray();
@@ -65,8 +69,8 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
         {
             using BinaryReader reader = new(new MemoryStream(bytes.ToArray(), writable: false));
             byte version = reader.ReadByte();
-            if (version is < Version or > VersionWithTransactions)
-                throw new InvalidDataException($"the manifest has format {version}, this version reads up to {VersionWithTransactions}");
+            if (version is < Version or > VersionPacked)
+                throw new InvalidDataException($"the manifest has format {version}, this version reads up to {VersionPacked}");
             string cluster = reader.ReadString();
             KafkaOffset from = new(reader.ReadInt64());
             int count = reader.ReadInt32();
@@ -76,6 +80,7 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
             if (version == Version) return manifest;
             manifest = manifest with { TombstonesTo = new KafkaOffset(reader.ReadInt64()), HasVote = reader.ReadBoolean() };
             if (version < VersionWithStored) return manifest;
+            if (version == VersionPacked) return manifest with { Stored = RemoteLog.ReadPacked(reader) };
             bool hasTransactions = version >= VersionWithTransactions;
             return manifest with { Stored = RemoteLog.ReadRanges(reader, areComplete: true, withTransactions: hasTransactions) };
         }

@@ -235,7 +235,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             TombstonesTo = _tombstonesTo,
             HasVote = _request.HasVote,
-            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : _request.Remote.CoveringFrom(NextToSend),
+            Stored = _request.Level < FeatureLevel.RemoteStorage ? [] : [.. _request.Remote.CoveringFrom(NextToSend)],
         };
         _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());

@@ -48,7 +48,7 @@ public sealed class RestoredStateTests
         Assert.Equal(7, view.LogStartOffset.Value);
         Assert.InRange(view.Log.SizeBytes, 10_000, 17_000);
         Assert.InRange(view.Log.LogStartOffset.Value, 25, 30);
-        Assert.True(view.Remote.CoveringFrom(view.LogStartOffset)[^1].Next.Value >= 40);
+        Assert.True(view.Remote.CoveringFrom(view.LogStartOffset).Last().Next.Value >= 40);
     }
 
     [Fact]

@@ -76,6 +76,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         RemoteLogChange change = RemoteLogChange.Read(payload);
         if (change.ExpectedEnd != End) return;
         if (change.Forgets) _ranges.Clear();
+        if (change.Joined is { } joined) Join(joined);
         bool isRewrite = change.Added is [{ IsRewritten: true }, ..] && !change.CompletesRestore;
         if (isRewrite) Replace(change.Added);
         foreach (RemoteRange range in change.Added) Add(range);
@@ -167,6 +168,31 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         if (restores.Positions is { Schedule.Mark: > 0 } or { ShareStarts: not null }) sim.Used.Add(Feature.Positions);
     }
 
+    /// <summary>An entry whose parts are no longer listed has no effect. Otherwise the object must have what they have.</summary>
+    private void Join(RemoteRange joined)
+    {
+        List<RemoteRange> parts = _ranges.FindAll(joined.Overlaps);
+        if (parts.Count == 0 || parts[0].First != joined.First || parts[^1].Next != joined.Next || parts[0] == joined) return;
+        if (RemoteRanges.CountMissing(parts) > 0 || parts.Exists(part => part.IsRewritten))
+            throw Violation($"the ranges from {joined.First} to {joined.Next} must not be joined");
+        sim.Used.Add(Feature.Joins);
+        RangeContent content = OpenContent(joined);
+        foreach (RemoteRange part in parts.Where(part => bucket.Read(StoreKeys.Range(group.Id, part)) is not null))
+        {
+            RangeContent own = OpenContent(part);
+            ReadOnlySpan<byte> batches = content.Batches.Span[content.PositionOf(part.First)..content.PositionOf(part.Next)];
+            bool isSame = own.Batches.Span.SequenceEqual(batches) && !own.Aborts.Except(content.Aborts).Any();
+            if (!isSame) throw Violation($"the object of {joined.First} to {joined.Next} differs from its part at {part.First}");
+        }
+
+        bool repairs = parts.Exists(_lost.Contains);
+        int index = _ranges.IndexOf(parts[0]);
+        Drop(joined.Overlaps);
+        _ranges.Insert(index, joined);
+        EverNamed.Add(joined);
+        if (repairs) RequireRecords();
+    }
+
     private void Replace(IReadOnlyList<RemoteRange> added)
     {
         sim.Used.Add(Feature.Rewrites);
@@ -223,11 +249,13 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         if (next != range.Next) throw Violation($"the object of {range.First} to {range.Next} ends at {next}");
     }
 
-    private ReadOnlyMemory<byte> Open(RemoteRange range)
+    private ReadOnlyMemory<byte> Open(RemoteRange range) => OpenContent(range).Batches;
+
+    private RangeContent OpenContent(RemoteRange range)
     {
         byte[] content = bucket.Read(StoreKeys.Range(group.Id, range))
             ?? throw Violation($"there is no object for {range.First} to {range.Next}");
-        return RangeObject.Open(content, group.Id, range).Batches;
+        return RangeObject.Open(content, group.Id, range);
     }
 
     private SimulationFailure Violation(string what) => new($"group {group.Check.Name}: {what}");

@@ -194,6 +194,7 @@ public sealed class CompactedLogTests
     private static IEnumerable<RemoteRange> Stored(Scenario scenario)
     {
         PartitionId id = scenario.Sim.Groups[Scenario.Partition].Id;
-        return StoreKeys.RangesAmong(scenario.Sim.Store!.Bucket.List(StoreKeys.Partition(id), late: 0), id);
+        return scenario.Sim.Store!.Bucket.List(StoreKeys.Partition(id), late: 0)
+            .Select(found => StoreKeys.RangeOf(id, found.Key)).OfType<RemoteRange>();
     }
 }

@@ -39,6 +39,10 @@ public sealed class WorldTests(ITestOutputHelper output)
         RequireSeedWith(Feature.PointCuts, run => run is { HasTransactions: true, Store.LosesAllAtOnce: true });
 
     [Fact]
+    public void A_default_seed_joins_small_objects() =>
+        RequireSeedWith(Feature.Joins, run => run.Store is { JoinedParts: <= 4, UploadMicros: < 1_000_000 });
+
+    [Fact]
     public void A_default_seed_grows_from_one_node() => RequireSeedWith(Feature.Growth, run => run.Grows);
 
     [Fact]

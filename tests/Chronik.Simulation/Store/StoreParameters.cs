@@ -14,6 +14,9 @@ internal sealed record StoreParameters
     /// <summary>The size at which records are copied without waiting.</summary>
     public int RangeBytes { get; init; } = 8 << 10;
 
+    /// <summary>How many small objects are joined at least. Few runs have as many objects as production needs.</summary>
+    public int JoinedParts { get; init; } = Production.JoinedParts;
+
     /// <summary>How much of the copied records the replicas keep; -1 for all.</summary>
     public long LocalBytes { get; init; } = -1;
 
@@ -108,6 +111,7 @@ internal sealed record StoreParameters
             BackupEvery = random.Chance(0.5) ? random.Logarithmic(1_000_000, 10_000_000) : 0,
             HasUndo = random.Chance(0.5),
             HasConsumer = seed % 3 > 0,
+            JoinedParts = seed % 7 == 0 ? Production.JoinedParts : 2 + (int)(seed % 7 / 2),
         };
         if (random.Chance(0.2)) quick = quick with { DeadlineMicros = random.Between(2_000_000, 15_000_000), Delays = quick.Delays / 10 };
         if (random.Chance(0.3)) quick = quick with { KeepMicros = (long)Production.KeepDeleted.TotalMicroseconds };

@@ -13,6 +13,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
 {
     private const long CheckMicros = 20_000;
     private const long MailboxMicros = 1_000;
+    private const int JoinedBytes = 64 << 10;
 
     private readonly Simulation _sim;
     private readonly Node _node;
@@ -143,6 +144,9 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
             HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
             PlantedFault = sim.Plant.Store,
             RangeBytes = p.RangeBytes,
+            JoinedParts = p.JoinedParts,
+            JoinedBytes = Math.Max(p.RangeBytes, JoinedBytes),
+            RequestsOfJob = 1, // More would start threads of their own.
             Transfers = sim.Standby is { IsAlone: true } ? 1 : p.Transfers, // The plan of a take-over would start threads of its own.
             TransferBytes = p.TransferBytes,
             PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),

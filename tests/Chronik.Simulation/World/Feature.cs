@@ -32,6 +32,7 @@ internal enum Feature
 
     // Events in runs with a store. They are too rare to meet every feature.
     Rewrites,
+    Joins,
     LocalParts,
     Positions,
     Backups,

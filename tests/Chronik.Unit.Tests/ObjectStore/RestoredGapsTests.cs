@@ -132,7 +132,7 @@ public sealed class RestoredGapsTests
     private RemoteRange Rewrite(long first)
     {
         _now += TimeSpan.FromMinutes(1);
-        RemoteRange range = Range(first, End) with { Rewrite = 1 };
+        RemoteRange range = Range(first, End) with { Number = 1 };
         Create(range);
         RangeList.Write(_store, Id, _epoch, count: 1, [range], default);
         return range;

@@ -22,6 +22,9 @@ internal enum BackupStep
 
     Rewrite,
 
+    /// <summary>Writes one object in place of small ones.</summary>
+    Join,
+
     /// <summary>Deletes objects that are no longer needed.</summary>
     Clean,
 

@@ -10,13 +10,11 @@ namespace Chronik.Broker.Backup;
 /// <see cref="Reconciler"/> writes their list, and the old objects are deleted after a delay. A rewrite for an erasure (key.erase.ms)
 /// first finds the objects that the erasure has not changed, and keeps them.
 /// </summary>
-internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
+internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers, ObjectNumbers numbers)
 {
     private const int GrowthMax = 2; // The copy may become this many times as large as the log.
     private const int ManyRanges = 4_096; // Each kept object costs a request in each round, so with more of them small ones are joined.
     private const int SmallObjectDivisor = 16; // An object is small if it has at most 1/16 of the full size.
-
-    private long _objectCount;
 
     /// <summary>True if the log has dropped tombstones that the copy never got, as while copying was paused.</summary>
     public static bool LacksTombstones(NodeContext node, PartitionView view)
@@ -48,7 +46,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
 
     /// <summary>True if the copy has outgrown the log.</summary>
     public static bool IsTooLarge(PartitionView view) => view.Log.Cleaning.ChangedTo > view.LocalStartOffset
-        && view.Remote.Ranges.Where(view.IsLocal).Sum(range => range.Bytes) > GrowthMax * view.Log.SizeBytes;
+        && view.Remote.Listed.Where(view.IsLocal).Sum(range => range.Bytes) > GrowthMax * view.Log.SizeBytes;
 
     /// <summary>Begins a rewrite, or does its next step.</summary>
     public StepResult RunNextStep(StepInput input, CancellationToken cancellation)
@@ -73,14 +71,14 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
 
     /// <summary>True if the copy still has records that the local log has erased, and the local log can replace all its objects.</summary>
     private static bool HasErased(Partition partition, PartitionView view) =>
-        PartitionErasure.IsInCopy(view, partition.Erasure.CleanedTo) && view.IsLocal(view.Remote.Ranges[0]);
+        PartitionErasure.IsInCopy(view, partition.Erasure.CleanedTo) && view.IsLocal(view.Remote.Listed[0]);
 
     private RunningRewrite Begin(StepInput input)
     {
         PartitionView view = input.View;
         long cleanedTo = Math.Max(input.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
-        KafkaOffset remoteOnlyTo = view.Remote.Ranges.TakeWhile(range => !view.IsLocal(range)).LastOrDefault().Next;
+        KafkaOffset remoteOnlyTo = view.Remote.Listed.TakeWhile(range => !view.IsLocal(range)).LastOrDefault().Next;
         KafkaOffset from = remoteOnlyTo > view.LocalStartOffset ? remoteOnlyTo : view.LocalStartOffset;
         // The copy must reach the records that have replaced older ones.
         KafkaOffset until = changedTo > view.Remote.End ? view.LastStableOffset : view.Remote.End;
@@ -101,11 +99,11 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         bool isOnlyErasure =
             HasErased(partition, view) && state.MissingRanges.IsEmpty && !LacksTombstones(context.Node, view) && !IsTooLarge(view);
         if (!isOnlyErasure || context.Node.Level < FeatureLevel.Verifiable) return [];
-        long joinedUpToBytes = view.Remote.Ranges.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
+        long joinedUpToBytes = view.Remote.Listed.Count > ManyRanges ? context.Options.RangeBytes / SmallObjectDivisor : 0;
 
         // A restore that cuts transactions must see where the rewrite has ended, so the last object is new.
         int rewrittenAtEnd = view.Remote.TransactionsTo > KafkaOffset.Zero ? 1 : 0;
-        return view.Remote.Ranges.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(state.LostRanges);
+        return view.Remote.Listed.SkipLast(rewrittenAtEnd).Where(range => range.Bytes > joinedUpToBytes).Except(state.LostRanges);
     }
 
     /// <summary>Compares or writes one object. Null if the rewrite must begin again.</summary>
@@ -129,7 +127,7 @@ internal sealed class CopyRewrite(BackupContext context, ObjectBuffers buffers)
         // While copying is paused, compaction removes records in favour of later ones that this rewrite does not reach.
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
         if (changedTo > rewrite.Until && changedTo > rewrite.ChangedTo) return null;
-        RemoteRange range = read with { Rewrite = Interlocked.Increment(ref _objectCount) };
+        RemoteRange range = read with { Number = numbers.Next() };
         // A rewritten object reports transactions only for records that the store did not have before.
         if (range.TransactionsTo <= rewrite.ExpectedEnd) range = range with { TransactionsTo = KafkaOffset.Zero };
         writer.Write(range, cancellation);

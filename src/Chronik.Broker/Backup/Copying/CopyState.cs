@@ -50,10 +50,10 @@ internal sealed record CopyState
     /// <summary>When a check first found an object of a later epoch.</summary>
     public long? SawLaterEpochAt { get; init; }
 
-    /// <summary>Ranges whose objects are gone, and which the local log has.</summary>
+    /// <summary>Ranges whose objects are gone, and whose records the local log or other objects have.</summary>
     public ImmutableList<RemoteRange> MissingRanges { get; init; } = [];
 
-    /// <summary>Ranges whose objects are damaged, or gone although only the store had them.</summary>
+    /// <summary>Ranges whose objects are damaged or archived, or gone although only the store had them.</summary>
     public ImmutableList<RemoteRange> LostRanges { get; init; } = [];
 
     /// <summary>False until this leader starts a job that may write a range.</summary>
@@ -61,6 +61,15 @@ internal sealed record CopyState
 
     /// <summary>An object that is written, but not in the log.</summary>
     public RemoteRange? UnconfirmedRange { get; init; }
+
+    /// <summary>Null if the store must be listed before objects are deleted.</summary>
+    public CopyListing? Listing { get; init; }
+
+    /// <summary>The limit up to which the ranges were searched for a join; null if they must be searched again.</summary>
+    public KafkaOffset? JoinsPlannedTo { get; init; }
+
+    /// <summary>The ranges that are joined next; null if there are none.</summary>
+    public IReadOnlyList<RemoteRange>? PlannedJoin { get; init; }
 
     /// <summary>Not null in the phases <see cref="BackupPhase.Rewriting"/> and <see cref="BackupPhase.Replacing"/>.</summary>
     public RunningRewrite? Rewrite { get; init; }
@@ -85,7 +94,7 @@ internal sealed record CopyState
     public bool HasPendingDeletion(PartitionView view) => view.HasCopy() && StoredStart < view.LogStartOffset;
 
     /// <summary>The store may no longer agree with the log, so it must be checked before anything else.</summary>
-    public CopyState Invalidated() => this with { Phase = BackupPhase.Unchecked, Rewrite = null };
+    public CopyState Invalidated() => this with { Phase = BackupPhase.Unchecked, Rewrite = null, Listing = null, PlannedJoin = null };
 
     /// <summary>The objects of a later copy would not be among the settled ranges, and so look unneeded.</summary>
     public CopyState WithoutCopy() =>
@@ -99,5 +108,6 @@ internal sealed record CopyState
         start > StoredStart ? WithSettled(new SettledLog(start, null)) with { StoredStart = start } : this;
 
     /// <summary>No effect if other objects were pinned since.</summary>
-    public CopyState WithReleased(PinnedObjects pinned) => Pinned == pinned ? this with { Pinned = pinned with { IsReleased = true } } : this;
+    public CopyState WithReleased(PinnedObjects pinned) =>
+        Pinned == pinned ? this with { Pinned = pinned with { IsReleased = true } } : this;
 }

@@ -21,8 +21,11 @@ internal static class CopyViews
     public static bool IsLocal(this PartitionView view, RemoteRange range) =>
         range.First >= view.LocalStartOffset || view.LocalStartOffset <= view.LogStartOffset;
 
+    /// <summary>The end of the last rewritten range; 0 without one. The store's newest list names the ranges before it.</summary>
+    public static KafkaOffset RewrittenTo(this PartitionView view) => view.Remote.Listed.LastOrDefault(range => range.IsRewritten).Next;
+
     /// <summary>True if the store has objects of this partition for a restore, or will get them.</summary>
-    public static bool HasCopy(this PartitionView view) => view.Remote.Ranges.IsEmpty
+    public static bool HasCopy(this PartitionView view) => view.Remote.Listed.IsEmpty
         ? view.Config.IsRemote && !view.Remote.IsForgotten(view.LogStartOffset)
         : !view.Config.IsCopyDeleted;
 }

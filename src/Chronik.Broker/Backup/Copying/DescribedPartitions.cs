@@ -11,9 +11,21 @@ namespace Chronik.Broker.Backup;
 internal sealed class DescribedPartitions(BackupContext context)
 {
     private readonly HashSet<PartitionId> _wanted = [];
-    private Description _known = new([], long.MinValue);
+    private Description _known = new([], long.MinValue, Format: 0);
+    private bool _wantsNewerFormat;
 
-    public void BeginScan() => _wanted.Clear();
+    public void BeginScan()
+    {
+        _wanted.Clear();
+        _wantsNewerFormat = false;
+    }
+
+    /// <summary>True once the description has a format that older programs refuse. Otherwise has it read again.</summary>
+    public bool AllowsJoins()
+    {
+        _wantsNewerFormat = _known.Format < StoredJson.FormatWithJoins;
+        return !_wantsNewerFormat;
+    }
 
     /// <summary>
     /// True if a recently read description names the partition. Otherwise also makes <see cref="NextRead"/> read it again.
@@ -28,18 +40,19 @@ internal sealed class DescribedPartitions(BackupContext context)
 
     public Job? NextRead()
     {
-        if (_wanted.Count == 0) return null;
+        if (_wanted.Count == 0 && !_wantsNewerFormat) return null;
         PartitionId[] wanted = [.. _wanted];
         return new Job(cancellation =>
         {
             long began = context.Node.Time.GetTimestamp();
             StoredCluster? cluster = StoredCluster.ReadLatest(context.Store, context.Ownership.Number, cancellation);
-            Description read = new(cluster?.Topics.ToDictionary(topic => topic.Id, topic => topic.Partitions) ?? [], began);
+            Description read =
+                new(cluster?.Topics.ToDictionary(topic => topic.Id, topic => topic.Partitions) ?? [], began, cluster?.Format ?? 0);
             return new JobResult(Array.Exists(wanted, read.Has), () => _known = read);
         });
     }
 
-    private sealed record Description(Dictionary<Guid, int> PartitionCounts, long ReadAt)
+    private sealed record Description(Dictionary<Guid, int> PartitionCounts, long ReadAt, int Format)
     {
         public bool Has(PartitionId id) => id.Partition < PartitionCounts.GetValueOrDefault(id.Topic.Value);
     }

@@ -124,8 +124,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view, DescribeCopies request)
     {
         // A request with Ends comes from a barrier, which needs no gaps. It asks often, and a partition may have thousands of ranges.
-        long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
-        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : view.CopyEnd();
+        long gaps = request.Ends is null ? RemoteRanges.CountMissing(view.Remote.Listed) : 0;
+        KafkaOffset copiedTo = view.Remote.Listed.IsEmpty ? view.LogStartOffset : view.CopyEnd();
         CopyState state = backup?.State ?? CopyState.Unknown;
         bool isStartStored = backup is not null && !state.HasPendingDeletion(view);
         return new CopyDescribed(

@@ -14,7 +14,7 @@ internal readonly record struct PartitionPositions(ShareStates Shares, bool HasC
 
     public static PartitionPositions Of(NodeContext node, PartitionId id, PartitionView view)
     {
-        bool hasCopy = view.Config.IsCopied || !view.Remote.Ranges.IsEmpty;
+        bool hasCopy = view.Config.IsCopied || !view.Remote.Listed.IsEmpty;
         return new(view.Shares, hasCopy, hasCopy ? CursorOf(node, id, view) : null);
     }
 

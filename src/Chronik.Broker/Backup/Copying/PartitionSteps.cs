@@ -1,3 +1,4 @@
+using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
@@ -14,6 +15,7 @@ internal sealed class PartitionSteps
     private readonly Reconciler _reconciler;
     private readonly RangeUpload _upload;
     private readonly CopyRewrite _rewrite;
+    private readonly RangeJoin _join;
 
     public PartitionSteps(
         BackupContext context, DescribedPartitions described, PositionUpload positions, RangeCleaner cleaner, Reconciler reconciler)
@@ -25,7 +27,9 @@ internal sealed class PartitionSteps
         _cleaner = cleaner;
         _reconciler = reconciler;
         _upload = new RangeUpload(context, buffers);
-        _rewrite = new CopyRewrite(context, buffers);
+        ObjectNumbers numbers = new();
+        _rewrite = new CopyRewrite(context, buffers, numbers);
+        _join = new RangeJoin(context, numbers);
     }
 
     /// <summary>Notes the changes of the log. Call it in each scan, also while a job runs.</summary>
@@ -63,12 +67,13 @@ internal sealed class PartitionSteps
         bool isStoreEmpty = state is { Phase: BackupPhase.Checked, HasFoundRanges: false, HasWritten: false };
         // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
         if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) state = state.WithStoredStart(view.LogStartOffset);
+        state = _join.WithPlan(backup.Partition, view, state);
         if (!ReferenceEquals(state, backup.State)) backup.Apply(_ => state);
     }
 
     /// <summary>
-    /// Returns the most urgent step that is due. A running rewrite goes before the cleaning, which would mistake the new objects for those
-    /// of a failed rewrite.
+    /// Returns the most urgent step that is due. A running rewrite or join goes before the cleaning, which would mistake the new objects
+    /// for those of a failed one.
     /// </summary>
     private BackupStep? Choose(PartitionBackup backup, PartitionView view)
     {
@@ -78,7 +83,9 @@ internal sealed class PartitionSteps
         if (state.StoredStart < state.Settled.Start) return BackupStep.NoteDeletion;
         // In the two remaining phases, Rewriting and Replacing, a rewrite is running.
         if (state.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
-        if (RangeUpload.AwaitsConfirmation(state, view)) return BackupStep.Confirm;
+        // A deliberate bug that the simulator must find.
+        if (_context.Options.PlantedFault == BackupFault.CleanDuringJoin && state.LastStep == BackupStep.Join) return BackupStep.Clean;
+        if (RangeJoin.AwaitsConfirmation(state) || RangeUpload.AwaitsConfirmation(state, view)) return BackupStep.Confirm;
         if (_context.Backups.NeedsRecheck(state, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
         bool cleansFirst = view.Config.EraseMs is not null && state.IsWhole && state.LastStep != BackupStep.Clean;
@@ -87,7 +94,9 @@ internal sealed class PartitionSteps
         if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
         if (_upload.IsDue(backup, view)) return BackupStep.Upload;
         if (!state.MissingRanges.IsEmpty) return BackupStep.Repair;
-        return MayRecheck(backup, view) ? BackupStep.Recheck : CleaningOf(state, backup, view);
+        if (MayRecheck(backup, view)) return BackupStep.Recheck;
+        bool joins = state.PlannedJoin is not null && view.Config.IsCopied && _described.AllowsJoins();
+        return joins ? BackupStep.Join : CleaningOf(state, backup, view);
     }
 
     private bool MayRecheck(PartitionBackup backup, PartitionView view) =>
@@ -99,13 +108,17 @@ internal sealed class PartitionSteps
     private Job JobOf(BackupStep step, PartitionBackup backup, PartitionView view)
     {
         StepInput input = new(backup.Partition, view, backup.State);
-        bool writes = step is BackupStep.Upload or BackupStep.Repair or BackupStep.Rewrite;
+        bool writes = step is BackupStep.Upload or BackupStep.Repair or BackupStep.Rewrite or BackupStep.Join;
         return new Job(cancellation => ResultOf(Run(step, input, backup.Requests, cancellation)))
         {
             Bytes = BytesOf(step, backup, view),
-            IsChore = step == BackupStep.Recheck || (step == BackupStep.Clean && view.Config.EraseMs is null),
-            // The store may get an object although its job fails.
-            Starting = () => backup.Apply(state => state with { LastStep = step, HasWritten = state.HasWritten || writes }),
+            IsChore = step is BackupStep.Recheck or BackupStep.Join || (step == BackupStep.Clean && view.Config.EraseMs is null),
+            Starting = () => backup.Apply(state => state with
+            {
+                LastStep = step,
+                HasWritten = state.HasWritten || writes, // The store may get an object although its job fails.
+                PlannedJoin = step == BackupStep.Join ? null : state.PlannedJoin, // A join that fails must not keep the cleaning waiting.
+            }),
         };
 
         JobResult ResultOf(StepResult result) => new(result.HasAdvanced, result.Change is { } change ? () => backup.Apply(change) : null);
@@ -115,6 +128,8 @@ internal sealed class PartitionSteps
     {
         BackupStep.Upload => Math.Min(backup.Backlog.Bytes, _context.Options.RangeBytes),
         BackupStep.Repair or BackupStep.Rewrite => Math.Min(view.Log.SizeBytes, _context.Options.RangeBytes),
+        BackupStep.Join => RangeJoin.MemoryFor(backup.State.PlannedJoin!),
+        BackupStep.Clean => CleaningRun.MemoryFor(view, backup.State),
         _ => 0,
     };
 
@@ -124,9 +139,11 @@ internal sealed class PartitionSteps
         BackupStep.Reconcile or BackupStep.Recheck => _reconciler.Reconcile(input, requests.DamagedKeys, cancellation),
         BackupStep.NoteDeletion => NoteDeletion(input, cancellation),
         BackupStep.Upload => _upload.Upload(input, cancellation),
+        BackupStep.Confirm when RangeJoin.AwaitsConfirmation(input.State) => _join.Confirm(input, cancellation),
         BackupStep.Confirm => _upload.Confirm(input, cancellation),
         BackupStep.Repair => Repair(input, cancellation),
         BackupStep.Rewrite => _rewrite.RunNextStep(input, cancellation),
+        BackupStep.Join => _join.Join(input, cancellation),
         _ => _cleaner.Clean(input, cancellation),
     };
 
@@ -141,6 +158,8 @@ internal sealed class PartitionSteps
     {
         PartitionView view = input.View;
         RemoteRange range = input.State.MissingRanges[0];
+        JoinRepair? joins = input.State.Listing is { } listing ? new(_context.Node, view, listing) : null;
+        if (joins?.Plan(input.State.MissingRanges) is var (parts, sources)) return _join.Write(input, parts, sources, cancellation);
         if (_upload.TryRepair(input, range, cancellation)) return StepResult.Done(NoLongerMissing);
         if (view.Log.LogStartOffset != view.LocalStartOffset) return StepResult.Waits; // The next view shows the new deletion.
         bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && view.IsLocal(range);

@@ -143,7 +143,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
     /// </summary>
     private PositionSources SourcesOf(PartitionId id, PartitionView view)
     {
-        long copiedTo = view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value;
+        long copiedTo = view.Remote.Listed.IsEmpty ? 0 : view.Remote.End.Value;
         long resumedAt = _ownership.Plan?.Find(id).Resume.Value ?? 0;
         long knownEnd = Math.Max(copiedTo, resumedAt);
         long end = view.HighWatermark.Value;

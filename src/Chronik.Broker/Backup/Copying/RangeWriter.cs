@@ -19,6 +19,9 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
     private byte[] _content = [];
     private int _length;
 
+    public static ObjectStoreException HasOtherContent(IObjectStore store, string key) =>
+        new($"{store.Name}: {key} exists with other content. Does another cluster write to this store?");
+
     /// <summary>Reads the batches of the next object. Null if the log has none there.</summary>
     /// <param name="until">The last batch begins before this offset. If that batch is a hole, it is cut off at this offset.</param>
     /// <exception cref="StorageException">The log is damaged.</exception>
@@ -68,8 +71,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         string key = StoreKeys.Range(input.Id, range);
         // Other content is no error if the log lists the range: another leader may have copied the missing object again, with more deleted
         // records.
-        if (!store.TryCreate(key, content, cancellation) && !_view.Remote.Lists(range))
-            throw new ObjectStoreException($"{store.Name}: {key} exists with other content. Does another cluster write to this store?");
+        if (!store.TryCreate(key, content, cancellation) && !_view.Remote.Lists(range)) throw HasOtherContent(store, key);
         context.Status.Uploaded(content.Length);
     }
 

@@ -35,7 +35,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     {
         try
         {
-            if (store.Read(StoreKeys.Range(id, range), cancellation) is { } bytes) RangeObject.Open(bytes, id, range);
+            RangeObject.Read(store, id, range, cancellation);
             return null;
         }
         catch (InvalidDataException damage)
@@ -51,42 +51,42 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         PartitionId id = input.Id;
         PartitionView view = input.View;
         long began = _node.Time.GetTimestamp();
-        List<StoredObject> objects = [.. _store.List(StoreKeys.Partition(id), cancellation)];
-        HashSet<RemoteRange> existing = [.. StoreKeys.RangesAmong(objects, id)];
+        PartitionObjects objects = PartitionObjects.List(_store, id, cancellation);
+        (CopyListing listing, List<RemoteRange> missing) = CopyListing.Compare(objects, view.Remote);
+        bool hasNewList = false;
         if (_node.Level >= FeatureLevel.Recoverable)
         {
-            if (HaltIfStoreIsAhead(input, existing, cancellation) is { } halt) return halt;
-            UpdateRangeList(id, view, objects, cancellation);
+            if (HaltIfStoreIsAhead(input, listing.Unlisted, cancellation) is { } halt) return halt;
+            hasNewList = UpdateRangeList(id, view, objects.Notes, cancellation);
         }
 
-        List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !existing.Contains(range))];
         if (missing.Count <= UnlistedMax) missing.RemoveAll(range => _store.Exists(StoreKeys.Range(id, range), cancellation));
-        List<RemoteRange> repairable = [];
-        List<RemoteRange> irreparable = [];
-        foreach (RemoteRange range in missing)
-        {
-            if (view.Config.IsCopied && view.IsLocal(range)) repairable.Add(range);
-            else irreparable.Add(range);
-        }
-
-        LogMissing(input.Partition, repairable, irreparable);
-        ImmutableList<RemoteRange> lost = [.. irreparable, .. RecheckDamaged(id, objects, damagedKeys, cancellation)];
-        KafkaOffset storedStart = FindStoredStart(objects, id, view);
+        JoinRepair joins = new(_node, view, listing);
+        ILookup<bool, RemoteRange> isRepairable =
+            missing.ToLookup(range => view.Config.IsCopied && (view.IsLocal(range) || joins.FindSources(range) is not null));
+        LogMissing(input.Partition, [.. isRepairable[true]], [.. isRepairable[false]]);
+        List<RemoteRange> archived = [.. objects.Archived.Where(view.Remote.Lists)];
+        LogArchived(input.Partition, archived);
+        ImmutableList<RemoteRange> lost =
+            [.. isRepairable[false].Union(archived).Union(RecheckDamaged(id, objects.Notes, damagedKeys, cancellation))];
+        KafkaOffset storedStart = FindStoredStart(objects, view);
         return StepResult.Done(state => state.WithStoredStart(storedStart) with
         {
             Phase = BackupPhase.Checked,
             CheckedAt = began,
             IsStartKnown = true,
-            HasFoundRanges = existing.Count > 0 || view.Remote.End > KafkaOffset.Zero, // A listing may lack the last objects.
-            MissingRanges = [.. repairable],
+            HasFoundRanges = !objects.Ranges.IsEmpty || view.Remote.End > KafkaOffset.Zero, // A listing may lack the last objects.
+            MissingRanges = [.. isRepairable[true]],
             LostRanges = lost,
+            Listing = hasNewList ? null : listing,
             Cleaning = state.Cleaning with { Last = null }, // The store may have changed.
+            JoinsPlannedTo = null,
         });
     }
 
     /// <summary>Returns the ranges that a verification has found damaged, and that still are. Deletes the notes of the others.</summary>
     private List<RemoteRange> RecheckDamaged(
-        PartitionId id, List<StoredObject> objects, IReadOnlyList<string> damagedKeys, CancellationToken cancellation)
+        PartitionId id, IEnumerable<StoredObject> objects, IReadOnlyList<string> damagedKeys, CancellationToken cancellation)
     {
         List<DamageNote> notes = [.. DamageNote.Among(objects, id)];
         IEnumerable<RemoteRange> suspects =
@@ -101,13 +101,14 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     /// The log start at which a restore would begin now: the highest start in the deletion notes, in the names of ranges, and in the plan
     /// that has restored this cluster. It is never beyond the local log's start.
     /// </summary>
-    private KafkaOffset FindStoredStart(List<StoredObject> objects, PartitionId id, PartitionView view)
+    private KafkaOffset FindStoredStart(PartitionObjects objects, PartitionView view)
     {
+        PartitionId id = objects.Id;
         int formerEpoch = _ownership.FormerEpochOf(id, view);
         IEnumerable<long> inNotes =
-            DeletionNote.Among(objects, id).Where(note => note.Epoch.Value > formerEpoch).Select(note => note.LogStart?.Value ?? 0);
-        IEnumerable<long> inNames = StoreKeys.RangesAmong(objects, id).Where(range => range.Epoch.Value > formerEpoch)
-            .Concat(view.Remote.Ranges.TakeLast(1)).Select(range => range.LogStart.Value);
+            DeletionNote.Among(objects.Notes, id).Where(note => note.Epoch.Value > formerEpoch).Select(note => note.LogStart?.Value ?? 0);
+        IEnumerable<long> inNames = objects.Ranges.Where(range => range.Epoch.Value > formerEpoch)
+            .Concat(view.Remote.Listed.TakeLast(1)).Select(range => range.LogStart.Value);
         long planned = _ownership.Plan is { IsTakeOver: false } plan ? plan.Find(id).Begin.Value : 0;
         return new KafkaOffset(Math.Min(inNotes.Concat(inNames).Append(planned).Max(), view.LogStartOffset.Value));
     }
@@ -119,7 +120,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     private static bool IsForgotten(RemoteRange range, CopyState state, PartitionView view)
     {
         // If this leader has written nothing yet, an object of its epoch shows that the epoch was used before.
-        if (range.Epoch == view.Epoch) return !state.HasWritten;
+        if (range.WrittenIn == view.Epoch.Value) return !state.HasWritten;
         IEnumerable<int> epochs = view.Epochs.Starts.Select(start => start.Epoch.Value);
         int nextEpoch = epochs.FirstOrDefault(epoch => epoch > range.Epoch.Value, view.Epoch.Value);
         // An election raises the epoch by little, and a recovery by about RecoveryGaps.Epochs. Half of that tells the two apart.
@@ -131,20 +132,20 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     /// Returns a result if the comparison must stop. If this cluster has written objects that it no longer knows of, closes the store for all
     /// nodes. If a new leader may have written the objects, only invalidates the backup, so that the comparison is repeated.
     /// </summary>
-    private StepResult? HaltIfStoreIsAhead(StepInput input, HashSet<RemoteRange> existing, CancellationToken cancellation)
+    private StepResult? HaltIfStoreIsAhead(StepInput input, RangeSequence unlisted, CancellationToken cancellation)
     {
         (Partition partition, PartitionView view, CopyState state) = input;
         // A repeated trial restore gives a topic the same id and epochs, so unknown objects may be from the earlier trial.
         if (RestoreJobs.IsTrial(_node, partition)) return null;
         int formerEpoch = _ownership.FormerEpochOf(input.Id, view);
-        List<RemoteRange> unknown = [.. existing.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
-        if (unknown.Exists(range => IsForgotten(range, state, view)))
+        IEnumerable<RemoteRange> unknown = unlisted.Where(range => range.WrittenIn > formerEpoch);
+        if (unknown.Any(range => range.Epoch.Value > formerEpoch && IsForgotten(range, state, view)))
         {
             CloseStore();
             return StepResult.Waits;
         }
 
-        if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return null;
+        if (!unknown.Any(range => range.WrittenIn > view.Epoch.Value)) return null;
         // An object has a later epoch. Usually another replica has just become the leader, and this replica will soon step down.
         long seenAt = state.SawLaterEpochAt ?? _node.Time.GetTimestamp();
         bool rulesOutNewLeader = view.Replicas.Count == 1 || _node.Time.GetElapsedTime(seenAt) > context.Options.LateRequests;
@@ -155,18 +156,26 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         void CloseStore() => _ownership.CloseStore($"it has newer records of {partition.Name} than the brokers", cancellation);
     }
 
-    /// <summary>Writes the list of the ranges up to the last rewritten one, unless the store's newest list has exactly these.</summary>
-    private void UpdateRangeList(PartitionId id, PartitionView view, List<StoredObject> objects, CancellationToken cancellation)
+    /// <summary>Writes the list of the ranges up to the last rewritten one. False if the store's newest list has exactly these.</summary>
+    private bool UpdateRangeList(PartitionId id, PartitionView view, IEnumerable<StoredObject> objects, CancellationToken cancellation)
     {
-        // Without a rewritten range, the index is -1 and the wanted list is empty.
-        int lastRewritten = view.Remote.Ranges.FindLastIndex(range => range.IsRewritten);
-        List<RemoteRange> wanted = [.. view.Remote.Ranges.Take(lastRewritten + 1)];
+        KafkaOffset rewrittenTo = view.RewrittenTo();
+        List<RemoteRange> wanted = [.. view.Remote.Listed.TakeWhile(range => range.Next <= rewrittenTo)];
         bool isCurrent = RangeList.Among(objects, id).LastOrDefault(list => list.Epoch <= view.Epoch.Value) is { } newest
             ? newest.Epoch > _ownership.FormerEpochOf(id, view) && IsWanted(RangeList.TryRead(_store, newest.Object.Key, cancellation))
             : wanted.Count == 0;
         if (!isCurrent) RangeList.Write(_store, id, view.Epoch, Interlocked.Increment(ref _rangeListCount), wanted, cancellation);
+        return !isCurrent;
 
         bool IsWanted(List<RemoteRange>? listed) => listed?.Where(range => range.Next > view.LogStartOffset).SequenceEqual(wanted) == true;
+    }
+
+    private void LogArchived(Partition partition, List<RemoteRange> archived)
+    {
+        if (archived.Count == 0) return;
+        context.Logger.Error(
+            "{0} objects of {1} cannot be read, such as {2}: {3}.",
+            archived.Count, partition.Name, StoreKeys.Range(partition.Id, archived[0]), ObjectStoreException.InArchive);
     }
 
     private void LogMissing(Partition partition, List<RemoteRange> repairable, List<RemoteRange> lost)

@@ -24,6 +24,6 @@ internal readonly record struct CleanedLog(KafkaOffset StoredStart, KafkaOffset 
     /// overdue.
     /// </summary>
     public static CleanedLog Of(PartitionView view, CopyState state) => new(
-        state.StoredStart, view.Config.EraseMs is null ? state.StoredStart : view.LogStartOffset, view.Remote.Ranges.IsEmpty,
+        state.StoredStart, view.Config.EraseMs is null ? state.StoredStart : view.LogStartOffset, view.Remote.Listed.IsEmpty,
         view.Config.EraseMs);
 }

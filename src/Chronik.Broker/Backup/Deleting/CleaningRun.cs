@@ -8,41 +8,48 @@ namespace Chronik.Broker.Backup;
 /// <summary>One job of the <see cref="RangeCleaner"/>: finds the objects that may go now, and deletes them. The calls block.</summary>
 internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, StepInput input, CancellationToken cancellation)
 {
+    private const int BytesForObject = 500; // Its key, and its lines in notes.
+
     private readonly TimeProvider _time = context.Node.Time;
     private readonly PartitionView _view = input.View;
     private readonly CopyState _state = input.State;
     private readonly Leftovers _leftovers = new(context, input, cancellation);
     private PinnedObjects? _pinned = input.State.Pinned;
+    private CopyListing? _listing; // Null after a request has failed, because it may have changed the store.
 
     /// <summary>With the progress of a call that has failed.</summary>
     public CleaningRecord Record { get; private set; } = input.State.Cleaning;
+
+    /// <summary>An estimate. After an upgrade, a year of small objects may be joined and deleted at once.</summary>
+    public static long MemoryFor(PartitionView view, CopyState state) => state.Listing is { } known
+        ? (long)BytesForObject * (known.Unlisted.Count + Math.Max(0, known.Log.Listed.Count - view.Remote.Listed.Count))
+        : 0;
 
     /// <summary>Keeps the state's pins unless this run has changed them, because the gate may have released them meanwhile.</summary>
     public CopyState Apply(CopyState state) => state with
     {
         Cleaning = Record with { LastEpochs = _leftovers.LastEpochs },
+        Listing = _listing,
         Pinned = _pinned == _state.Pinned ? state.Pinned : _pinned,
     };
 
-    public void SearchLeftovers()
-    {
-        List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(context.Store.List(StoreKeys.Partition(input.Id), cancellation), input.Id)];
-        Finish(ReportLeftovers(ranges) ? context.Options.PauseAfterFailure : null);
-    }
+    public void SearchLeftovers() => Finish(ReportLeftovers(ListAll().Unlisted) ? context.Options.PauseAfterFailure : null);
 
     public void DeleteUnneeded()
     {
         PartitionErasure erasure = input.Partition.Erasure;
         erasure.ExpectDeletion(_time);
         Record = Record with { Last = null }; // The cleaning stays due if the store refuses a request.
-        context.Store.DeleteUnfinished(StoreKeys.Partition(input.Id), cancellation);
-        List<StoredObject> objects = [.. context.Store.List(StoreKeys.Partition(input.Id), cancellation)];
-        List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, input.Id)];
-        List<RemoteRange> unneeded = ranges.FindAll(MayDelete);
+        // Whether erased records are gone must not depend on what the leader believes.
+        CopyListing? known = _view.Config.EraseMs is null ? _state.Listing?.AsOf(_view.Remote) : null;
+        if (known is null || _state.Cleaning.Last is null) context.Store.DeleteUnfinished(StoreKeys.Partition(input.Id), cancellation);
+        CopyListing listing = known is null ? ListAll() : WithNewNotes(known);
+        List<RemoteRange> unneeded = [.. listing.Unlisted.Where(MayDelete)];
+        KeepStandIns(unneeded);
         bool awaitsGate = unneeded.RemoveAll(range => !IsSettled(range)) > 0;
         bool isCopyGone = RangeCleaner.IsCopyTurnedOff(_view) && unneeded.Count == 0; // Such a copy needs no more deletion notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
-            ? new KeptRanges(context.Store, context.Ownership, delay).FindDeletable(input, objects, unneeded, cancellation)
+            ? new KeptRanges(context.Store, context.Ownership, delay).FindDeletable(input, listing.Notes, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(input.Id, range)), null);
 
         awaitsGate |= TryPin(keys);
@@ -50,9 +57,35 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
         if (isPostponed) wait = context.Options.PauseAfterFailure;
         if (!isPostponed && !awaitsGate) erasure.OnObjectsDeleted(_time, wait);
         // Only a listing shows that the operator has deleted a leftover.
-        bool hasLeftovers = ReportLeftovers(ranges);
+        bool hasLeftovers = ReportLeftovers(listing.Unlisted);
         bool isDueSoon = wait is { } left && left < context.Options.PauseAfterFailure;
         Finish(hasLeftovers && !isDueSoon ? context.Options.PauseAfterFailure : wait);
+        _listing = isPostponed || keys.Count == 0 ? listing : listing.Without(input.Id, keys);
+    }
+
+    private CopyListing ListAll() =>
+        CopyListing.Compare(PartitionObjects.List(context.Store, input.Id, cancellation), _view.Remote).Listing;
+
+    /// <summary>Lists only the notes that this leader has written since, because their timestamps come from the store.</summary>
+    private CopyListing WithNewNotes(CopyListing known)
+    {
+        bool lacksStart = _state.StoredStart.Value > (DeletionNote.Among(known.Notes, input.Id).Max(note => note.LogStart?.Value) ?? 0);
+        if (lacksStart && delay.Applies) ListAgain(DeletionNote.StartPrefix(input.Id));
+        // A cleaning that has written a note asks for the next one at once.
+        if (_state.Cleaning.Last?.Wait == TimeSpan.Zero) ListAgain(DeletionNote.UnusedPrefix(input.Id));
+        return known;
+
+        void ListAgain(string prefix) => known = known.WithNotes(prefix, context.Store.List(prefix, cancellation));
+    }
+
+    /// <summary>Nothing is deleted while its replacement is missing or damaged. The next check that finds it whole releases it.</summary>
+    private void KeepStandIns(List<RemoteRange> unneeded)
+    {
+        RangeSequence faulty =
+            RangeSequence.Of(_state.MissingRanges.Concat(_state.LostRanges).Where(_view.Remote.Lists).OrderBy(range => range.First.Value));
+        if (faulty.IsEmpty) return;
+        unneeded.RemoveAll(range => faulty.From(faulty.IndexOfFirstAfter(range.First)).TakeWhile(range.Overlaps)
+            .Any(listed => range.IsJoined || listed.IsJoined));
     }
 
     private void Finish(TimeSpan? wait) =>
@@ -86,12 +119,11 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
     /// <summary>
     /// Tells the erasure about objects that a recovery has left behind, because it cannot erase in them. True if there are any.
     /// </summary>
-    private bool ReportLeftovers(List<RemoteRange> ranges)
+    private bool ReportLeftovers(RangeSequence unlisted)
     {
         // Leftovers matter only with key.erase.ms. Without it, -1 matches no range.
         int formerEpoch = _view.Config.EraseMs is null ? -1 : context.Ownership.FormerEpochOf(input.Id, _view);
-        List<RemoteRange> leftovers =
-            ranges.FindAll(range => range.Epoch.Value <= formerEpoch && !_view.Remote.Lists(range) && !MayDelete(range));
+        List<RemoteRange> leftovers = [.. unlisted.Where(range => range.WrittenIn <= formerEpoch && !MayDelete(range))];
         input.Partition.Erasure.Leftovers = [.. leftovers.Select(range => (range.First, StoreKeys.Range(input.Id, range)))];
         return leftovers.Count > 0;
     }
@@ -103,7 +135,7 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
         return _state.Settled.Start == _state.StoredStart && _state.Settled.MayDelete(range);
     }
 
-    /// <summary>True if the log does not need the object. Those of a later leader stay: it may yet list its rewritten objects.</summary>
-    private bool MayDelete(RemoteRange range) => _view.Remote.MayDelete(range) && range.Epoch.Value <= _view.Epoch.Value
+    /// <summary>True if the log does not need the object. Those of a later leader stay: it may yet list them.</summary>
+    private bool MayDelete(RemoteRange range) => _view.Remote.MayDelete(range) && range.WrittenIn <= _view.Epoch.Value
         && (RangeCleaner.IsCopyTurnedOff(_view) || !_leftovers.Contains(range));
 }

@@ -15,11 +15,11 @@ namespace Chronik.Broker.Backup;
 internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, DeletionDelay delay)
 {
     /// <summary>Writes the notes that are missing, and returns the keys that may be deleted now, notes last.</summary>
-    /// <param name="objects">All objects of the partition.</param>
-    /// <param name="unneeded">The ranges among them that the log will never name.</param>
+    /// <param name="objects">The partition's objects that hold no records.</param>
+    /// <param name="unneeded">The stored ranges that the log will never name.</param>
     /// <returns>The keys, and the time until the next call is due. That time is null if nothing waits.</returns>
     public (List<string> Keys, TimeSpan? Wait) FindDeletable(
-        StepInput input, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
+        StepInput input, IReadOnlyList<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
         PartitionId partition = input.Id;
         PartitionView view = input.View;

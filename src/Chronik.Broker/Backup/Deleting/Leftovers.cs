@@ -25,6 +25,9 @@ internal sealed class Leftovers(BackupContext context, StepInput input, Cancella
             && _view.LogStartOffset - range.Next > RecoveryGaps.OffsetsOfLostLog / 2;
         if (range.Epoch.Value > context.Ownership.FormerEpochOf(input.Id, _view)) return false;
         if (range.Next > _view.LogStartOffset && context.Ownership.Plan?.Find(input.Id).HasCutOff(range) == true) return true;
+        bool isPart = _view.Remote.FindFrom(range.First) is { IsJoined: true } joined
+            && joined.Contains(range) && joined.IsOfSameCluster(range);
+        if (isPart) return false;
         return survivorLackedLog || Reconciler.IsBeyondLog(range, _view) || MayEndInGap(range) || HasOtherRecords(range);
     }
 
@@ -38,10 +41,9 @@ internal sealed class Leftovers(BackupContext context, StepInput input, Cancella
         if (knowsWriter || range.Next <= _view.LocalStartOffset) return false;
         KafkaOffset last = new(range.Next.Value - 1);
         if (LastEpochs.TryGetValue(range, out LeaderEpoch epoch)) return epoch != _view.Epochs.EpochAt(last);
-        if (context.Store.Read(StoreKeys.Range(input.Id, range), cancellation) is not { } bytes) return false;
         try
         {
-            RangeContent content = RangeObject.Open(bytes, input.Id, range);
+            if (RangeObject.Read(context.Store, input.Id, range, cancellation) is not { } content) return false;
             epoch = new RecordBatchView(content.Batches.Span[content.PositionOf(last)..]).LeaderEpoch;
         }
         catch (InvalidDataException)

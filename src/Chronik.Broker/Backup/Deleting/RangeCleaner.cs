@@ -5,7 +5,7 @@ namespace Chronik.Broker.Backup;
 
 /// <summary>
 /// Decides when to delete a partition's objects that its log does not need: objects before the log's start, objects of leaders that were
-/// replaced before they could record them, those that a rewrite has replaced, and all objects when the copy is turned off.
+/// replaced before they could record them, those that a rewrite or a join has replaced, and all when the copy is turned off.
 /// </summary>
 /// <remarks>
 /// When a copy is turned off, the log first forgets its ranges. Then the objects are deleted, and last the copy's end is reset to 0.
@@ -14,7 +14,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
 {
     private readonly TimeProvider _time = context.Node.Time;
 
-    public static bool IsCopyTurnedOff(PartitionView view) => !view.Config.IsRemote && view.Remote.Ranges.IsEmpty;
+    public static bool IsCopyTurnedOff(PartitionView view) => !view.Config.IsRemote && view.Remote.Listed.IsEmpty;
 
     /// <summary>
     /// True when objects may have to be deleted, because the leader or the log has changed, or their time has come. Also true when
@@ -24,7 +24,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
     {
         CleaningRecord record = state.Cleaning;
         if (view.Remote.End == KafkaOffset.Zero) return IsSearchDue(id, view, record);
-        bool mayRestart = !view.Remote.Ranges.IsEmpty || !AwaitsLateRequests(record);
+        bool mayRestart = !view.Remote.Listed.IsEmpty || !AwaitsLateRequests(record);
         if (IsWantedAgain(view)) return mayRestart;
         if (MustForget(view)) return true; // The log can forget its ranges without the store.
         if (!deletions.MayTry(id)) return false;
@@ -60,7 +60,7 @@ internal sealed class RangeCleaner(BackupContext context, StoreDeletions deletio
         return new StepResult(HasAdvanced: false, run.Apply);
     }
 
-    private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Ranges.IsEmpty;
+    private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Listed.IsEmpty;
 
     /// <summary>True when the topic must be copied again after its log has forgotten the store's objects.</summary>
     private static bool IsWantedAgain(PartitionView view) => view.Config.IsRemote && view.Remote.IsForgotten(view.LogStartOffset);

@@ -10,15 +10,10 @@ namespace Chronik.Broker.Backup;
 /// <param name="Remote">The ranges at that time; null if only the start is known.</param>
 internal sealed record SettledLog(KafkaOffset Start, RemoteLog? Remote)
 {
-    private (int Epoch, long Count)? _lastRewrite;
+    private readonly Lazy<(int, long)> _lastOrder =
+        new(() => Remote!.Listed.Where(listed => listed.Number > 0).Select(listed => listed.Order).DefaultIfEmpty().Max());
 
-    /// <summary>True if the log no longer needed this range at the snapshot. False for the ranges of a later rewrite.</summary>
-    public bool MayDelete(RemoteRange range)
-    {
-        if (Remote is null || !Remote.MayDelete(range)) return false;
-        _lastRewrite ??= Remote.Ranges.Where(listed => listed.IsRewritten).Select(OrderOf).DefaultIfEmpty().Max();
-        return !range.IsRewritten || OrderOf(range).CompareTo(_lastRewrite.Value) < 0;
-    }
-
-    private static (int Epoch, long Count) OrderOf(RemoteRange range) => (range.Epoch.Value, range.Rewrite);
+    /// <summary>True if the log no longer needed this range at the snapshot. False for the ranges of a later rewrite or join.</summary>
+    public bool MayDelete(RemoteRange range) =>
+        Remote is not null && Remote.MayDelete(range) && (range.Number == 0 || range.Order.CompareTo(_lastOrder.Value) < 0);
 }

@@ -47,6 +47,9 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         return ends.StableEnd < ends.End || view.Remote.TransactionsTo.Value > ends.End;
     }
 
+    /// <summary>No restore cuts the partition before this offset; 0 if this node did not lead it at the point.</summary>
+    public KafkaOffset StableEndOf(PartitionId id) => new(note?.Find(id)?.Point is { IsPaused: false } ends ? ends.StableEnd : 0);
+
     /// <summary>The lag that only the next point can remove. Its size is not measured: 1 byte stands for any amount.</summary>
     public BackupLag MeasureLag(Partition partition, PartitionView view) => RestoreWouldLoseChanges(partition, view)
         ? new BackupLag { Bytes = 1, Age = Age, HasUnknownAge = note?.Find(partition.Id) is null }

@@ -18,10 +18,16 @@ internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false,
 /// <param name="Notes">How the new cluster differs from the old one.</param>
 internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
 {
+    public long BytesPerBroker { get; init; }
+
     public RestoreResult With(string note) => this with { Notes = [.. Notes, note] };
 
-    public RestoreAnswer ToAnswer() =>
-        new(Plan.ClusterId, [.. Plan.Topics.Select(NodeBackup.Describe)]) { Notes = Notes, RestoredTo = Plan.RestoredTo };
+    public RestoreAnswer ToAnswer() => new(Plan.ClusterId, [.. Plan.Topics.Select(NodeBackup.Describe)])
+    {
+        Notes = Notes,
+        RestoredTo = Plan.RestoredTo,
+        BytesPerBroker = BytesPerBroker,
+    };
 }
 
 /// <summary>
@@ -65,6 +71,9 @@ public sealed class ClusterRestore
 
     /// <summary>Stopping these threads cancels a restore and waits for its end, so that a stopped node never takes the store.</summary>
     internal WorkerThreads? Workers { get; init; }
+
+    /// <summary>The room on this node's disk beyond its reserve; null if that is unknown.</summary>
+    internal Func<long?> FreeBytes { get; init; } = () => null;
 
     private CancellationToken Stopping => Workers?.Stopping ?? CancellationToken.None;
 
@@ -191,7 +200,7 @@ public sealed class ClusterRestore
     /// </summary>
     private RestorePlan FitToCluster(RestorePlan plan) => _metadata.Image.Level < FeatureLevel.Recoverable
         ? plan.MapPartitions((_, partition) => partition with { Skipped = null })
-        : plan.MapPartitions((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults));
+        : plan.MapPartitions((topic, partition) => LocalPart.Choose(topic, partition, plan.Settings?.TopicDefaults, _metadata.Image.Level));
 
     /// <summary>The surviving node has the topics, so only the store changes its owner.</summary>
     private async Task<RestoreResult> FollowTakeOverAsync(RestoreRequest request, LastOwner last)
@@ -224,6 +233,9 @@ public sealed class ClusterRestore
 
     private async Task<RestoreResult> SubmitAsync(RestorePlan plan, string? from, bool validateOnly)
     {
+        IEnumerable<RemoteRange> ranges = plan.Topics.SelectMany(topic => topic.Partitions).SelectMany(partition => partition.Chosen());
+        if (ranges.Any(range => range.IsJoined))
+            NodeBackup.RequireLevel(_metadata.Image, "To restore joined objects", FeatureLevel.JoinedRanges);
         RestoreTopics command =
             new([.. plan.Topics.Select(topic => ToRestore(plan, topic, from))], plan.Epoch, plan.NextProducerId, validateOnly)
             {
@@ -240,6 +252,18 @@ public sealed class ClusterRestore
         }
 
         if (plan.Settings is null) notes.Add("The store of a cluster below level 6 lacks", "settings, users, ACLs and quotas");
-        return new RestoreResult(plan, await SubmitAsync(command, notes).ConfigureAwait(false));
+        long bytes = BytesPerBroker(plan);
+        if (_metadata.Image.NextProducerId < plan.NextProducerId) notes.AddLackOfRoom(bytes, FreeBytes()); // Not for a repetition.
+        return new RestoreResult(plan, await SubmitAsync(command, notes).ConfigureAwait(false)) { BytesPerBroker = bytes };
+    }
+
+    /// <summary>The disk space that a broker needs, if the replicas are spread evenly.</summary>
+    private long BytesPerBroker(RestorePlan plan)
+    {
+        int brokers = Math.Max(1, _metadata.Image.Brokers.Count);
+        return plan.Topics.Sum(BytesOfReplicas) / brokers;
+
+        long BytesOfReplicas(RestoredTopic topic) =>
+            topic.Partitions.Sum(partition => partition.LocalBytes) * Math.Min(topic.Topic.ReplicationFactor, brokers);
     }
 }

@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Backup;
@@ -56,15 +55,13 @@ internal static class KeptTopics
     /// The store keeps deleted records for a while. Returns the time of the earliest deletion whose records are still kept; null if none
     /// are.
     /// </summary>
-    public static DateTimeOffset? FirstDeletion(RestoredTopic kept, List<StoredObject> objects)
+    public static DateTimeOffset? FirstDeletion(RestoredTopic kept, PartitionObjects[] objects)
     {
-        ILookup<string, StoredObject> folders = objects.ToLookup(found => StoreKeys.FolderOf(found.Key));
         DateTimeOffset? first = null;
         foreach ((int number, RestoredPartition partition) in kept.Partitions.Index())
         {
             if (partition.Chosen().Count == 0) continue;
-            PartitionId id = new(new TopicId(kept.Topic.Id), number);
-            foreach (DeletionNote note in DeletionNote.Among(folders[StoreKeys.Partition(id)], id))
+            foreach (DeletionNote note in DeletionNote.Among(objects[number].Notes, objects[number].Id))
             {
                 // A note is an object that records a deletion. It has either a new log start, or a list of unused ranges.
                 bool deletesKeptRecords = note.LogStart is { } start ? start > partition.Begin : kept.Topic.IsCopyDeleted;

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Event;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
@@ -13,8 +14,8 @@ namespace Chronik.Broker.Backup;
 internal sealed record RestoreContext(NodeContext Node, IReplicaCalls Replicas, ObjectStoreStatus? Status, ILoggingAdapter Logger);
 
 /// <summary>
-/// Restores the records of a partition from the object store, one object at a time, on the partition's leader. The end of the log says
-/// which part comes next, so a new leader can continue.
+/// Restores the records of a partition from the object store, on the partition's leader. Each step takes one large object, or many small
+/// ones. The end of the log says which part comes next, so a new leader can continue.
 /// </summary>
 /// <remarks>
 /// The plan has the records from <c>Begin</c> to <c>End</c>. Those before <c>LocalStart</c> stay only in the store, and the local log gets
@@ -28,95 +29,98 @@ internal sealed class PartitionRestore(
 {
     private const int ChunkBytes = 1 << 20;
     private const int FirstCoordinatorEpoch = 0;
+    private const int StepBytes = 16 << 20;
+    private const int StepRangesMax = 512;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly NodeContext _node = context.Node;
     private readonly IReplicaCalls _replicas = context.Replicas;
     private readonly RestoredPartition _plan = objects.Plan;
-    private readonly IReadOnlyList<RemoteRange> _ranges = objects.Plan.Chosen();
-    private int _nextRange; // The first range that the log does not have.
-    private long _bytesLeft = objects.Plan.Chosen().Sum(range => range.Bytes);
+    private readonly RangeSequence _ranges = objects.Plan.Sequence;
+    private (int Index, long Bytes) _left = (0, objects.Plan.Chosen().Sum(range => range.Bytes)); // The ranges that the log lacks.
+    private LeaderEpoch _epoch; // The leader's, when the running step began.
 
-    private LeaderEpoch LastEpoch => partition.PublishedView.Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
-
-    /// <summary>The size of the ranges after the log's end.</summary>
+    /// <summary>The size of the ranges after the log's end. The end can move back, if another leader has replaced entries.</summary>
     public long BytesAfter(KafkaOffset end)
     {
-        SeekTo(end);
-        return _bytesLeft;
+        int index = _ranges.IndexOfFirstAfter(end);
+        long passed = _ranges.From(Math.Min(index, _left.Index)).Take(Math.Abs(index - _left.Index)).Sum(range => range.Bytes);
+        _left = (index, index > _left.Index ? _left.Bytes - passed : _left.Bytes + passed);
+        return _left.Bytes;
     }
 
-    /// <summary>The memory that the part after the log's end needs.</summary>
-    public long NextBytes(KafkaOffset end)
-    {
-        SeekTo(end);
-        return _nextRange < _ranges.Count ? _ranges[_nextRange].Bytes : 0;
-    }
+    /// <summary>The memory that the step after the log's end needs. Thread-safe.</summary>
+    public long NextBytes(KafkaOffset end) => RangesOfStep(end).Sum(range => range.Bytes);
 
     /// <summary>Restores the next part.</summary>
     /// <param name="end">Where the leader's log ends.</param>
-    public void Continue(KafkaOffset end)
+    /// <param name="epoch">The epoch in which the leader has told that end.</param>
+    /// <param name="requests">How many requests may run at once.</param>
+    public void Continue(KafkaOffset end, LeaderEpoch epoch, int requests)
     {
-        SeekTo(end);
-        if (end >= _plan.End) AppendJumpAndComplete(end);
-        else if (_nextRange == _ranges.Count) AppendGap(end, _plan.End); // All records were deleted.
-        else if (_ranges[_nextRange].Next.Value <= _plan.LocalStart) AppendHole(end, objects.LeaveInStore(_ranges[_nextRange]), LastEpoch);
-        else AppendRange(_ranges[_nextRange], end);
+        _epoch = epoch;
+        List<RemoteRange> ranges = RangesOfStep(end);
+        try
+        {
+            if (end >= _plan.End) AppendJumpAndComplete(end, requests);
+            else if (ranges.Count == 0) AwaitCommit(AppendGap(end, _plan.End)); // All records were deleted.
+            else if (_plan.StaysInStore(ranges[0])) AwaitCommit(AppendHole(end, objects.LeaveInStore(ranges, requests), LastEpochAt(end)));
+            else AppendRanges(ranges, end, requests);
+        }
+        finally
+        {
+            objects.Forget();
+        }
     }
 
-    /// <summary>
-    /// Sets <see cref="_nextRange"/> and <see cref="_bytesLeft"/> for this end of the log. The end can move back, if another leader has
-    /// replaced uncommitted entries.
-    /// </summary>
-    private void SeekTo(KafkaOffset end)
+    /// <summary>At least one range if any is left. Either all stay in the store, or none. One of unknown size comes alone.</summary>
+    private List<RemoteRange> RangesOfStep(KafkaOffset end)
     {
-        while (_nextRange > 0 && _ranges[_nextRange - 1].Next > end)
+        List<RemoteRange> ranges = [];
+        long bytes = 0;
+        foreach (RemoteRange range in _ranges.From(_ranges.IndexOfFirstAfter(end)).Take(StepRangesMax))
         {
-            _nextRange--;
-            _bytesLeft += _ranges[_nextRange].Bytes;
+            bytes += range.Bytes > 0 ? range.Bytes : StepBytes;
+            if (ranges.Count > 0 && (bytes > StepBytes || _plan.StaysInStore(range) != _plan.StaysInStore(ranges[0]))) break;
+            ranges.Add(range);
         }
 
-        while (_nextRange < _ranges.Count && _ranges[_nextRange].Next <= end)
-        {
-            _bytesLeft -= _ranges[_nextRange].Bytes;
-            _nextRange++;
-        }
+        return ranges;
     }
 
     /// <summary>Ends the log as a take-over does: first the skipped offsets, then the markers of open transactions.</summary>
-    private void AppendJumpAndComplete(KafkaOffset end)
+    private void AppendJumpAndComplete(KafkaOffset end, int requests)
     {
-        LeaderEpoch epoch = partition.PublishedView.Epoch;
-        end = AppendHole(end, _plan.Resume, epoch);
-        foreach (byte[] marker in BuildEndMarkers(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
-        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.PublishedView, planOf, _node.NowMs))
-            end = AppendAt(end, commits, epoch);
-        Complete();
+        end = AppendHole(end, _plan.Resume, _epoch);
+        foreach (byte[] marker in BuildEndMarkers(AwaitCommit(end), areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, _epoch);
+        foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, AwaitCommit(end), planOf, _node.NowMs))
+            end = AppendAt(end, commits, _epoch);
+        Complete(AwaitCommit(end).Remote, requests);
     }
 
     /// <summary>
     /// Ends the restore, so that the partition serves clients. If records stay only in the store, this takes two calls. The first change of
     /// the remote log lists the ranges and sets the partition's start. The second sets the later start of the local log.
     /// </summary>
-    private void Complete()
+    private void Complete(RemoteLog remote, int requests)
     {
-        RemoteLog remote = partition.PublishedView.Remote;
+        bool passesGaps = _node.Level >= FeatureLevel.TieredGaps;
         IReadOnlyList<RemoteRange> ranges = [];
         KafkaOffset end = remote.End;
-        if (remote.IsEmpty) (ranges, end) = objects.FindReferenced();
+        if (remote.IsEmpty) (ranges, end) = objects.FindReferenced(requests);
         RemoteLogChange change = new() { ExpectedEnd = remote.End, End = end, Added = ranges, LogStart = _plan.Begin };
         if (_plan.LocalStart is not null && ranges.Count > 0)
         {
-            // The partition starts after the last gap between the ranges that stay in the store. In a gap, readers would see the local
-            // log's hole.
-            KafkaOffset start = RemoteRanges.StartWithoutGap([.. ranges.Where(range => range.Next.Value <= _plan.LocalStart)]);
+            // Below level 8, replicas keep their hole if the ranges in its place have a gap. So the partition starts after the last gap.
+            KafkaOffset start = passesGaps ? ranges[0].First : RemoteRanges.StartWithoutGap([.. ranges.Where(_plan.StaysInStore)]);
             if (start > _plan.Begin) WarnOfLoss(_plan.Begin, start, "their objects have expired");
             TryChangeRemoteLog(start > _plan.Begin ? change with { LogStart = start } : change, published => !published.Remote.IsEmpty);
             return;
         }
 
-        if (_plan.LocalStart is { } local) change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)) };
+        if (_plan.LocalStart is { } local)
+            change = change with { LocalStart = new KafkaOffset(Math.Min(local, end.Value)), PassesGaps = passesGaps };
         if (!TryChangeRemoteLog(WithPositions(change) with { CompletesRestore = true }, published => !published.IsRestoring)) return;
         PartitionView view = partition.PublishedView;
         context.Logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
@@ -153,13 +157,30 @@ internal sealed class PartitionRestore(
     private bool TryChangeRemoteLog(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
         _replicas.ChangeRemoteLog(partition, change, cancellation) && _replicas.Await(partition, isApplied, CommitTimeout, cancellation);
 
-    private void AppendRange(RemoteRange planned, KafkaOffset end)
+    /// <summary>Downloads the objects side by side. If one fails, the log still gets those before it.</summary>
+    private void AppendRanges(List<RemoteRange> ranges, KafkaOffset end, int requests)
     {
         if (!_node.Storage.HasRoom)
             throw new OperationInterruptedException("the restore waits, because the disk is full up to chronik.storage.reserve-bytes");
-        if (planned.First > end) end = AppendGap(end, planned.First);
-        KafkaOffset next = planned.Next < _plan.End ? planned.Next : _plan.End;
-        (RemoteRange Range, RangeContent Content)? stored = objects.Read(planned, end);
+        (RangeContent?[] contents, ExceptionDispatchInfo? failure) =
+            ConcurrentRequests.SelectUntilFailure(ranges, requests, objects.TryRead);
+        foreach ((RemoteRange planned, RangeContent? content) in ranges.Zip(contents))
+        {
+            KafkaOffset next = planned.Next < _plan.End ? planned.Next : _plan.End;
+            if (planned.First > end) end = AppendGap(end, planned.First);
+            while (end < next)
+                end = AppendRange(planned, content is null ? objects.ReadStandIn(planned, end) : (planned, content), end, next);
+        }
+
+        AwaitCommit(end);
+        if (contents.Length == 0) failure!.Throw(); // A later failure is met again by the next step.
+    }
+
+    /// <summary>Appends the offsets before <paramref name="next"/>, as far as one object has them. Returns the log's new end.</summary>
+    /// <param name="stored">The object of the planned range or a stand-in; null if there is none.</param>
+    private KafkaOffset AppendRange(
+        RemoteRange planned, (RemoteRange Range, RangeContent Content)? stored, KafkaOffset end, KafkaOffset next)
+    {
         KafkaOffset begin = stored is { } found && found.Range.First < next ? found.Range.First : next;
         if (begin > end)
         {
@@ -167,11 +188,12 @@ internal sealed class PartitionRestore(
             end = AppendGap(end, begin);
         }
 
-        if (stored?.Content is not { } content) return;
-        KafkaOffset reached = AppendAll(content.Batches[..content.PositionOf(next)], end);
-        // If nothing was appended, the remaining offsets belong to a batch without records that continues after this range.
-        if (reached == end) AppendHole(end, next, LastEpoch);
-        context.Status?.Restored(content.Batches.Length);
+        if (stored?.Content is not { } content) return end;
+        int from = content.PositionOf(end);
+        ReadOnlyMemory<byte> batches = content.Batches[from..Math.Max(from, content.PositionOf(next))];
+        context.Status?.Restored(batches.Length);
+        // Without batches, the remaining offsets belong to a batch without records that continues after this range.
+        return batches.IsEmpty ? AppendHole(end, next, LastEpochAt(end)) : AppendAll(batches, end);
     }
 
     private void WarnOfLoss(KafkaOffset from, KafkaOffset to, string cause) =>
@@ -184,10 +206,10 @@ internal sealed class PartitionRestore(
     /// </summary>
     private KafkaOffset AppendGap(KafkaOffset from, KafkaOffset to)
     {
-        AwaitCommit(from);
-        foreach (byte[] marker in BuildEndMarkers(areCutOff: false).Take((int)Math.Min(to - from, int.MaxValue)))
-            from = AppendAt(from, marker, LastEpoch);
-        return AppendHole(from, to, LastEpoch);
+        LeaderEpoch epoch = LastEpochAt(from);
+        foreach (byte[] marker in BuildEndMarkers(AwaitCommit(from), areCutOff: false).Take((int)Math.Min(to - from, int.MaxValue)))
+            from = AppendAt(from, marker, epoch);
+        return AppendHole(from, to, epoch);
     }
 
     private KafkaOffset AppendHole(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch) =>
@@ -199,7 +221,7 @@ internal sealed class PartitionRestore(
         return AppendAll(batch, end);
     }
 
-    /// <summary>Appends the batches after an offset, and waits until they are committed.</summary>
+    /// <summary>Appends the batches after an offset. Returns the log's new end, which may not be committed yet.</summary>
     private KafkaOffset AppendAll(ReadOnlyMemory<byte> batches, KafkaOffset end)
     {
         int begin = 0;
@@ -211,45 +233,55 @@ internal sealed class PartitionRestore(
             else if (next - begin >= ChunkBytes || next == batches.Length)
             {
                 BufferSlice chunk = _node.Buffers.Copy(batches.Span[begin..next]);
-                end = _replicas.RestoreBatches(partition, chunk, cancellation)
-                    ?? throw new OperationInterruptedException($"{partition.Name} has another leader, which continues the restore");
+                end = _replicas.RestoreBatches(partition, chunk, cancellation) ?? throw HasOtherLeader();
                 begin = next;
             }
 
             at = next;
         }
 
-        AwaitCommit(end);
         return end;
     }
 
-    private void AwaitCommit(KafkaOffset end)
+    private LeaderEpoch LastEpochAt(KafkaOffset end) =>
+        AwaitCommit(end).Epochs.Starts is [.., var last] ? last.Epoch : LeaderEpoch.BeforeFirst;
+
+    /// <summary>
+    /// Returns a view with all offsets before an end. It is always one of the step's own epoch. A later leader may have completed the
+    /// restore meanwhile, and the log may have the transactions and commits of clients.
+    /// </summary>
+    private PartitionView AwaitCommit(KafkaOffset end)
     {
-        if (!_replicas.Await(partition, published => published.HighWatermark >= end, CommitTimeout, cancellation))
-            throw new OperationInterruptedException($"{partition.Name} could not commit restored records, retrying later");
+        _replicas.Await(partition, published => published.HighWatermark >= end || published.Epoch != _epoch, CommitTimeout, cancellation);
+        PartitionView view = partition.PublishedView;
+        if (view.Epoch != _epoch || !view.IsRestoring) throw HasOtherLeader();
+        return view.HighWatermark >= end
+            ? view
+            : throw new OperationInterruptedException($"{partition.Name} could not commit restored records, retrying later");
     }
+
+    private OperationInterruptedException HasOtherLeader() => new($"{partition.Name} has another leader, which continues the restore");
 
     /// <summary>
     /// Markers for the open transactions of the restored records, since their coordinator's log is lost. Only ended transactions were
     /// copied, and the object with the records says which were aborted.
     /// </summary>
     /// <param name="areCutOff">True to abort all, because the operator does not want their later records.</param>
-    private IEnumerable<byte[]> BuildEndMarkers(bool areCutOff)
+    private IEnumerable<byte[]> BuildEndMarkers(PartitionView view, bool areCutOff)
     {
-        TransactionIndex transactions = partition.PublishedView.Transactions;
+        TransactionIndex transactions = view.Transactions;
         RemoteRange range = default;
         IReadOnlyList<StoredAbort>? aborts = null;
         foreach ((long producerId, short epoch) in transactions.Open.OrderBy(open => transactions.OpenSince(open.ProducerId).Value))
         {
             KafkaOffset first = transactions.OpenSince(producerId);
-            // Only clients write there. This node has lost its leadership while it waited for a commit.
-            if (first >= _plan.Resume) throw new OperationInterruptedException($"another leader has restored {partition.Name}");
 
             // The transactions are sorted by offset, so an object is read only when a transaction begins after the range read last.
             if (range.Next <= first && !areCutOff)
             {
-                range = _ranges.First(planned => planned.Next > first);
-                aborts = objects.Read(range, first) is var (found, content) && found.First <= first ? content.Aborts : null;
+                range = _ranges[_ranges.IndexOfFirstAfter(first)];
+                aborts = null;
+                if (objects.Read(range, first) is var (found, content) && found.First <= first) (range, aborts) = (found, content.Aborts);
             }
 
             bool isCommit = aborts is not null

@@ -19,7 +19,7 @@ internal static class PlanNotes
         {
             string name = $"{topic.Topic.Name}-{number}";
             foreach ((long first, long last) in partition.FindGaps()) notes.Add(gapMessage, $"{name} from {first} to {last}");
-            if (expectsRecords && partition is { Ranges.Count: 0, LogStart: null }) notes.Add("The store has no records for", name);
+            if (expectsRecords && partition is { Sequence.IsEmpty: true, LogStart: null }) notes.Add("The store has no records for", name);
         }
     }
 
@@ -51,9 +51,19 @@ internal static class PlanNotes
         }
     }
 
+    /// <param name="free">Null if it is unknown.</param>
+    public static void AddLackOfRoom(this OperatorNotes notes, long needed, long? free)
+    {
+        if (needed == 0 || free is not { } room || needed <= room) return;
+        notes.Add(
+            "The records may not fit. Add disk space or brokers, or the restore waits once a disk is full",
+            $"each broker needs about {needed >> 20} MiB, "
+            + $"and this one has {Math.Max(0, room) >> 20} MiB above chronik.storage.reserve-bytes");
+    }
+
     public static void AddWaitingSchedule(this OperatorNotes notes, RestoredTopic topic)
     {
-        bool lacksCursor = topic.Partitions.Any(partition => partition is { Ranges.Count: > 0, Positions: null or { Schedule: null } });
+        bool lacksCursor = topic.Partitions.Any(partition => partition is { Sequence.Count: > 0, Positions: null or { Schedule: null } });
         if (lacksCursor && topic.Topic.Configs.ContainsKey(ScheduleConfigs.Target))
             notes.Add($"The schedule delivers nothing until you set {ScheduleConfigs.ResumeAt}", topic.Topic.Name);
     }

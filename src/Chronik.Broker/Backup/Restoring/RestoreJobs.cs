@@ -19,11 +19,17 @@ namespace Chronik.Broker.Backup;
 /// </remarks>
 internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, ObjectStoreStatus? status, ILoggingAdapter logger)
 {
+    private const int RequestsOfAllJobs = 128;
+    private const int LeastRequestsOfJob = 4;
+
     private readonly ConcurrentDictionary<string, Lazy<IObjectStore>> _stores = [];
     private readonly Dictionary<Partition, JobLane> _lanes = [];
 
     /// <summary>The cluster's own store; null if only trials are restored.</summary>
     public BackupContext? OwnBackup { get; init; }
+
+    /// <summary>How many requests the job of a partition may have under way, if few are restored.</summary>
+    public required int RequestsOfJob { get; init; }
 
     /// <summary>True if the partition's topic comes from the store of another cluster.</summary>
     public static bool IsTrial(NodeContext node, Partition partition) =>
@@ -59,34 +65,38 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
             PartitionView view = partition.PublishedView;
             if (view.Leader.IsSome) partition.Restore = null; // Another node leads.
             if (!view.IsRestoring || view.Leader.IsSome || partition.HasStopped) return null;
-            return new Job(cancellation => new(TryContinue(partition, ref restore, cancellation)))
-            {
-                Bytes = restore?.NextBytes(view.HighWatermark) ?? 0,
-            };
+            int requests = Math.Min(RequestsOfJob, Math.Max(LeastRequestsOfJob, RequestsOfAllJobs / Math.Max(1, _lanes.Count)));
+            PartitionRestore? known = restore;
+            return new Job(Run) { Bytes = known?.NextBytes(view.HighWatermark) ?? 0 };
+
+            JobResult Run(CancellationToken cancellation) => TryContinue(partition, known, requests, cancellation) is { } running
+                ? JobResult.Done(() => restore = running)
+                : JobResult.Waits;
         }
     }
 
-    /// <summary>On the job's thread: finds the objects, or restores the next part. False unless this node leads and has a plan.</summary>
+    /// <summary>On the job's thread: finds the objects, or restores the next part. Null unless this node leads and has a plan.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer.</exception>
     /// <exception cref="InvalidDataException">An object is damaged.</exception>
-    private bool TryContinue(Partition partition, ref PartitionRestore? restore, CancellationToken cancellation)
+    private PartitionRestore? TryContinue(Partition partition, PartitionRestore? restore, int requests, CancellationToken cancellation)
     {
+        LeaderEpoch epoch = partition.PublishedView.Epoch; // Read first: the step ends if the answer below is from a later epoch.
         // An append of no batches only asks where the log ends. A replica that does not lead refuses it.
         if (replicas.RestoreBatches(partition, BufferSlice.Empty, cancellation) is not { } end)
         {
             partition.Restore = null;
-            return false;
+            return null;
         }
 
         try
         {
             bool hasBegun = restore is not null; // The first job reserves no memory, so it reads no records.
             restore ??= TryCreateRestore(partition, cancellation);
-            if (restore is null) return false;
+            if (restore is null) return null;
             // Measured is the number of partitions that the status covers.
             partition.Restore = new RestoreStatus(partition.Name.Topic, restore.BytesAfter(end), Problem: null) { Measured = 1 };
-            if (hasBegun) restore.Continue(end);
-            return true;
+            if (hasBegun) restore.Continue(end, epoch, requests);
+            return restore;
         }
         catch (Exception failure)
         {

@@ -57,7 +57,7 @@ internal sealed class TopicRestore(
     {
         if (TopicNames.IsInternal(request.NewName)) throw new ObjectStoreException($"{request.NewName} is a name of the brokers' own");
         if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
-        (KeptTopic kept, List<StoredObject> objects) = Choose(request);
+        (KeptTopic kept, PartitionObjects[] objects) = Choose(request);
         DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
         RestoredTopic topic = Planner.PlanKept(ToNewTopic(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
         int highestPartition = request.UntilOffsets.Keys.DefaultIfEmpty().Max();
@@ -67,7 +67,8 @@ internal sealed class TopicRestore(
         notes.AddGaps(topic, knowsDeletions: true);
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
         SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
-        topic = topic with { Partitions = [.. topic.Partitions.Select(ApplyCut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
+        IEnumerable<RestoredPartition> cut = topic.Partitions.Select(ApplyCut);
+        topic = topic with { Partitions = [.. cut.Select(plan => LocalPart.Choose(topic, plan, defaults, _node.Level))] };
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
@@ -154,22 +155,22 @@ internal sealed class TopicRestore(
     }
 
     /// <summary>The topics that have records in the store, each with its objects.</summary>
-    public IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name)
+    public IEnumerable<(KeptTopic Topic, PartitionObjects[] Objects)> Find(string? name)
     {
         foreach (KeptTopic topic in KeptTopics.Read(_store, owner, IsWanted, cancellation))
         {
-            List<StoredObject> objects = Planner.List(topic.Latest);
-            bool hasRecords = objects.Exists(found => StoreKeys.Parse(StoreKeys.NameOf(found.Key)) is not null);
+            PartitionObjects[] objects = Planner.List(topic.Latest);
+            bool hasRecords = Array.Exists(objects, partition => !partition.Ranges.IsEmpty);
             if (hasRecords) yield return (topic, objects);
         }
 
         bool IsWanted(string other) => !TopicNames.IsInternal(other) && (name is null || other == name);
     }
 
-    private (KeptTopic Topic, List<StoredObject> Objects) Choose(TopicRestoreRequest request)
+    private (KeptTopic Topic, PartitionObjects[] Objects) Choose(TopicRestoreRequest request)
     {
         const string Advice = "'chronik topic backups' lists what it has";
-        List<(KeptTopic Topic, List<StoredObject> Objects)> found =
+        List<(KeptTopic Topic, PartitionObjects[] Objects)> found =
             [.. Find(request.Name).Where(kept => request.Id is null || kept.Topic.Latest.Id == request.Id)];
         string named = request.Id is { } id ? $"{request.Name} with the id {new TopicId(id)}" : request.Name;
         return found switch
@@ -180,7 +181,7 @@ internal sealed class TopicRestore(
         };
     }
 
-    private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
+    private KeptTopicAnswer Describe(KeptTopic topic, PartitionObjects[] objects)
     {
         RestoredTopic kept = Planner.PlanKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
         // The time at which the store begins to lose kept records. A deleted topic has no leader that would delete its older records first.

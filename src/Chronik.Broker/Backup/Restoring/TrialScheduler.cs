@@ -21,7 +21,7 @@ internal sealed class TrialScheduler
     {
         _node = node;
         _partitions = partitions;
-        _restores = new RestoreJobs(node, replicas, node.ObjectStore?.Status, logger);
+        _restores = new RestoreJobs(node, replicas, node.ObjectStore?.Status, logger) { RequestsOfJob = ObjectStoreOptions.UsualRequests };
         _jobs = new JobQueue(threads, node.ObjectStore?.Options.Limits ?? new TransferLimits(), node.Time, Random.Shared, (lane, failure) =>
         {
             if (!lane.Partition!.HasStopped) logger.Warning("{0} is not restored yet: {1}", lane.Partition.Name, failure.Message);

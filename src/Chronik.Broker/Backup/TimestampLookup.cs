@@ -6,7 +6,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage;
 
-namespace Chronik.Gateway.Lookups;
+namespace Chronik.Broker.Backup;
 
 /// <summary>Finds records by timestamp in the whole partition: in the local log and in the object store.</summary>
 /// <remarks>
@@ -65,7 +65,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
         found is { } candidate && best is { } other && candidate.TimestampMs == other.TimestampMs && candidate.Offset < other.Offset;
 
     private static IEnumerable<RemoteRange> RemoteOnly(PartitionView view, KafkaOffset localStart) =>
-        view.Remote.Ranges.TakeWhile(range => range.First < localStart);
+        view.Remote.Listed.TakeWhile(range => range.First < localStart);
 
     /// <summary>Searches a range part by part, from the log's start on. Without a timestamp, it finds the largest.</summary>
     private async Task<TimestampedOffset?> SearchAsync(RemoteRange range, long? atLeast, KafkaOffset start)
