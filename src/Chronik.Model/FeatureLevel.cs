@@ -74,6 +74,7 @@ public static class FeatureLevel
     internal const int JoinedRanges = Demotable;
     internal const int TieredGaps = Demotable; // Records on both sides of a gap may be only in the store.
     internal const int PartialPoints = Demotable;
+    internal const int ExactRestores = Demotable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

@@ -13,6 +13,7 @@ namespace Chronik.ObjectStore;
 internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionObjects objects)
 {
     private const string ConsumerOffsets = "__consumer_offsets";
+    private const string Schemas = "_schemas";
 
     // All that the store has, as a restore without a point would plan it.
     private readonly RestoredPartition _latest = planner.PlanLatestPartition(objects);
@@ -49,7 +50,8 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     /// <summary>The stored ranges that belong to no rewrite.</summary>
     private IEnumerable<RemoteRange> OriginalRanges => planner.RangesOf(objects).Where(range => !range.IsRewritten);
 
-    public RestoredPartition Apply(StoredTopic topic)
+    /// <param name="isExact">True to cut off all records after the point.</param>
+    public RestoredPartition Apply(StoredTopic topic, bool isExact)
     {
         if (topic.IsCopyDeleted) return _latest;
         if (point.Uncopied.Contains(topic.Id))
@@ -60,7 +62,7 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
             return _latest with { MissedEnd = hasTransactions ? 0 : null };
         }
 
-        RestoredPartition plan = FindCut(topic) is { } cut ? CutAt(cut) : _latest;
+        RestoredPartition plan = FindCut(topic, isExact) is { } cut ? CutAt(cut) : _latest;
         plan = plan.StartingAt(Start);
         if (!AtPoint.IsPaused && plan.End.Value < AtPoint.End) plan = plan with { MissedEnd = AtPoint.End };
         plan = plan with { Positions = FindPositions(), IsNewerThanOffsets = IsNewerThanOffsets };
@@ -69,8 +71,11 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     }
 
     /// <summary>The first offset that is not restored; null if all records may come back.</summary>
-    private long? FindCut(StoredTopic topic)
+    private long? FindCut(StoredTopic topic, bool isExact)
     {
+        // A partition that the point leaves out has the end of an older point. Later records may have replaced those deleted since.
+        if (point.LeftOut?.ContainsKey($"{topic.Name}-{objects.Id.Partition}") == true && Start > AtPoint.Start) return null;
+        if (isExact && topic.Name != Schemas) return AtPoint.End; // Later schemas do no harm, and clients may have their ids.
         if (HasOpenTransactions || topic.Name == ConsumerOffsets) return AtPoint.End;
         // Cut at the first object that has transactional records after the point, but never before the point.
         IEnumerable<RemoteRange> withLaterTransactions =

@@ -48,6 +48,15 @@ public sealed record RestorePlan
     [JsonInclude]
     internal DateTimeOffset? RestoredTo { get; init; }
 
+    /// <summary>True if every partition ends at the restore point.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsExact { get; init; }
+
+    /// <summary>The names of the partitions that the restore point leaves out; null if there are none.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string>? LeftOut { get; init; }
+
     /// <summary>Makes the plan from the objects of an owner.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
     public static RestorePlan Make(IObjectStore store, int owner, CancellationToken cancellation) =>

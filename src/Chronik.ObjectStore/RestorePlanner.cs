@@ -25,11 +25,10 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
     public RestorePlan? PreviousPlan { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
 
-    /// <param name="isLatest">True to take all that the store has, and ignore its restore point.</param>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
-    public RestorePlan PlanRestore(bool isLatest = false)
+    public RestorePlan PlanRestore(RestoreTarget target = RestoreTarget.Point)
     {
-        RestorePlan? plan = isLatest ? Plan(point: null) : PlanAtPoint();
+        RestorePlan? plan = target == RestoreTarget.Latest ? Plan(point: null) : PlanAtPoint(target == RestoreTarget.Exact);
         if (plan is null) throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
         // A restore uses the plan's one epoch for all partitions.
         return plan.MapPartitions((_, partition) => partition with { Epoch = null });
@@ -157,12 +156,13 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// Plans the restore to the newest point. A running cluster may publish a newer point meanwhile, and then delete objects that the older
     /// point needs. The planning then starts again with the newer point.
     /// </summary>
-    private RestorePlan? PlanAtPoint()
+    private RestorePlan? PlanAtPoint(bool isExact)
     {
         RestorePoint? point = RestorePoint.ReadLatest(store, owner, cancellation);
+        if (isExact && point is null) throw new ObjectStoreException($"{store.Name} has no restore point, so --exact is not possible");
         for (int tried = 0; tried < MaxPointsTried; tried++)
         {
-            RestorePlan? plan = Plan(point);
+            RestorePlan? plan = Plan(point, isExact);
             if (plan is null || point is null || !plan.Topics.Any(topic => MayLackObjects(topic, point))) return plan;
             RestorePoint? newest = RestorePoint.ReadLatest(store, owner, cancellation);
             if (newest?.Id == point.Id) return plan;
@@ -185,7 +185,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         return false;
     }
 
-    private RestorePlan? Plan(RestorePoint? point)
+    private RestorePlan? Plan(RestorePoint? point, bool isExact = false)
     {
         // Without a description, the owner was lost during its own restore. Partitions that were complete by then may have new records.
         StoredCluster? cluster = StoredCluster.ReadLatest(store, owner, cancellation);
@@ -204,12 +204,15 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             Topics = topics,
             Settings = cluster is null ? PreviousPlan!.Settings : cluster.Settings,
             RestoredTo = point?.Time,
+            IsExact = isExact,
+            LeftOut = point?.LeftOut?.Keys.ToList(),
         };
 
         static bool HasCopy(StoredTopic topic) => !topic.IsCopyDeleted;
 
         RestoredTopic PlanTopic(StoredTopic topic, PartitionObjects[] objects) => PlanPartitions(
-            topic, objects, point is null ? PlanLatestPartition : itsObjects => new PointCut(this, point, itsObjects).Apply(topic));
+            topic, objects,
+            point is null ? PlanLatestPartition : itsObjects => new PointCut(this, point, itsObjects).Apply(topic, isExact));
     }
 
     /// <summary>

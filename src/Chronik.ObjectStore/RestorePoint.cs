@@ -25,6 +25,12 @@ internal sealed record RestorePoint
     /// <summary>Deleted topics that the description may still list. A restore to this point leaves them out.</summary>
     public required HashSet<Guid> Deleted { get; init; }
 
+    /// <summary>
+    /// By name, with the cause: the partitions that held the point back for too long. They are listed as they were at the previous point.
+    /// Null if there are none. Since level 8.
+    /// </summary>
+    public SortedDictionary<string, string>? LeftOut { get; init; }
+
     public static string Prefix(int owner) => $"points/{StoreKeys.Format(owner)}/";
 
     /// <summary>The point with which a restored cluster begins: each partition is as its plan says.</summary>

@@ -409,6 +409,7 @@ public sealed class ChronikHost : IAsyncDisposable
             Transfers = settings.Transfers,
             TransferBytes = settings.TransferBytes,
             FlushTimeout = settings.FlushTimeout,
+            MaxPointDelay = settings.MaxPointDelay,
         };
     }
 

@@ -1,9 +1,11 @@
+using Chronik.Model;
+
 namespace Chronik.Transactions;
 
 /// <summary>Enforces a <see cref="CommitHold"/>: new commits wait, and those under way finish. Aborts never wait.</summary>
 /// <remarks>
 /// A hold pauses commits for a moment, so that a restore point can note where all partitions end. The hold is quiet once no commit is under
-/// way, that is, between the write of its decision and its last marker.
+/// way, that is, between the write of its decision and its last marker that the restore point needs.
 /// </remarks>
 internal sealed class CommitGate(TransactionTable table)
 {
@@ -17,7 +19,7 @@ internal sealed class CommitGate(TransactionTable table)
         if (_hold is { } earlier) Release(earlier); // So holds that follow each other cannot keep a commit waiting.
         _hold = hold;
         _heldToMs = table.Now + hold.LimitMs;
-        hold.IsQuiet = _underWay.Count == 0;
+        NoteMarkers();
     }
 
     /// <summary>Ends the hold if it is the current one, and serves the waiting commits at once.</summary>
@@ -63,6 +65,17 @@ internal sealed class CommitGate(TransactionTable table)
     /// <summary>All partitions have the transaction's markers, or its decision was not written.</summary>
     public void Leave(Transaction transaction)
     {
-        if (_underWay.Remove(transaction) && _underWay.Count == 0) _hold?.IsQuiet = true;
+        if (_underWay.Remove(transaction)) NoteMarkers();
+    }
+
+    /// <summary>Call it when the pending markers of a transaction have changed.</summary>
+    public void NoteMarkers()
+    {
+        if (_hold is not { } hold) return;
+        // A commit without pending markers is still writing its decision.
+        bool areDecided = _underWay.All(transaction => transaction.PendingMarkers.Count > 0);
+        HashSet<TopicPartition> unmarked = [.. _underWay.SelectMany(transaction => transaction.PendingMarkers)];
+        hold.Unmarked = unmarked;
+        if (areDecided && !unmarked.Any(hold.NeedsMarker)) hold.IsQuiet = true;
     }
 }

@@ -145,13 +145,14 @@ internal sealed class BackupVerification(
             objects.Ranges.Where(range => _checked.GetValueOrDefault(objects.Id, RangeSequence.Empty).IndexOf(range) < 0);
     }
 
-    /// <summary>Adds a fault if the next restore point is far too late, and reports the time of the store's newest point.</summary>
+    /// <summary>Adds a fault if the next restore point is far too late or incomplete, and reports the time of the store's newest point.</summary>
     private void CheckRestorePoint(int owner, bool isNew)
     {
         PointReport news = backups.Points.ControllerReport;
         string? obstacle = isNew ? null : news.Obstacle?.ToString();
         if (!isNew && news.Overdue > ToleratedLag)
             _faults.Add($"the next restore point is {news.Overdue.TotalSeconds:0} s late, far more than chronik.remote.upload-interval");
+        if (!isNew && news.DescribeLeftOut() is { } leftOut) _faults.Add(leftOut);
         _progress = _progress with { HeldBackBy = obstacle, RestorableTo = RestorePoint.ReadLatest(_store, owner, cancellation)?.Time };
     }
 

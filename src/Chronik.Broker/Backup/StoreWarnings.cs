@@ -25,6 +25,7 @@ internal sealed class StoreWarnings(BackupContext context)
     public void Observe()
     {
         List<string> warnings = WantedProbe is null || _traits is null ? [] : [.. WarningsOf(_traits)];
+        if (WantedProbe is not null && context.Backups.Points.ControllerReport.DescribeLeftOut() is { } leftOut) warnings.Add(leftOut);
         foreach (string warning in warnings.Except(context.Status.Warnings)) context.Logger.Warning("{0}", warning);
         context.Status.Warnings = warnings;
     }

@@ -22,6 +22,9 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>How long a stop and a topic's deletion wait for the last records to be copied.</summary>
     internal TimeSpan FlushTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>For how long one partition may hold the next restore point back.</summary>
+    internal TimeSpan MaxPointDelay { get; init; } = TimeSpan.FromMinutes(30);
+
     /// <inheritdoc cref="TransferLimits.Transfers"/>
     internal int Transfers { get; init; } = new TransferLimits().Transfers;
 

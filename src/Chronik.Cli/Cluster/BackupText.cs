@@ -126,7 +126,8 @@ internal static class BackupText
             return $"{cause}, so transactions may come back in part, and groups may skip work.";
         }
 
-        string point = $"Transactions, groups and schedules come back as of the restore point, {Utc(time)}.";
+        string what = answer.IsExact ? "All topics and groups" : "Transactions, groups and schedules";
+        string point = $"{what} come back as of the restore point, {Utc(time)}.";
         const string Advice = "The records that are cut stay in the store. To get them, run 'chronik topic restore TOPIC --as NAME "
             + "--until TIME' with a time between the loss and this restore. A restore with --latest cuts nothing.";
         return answer.Topics.Any(topic => topic.Cut > 0) ? $"{point}\n{Advice}" : point;

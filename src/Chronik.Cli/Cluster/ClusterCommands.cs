@@ -120,14 +120,20 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         {
             Description = "Cut nothing after the restore point; transactions may come back in part, and groups may skip work",
         };
+        Option<bool> exact = new("--exact")
+        {
+            Description = "Cut every topic at the restore point; for programs that keep their position in a topic",
+        };
         Command restore = Verb(
             "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",
-            (run, parsed) => run.RestoreAsync(Get(parsed, _force), Get(parsed, latest), Get(parsed, _from)),
-            _dry, _from, _force, latest);
+            (run, parsed) => run.RestoreAsync(Get(parsed, _force), Get(parsed, latest), Get(parsed, exact), Get(parsed, _from)),
+            _dry, _from, _force, latest, exact);
         restore.Validators.Add(given =>
         {
             if (given.GetResult(_from) is not null && given.GetResult(_force) is { Implicit: false })
                 given.AddError($"{Misuse.NameOf(given)} takes either --from or --force: a trial never takes the store");
+            if (given.GetResult(latest) is { Implicit: false } && given.GetResult(exact) is { Implicit: false })
+                given.AddError($"{Misuse.NameOf(given)} takes either --latest or --exact");
         });
         return restore;
     }

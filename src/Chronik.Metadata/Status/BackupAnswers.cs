@@ -9,6 +9,9 @@ internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTop
     /// <summary>The time of the restore point; null if the restore has none.</summary>
     public DateTimeOffset? RestoredTo { get; init; }
 
+    /// <summary>True if every partition ends at the restore point.</summary>
+    public bool IsExact { get; init; }
+
     /// <summary>About how much each broker downloads to its disk; 0 for a single topic, and from a node of an older version.</summary>
     public long BytesPerBroker { get; init; }
 }

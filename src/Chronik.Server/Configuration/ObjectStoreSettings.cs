@@ -20,4 +20,7 @@ public sealed record ObjectStoreSettings(string Location, TimeSpan UploadInterva
 
     /// <summary>How long a stop and a topic's deletion wait for the last uploads. Key: <c>chronik.remote.flush-timeout</c>.</summary>
     public TimeSpan FlushTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>For how long one partition may hold the next restore point back. Key: <c>chronik.remote.max-point-delay</c>.</summary>
+    public TimeSpan MaxPointDelay { get; init; } = TimeSpan.FromMinutes(30);
 }

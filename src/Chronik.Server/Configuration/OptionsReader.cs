@@ -337,6 +337,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Transfers = Int("chronik.remote.transfers", 1, 1_024),
             TransferBytes = Size("chronik.remote.transfer-memory", 0),
             FlushTimeout = DurationOrZero("chronik.remote.flush-timeout", TimeSpan.FromDays(24)),
+            MaxPointDelay = Duration("chronik.remote.max-point-delay", TimeSpan.FromDays(3650)),
         };
         if (store.Length > 0 && StoreLocation.Refusal(store) is { } refusal) throw Wrong(StoreKey, refusal);
         return store.Length > 0 ? settings : null;

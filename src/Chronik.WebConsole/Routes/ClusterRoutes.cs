@@ -50,9 +50,9 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         WithDryRun("/cluster/topics/{topic}/replicas", ChangeFactorAsync, OnlyCount),
         new("DELETE", "/cluster/moves", Operators, CancelMovesAsync) { Input = WholeCluster },
         WithDryRun("/cluster/level", RaiseLevelAsync, WholeCluster with { Parameters = ["level"] }),
-        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest"] }),
+        WithDryRun("/cluster/restore", RestoreAsync, AllTopics with { Flags = ["force", "latest", "exact"] }),
         // A trial has its own route. An older node would ignore a parameter, run a real restore, and become the store's owner.
-        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest"] }),
+        WithDryRun("/cluster/restore/trial", RestoreTrialAsync, AllTopics with { Parameters = ["from"], Flags = ["latest", "exact"] }),
         new("POST", "/cluster/backup", Operators, BackUpAsync),
         new("POST", "/cluster/backup/verify", Operators, VerifyAsync) { Input = new() { Flags = ["quick"] } },
         new("GET", "/cluster/backup/topics", Operators, ListBackedUpTopicsAsync),
@@ -260,7 +260,14 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     private async Task AnswerRestoreAsync(HttpContext context, RestoreRequest request)
     {
-        request = request with { IsLatest = context.IsFlagSet("latest") };
+        if (context.IsFlagSet("latest") && context.IsFlagSet("exact"))
+        {
+            await FailAsync(context, StatusCodes.Status400BadRequest, "a restore takes either latest or exact").ConfigureAwait(false);
+            return;
+        }
+
+        if (context.IsFlagSet("latest")) request = request with { Target = RestoreTarget.Latest };
+        if (context.IsFlagSet("exact")) request = request with { Target = RestoreTarget.Exact };
         RestoreAnswer answer = (await Node.Restore.RestoreAsync(request).ConfigureAwait(false)).ToAnswer();
         await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
     }

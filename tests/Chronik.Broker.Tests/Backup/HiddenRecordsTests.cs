@@ -31,7 +31,8 @@ public sealed class HiddenRecordsTests
         }
 
         await using NodeFixture fresh = await StartWithAsync(Quick(_store));
-        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
+        RestoreTarget target = isLatest ? RestoreTarget.Latest : RestoreTarget.Point;
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: target));
 
         Assert.Equal(new KafkaOffset(2), (await ServedAsync(fresh)).View.LogStartOffset);
     }

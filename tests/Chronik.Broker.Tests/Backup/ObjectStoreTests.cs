@@ -253,7 +253,7 @@ public sealed class ObjectStoreTests
         }
 
         await using NodeFixture fresh = await StartAsync();
-        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsLatest: true));
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(Target: RestoreTarget.Latest));
         Partition restored = await ServedAsync(fresh, "orders");
         Assert.Equal((2 + Gap, 2 + Gap), (restored.View.HighWatermark.Value, restored.View.LastStableOffset.Value));
         Assert.Equal(isCommit, !restored.View.Transactions.IsAborted(1, KafkaOffset.Zero));

@@ -52,7 +52,7 @@ public sealed class RestorePointTests : IDisposable
         }
 
         await using NodeFixture fresh = await StartWithAsync(Options);
-        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
+        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: TargetOf(isLatest)));
         Assert.Equal(isLatest ? [] : ["Records after the restore point are cut: orders-0 from offset 2 on."], result.Notes);
         Assert.Equal(isLatest, result.Plan.RestoredTo is null);
         Assert.Equal(expected, Committed(await ServedAsync(fresh)));
@@ -81,7 +81,7 @@ public sealed class RestorePointTests : IDisposable
 
         _store.Release();
         await using NodeFixture third = await StartWithAsync(Options);
-        await third.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
+        await third.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: TargetOf(isLatest)));
         Assert.Equal("first before", Committed(await ServedAsync(third)));
         await BackUpAsync(third);
         await VerifiedAsync(third);
@@ -362,7 +362,7 @@ public sealed class RestorePointTests : IDisposable
 
         _store.Memory.Objects[Assert.Single(_store.List("points/", default)).Key][20] ^= 1;
         Assert.Contains("--latest", (await Assert.ThrowsAsync<ObjectStoreException>(() => fresh.Node.Restore.RestoreAsync(dry))).Message);
-        Assert.Single((await fresh.Node.Restore.RestoreAsync(dry with { IsLatest = true })).Plan.Topics);
+        Assert.Single((await fresh.Node.Restore.RestoreAsync(dry with { Target = RestoreTarget.Latest })).Plan.Topics);
     }
 
     /// <summary>The restore point has the record "first".</summary>
@@ -373,6 +373,8 @@ public sealed class RestorePointTests : IDisposable
         await BackUpAsync(node);
         return orders;
     }
+
+    private static RestoreTarget TargetOf(bool isLatest) => isLatest ? RestoreTarget.Latest : RestoreTarget.Point;
 
     private static Task CopyAsync(NodeFixture node, Partition partition) =>
         node.Node.Backup.FlushTopicsAsync([TopicReference.ByName(partition.Name.Topic)], Eventually.Timeout);

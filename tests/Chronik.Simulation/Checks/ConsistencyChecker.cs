@@ -24,11 +24,18 @@ internal sealed class ConsistencyChecker(Simulation sim, RestoreChecker restore,
     public void Check()
     {
         if (sim.Successor is not null || !restore.HasPoint || restore.Plan() is not { } plan) return;
-        RestorePlan latest = restore.Plan(isLatest: true)!;
-        foreach (Group group in sim.Topics.Living.Where(restore.IsAlwaysCopied)) RequireLeastCut(group, plan, latest);
+        RestorePlan latest = restore.Plan(RestoreTarget.Latest)!;
+        foreach (Group group in sim.Topics.Living.Where(restore.IsInPoint)) RequireLeastCut(group, plan, latest);
+        RequireConsistent(plan);
+        if (sim.Parameters.Store!.RestoresExactly) RequireConsistent(restore.Plan(RestoreTarget.Exact)!);
+    }
+
+    private void RequireConsistent(RestorePlan plan)
+    {
         RequireWholeTransactions(plan);
         foreach ((LogPlace commit, LogPlace output) in _commits)
-            if (commit.Offset < plan.Find(commit.Group.Id).End.Value) RequireOutput(plan, output, $"the committed offset at {commit}");
+            if (commit.Offset < plan.Find(commit.Group.Id).End.Value && !restore.IsLeftOut(commit.Group))
+                RequireOutput(plan, output, $"the committed offset at {commit}");
         foreach ((LogPlace job, LogPlace output) in _jobs.Where(one => !one.Job.Group.IsDeleted))
         {
             long? start = plan.Find(job.Group.Id).Positions?.ShareStarts?.GetValueOrDefault(ShareClient.GroupId);
@@ -44,7 +51,7 @@ internal sealed class ConsistencyChecker(Simulation sim, RestoreChecker restore,
         && planned.Chosen().Any(range => range.First.Value <= place.Offset && place.Offset < range.Next.Value);
 
     /// <summary>False for a record whose deletion counts, that has no copy, or that a take-over may have lost.</summary>
-    private bool IsPromised(RestorePlan plan, LogPlace place) => restore.IsAlwaysCopied(place.Group)
+    private bool IsPromised(RestorePlan plan, LogPlace place) => restore.IsInPoint(place.Group)
         && place.Offset >= Math.Max(plan.Find(place.Group.Id).LogStart ?? 0, place.Group.Check.Records.LostEnd);
 
     private void RequireLeastCut(Group group, RestorePlan plan, RestorePlan latest)
@@ -64,7 +71,7 @@ internal sealed class ConsistencyChecker(Simulation sim, RestoreChecker restore,
 
     private void RequireWholeTransactions(RestorePlan plan)
     {
-        if (sim.Transactions is null) return;
+        if (sim.Transactions is null || sim.Groups.Any(group => group.Topic == Topics.TransactionLog && restore.IsLeftOut(group))) return;
         Dictionary<Group, HashSet<long>> cutOpen =
             sim.Groups.ToDictionary(one => one, one => one.Check.Records.OpenAt(plan.Find(one.Id).Cut));
         foreach (IGrouping<int, (Group Group, long Record)> transaction in sim.Transactions.Records)

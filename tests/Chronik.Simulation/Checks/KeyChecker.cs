@@ -82,7 +82,12 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
     }
 
     private IEnumerable<ReplicaHost> Hosts() => sim.Nodes.Where(node => !node.Disk.IsSuspect).SelectMany(node => node.Replicas)
-        .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, Group.IsDeleted: false, IsAhead: false, View.Keys: not null });
+        .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, Group.IsDeleted: false, IsAhead: false, View.Keys: not null })
+        .Where(host => !KeepsExpiredInStore(host));
+
+    /// <summary>A restore does not download expired records. An operator who keeps them after all cannot have an index of them.</summary>
+    private bool KeepsExpiredInStore(ReplicaHost host) =>
+        sim.Former?.Plan.Find(host.Group.Id).LocalStart is not null && host.View.LocalStartOffset > host.View.LogStartOffset;
 
     /// <summary>A former member gets no more entries. Its log may begin after a deletion that it never hears of.</summary>
     private IEnumerable<ReplicaHost> Members() =>

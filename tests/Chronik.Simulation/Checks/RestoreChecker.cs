@@ -2,6 +2,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;
 
@@ -11,7 +12,8 @@ internal sealed class RestoreChecker
     private readonly Simulation _sim;
     private readonly OperatorStore _store;
     private readonly Dictionary<Group, long> _ends = []; // The offset after the last record. Holes and markers need no copy.
-    private readonly HashSet<string> _paused = []; // A node may hear late that the operator has resumed copying.
+    private readonly HashSet<string> _paused = []; // At any time.
+    private RestorePoint? _point; // That of the last plan.
 
     public RestoreChecker(Simulation sim, Bucket bucket)
     {
@@ -33,18 +35,24 @@ internal sealed class RestoreChecker
 
     public bool WasPaused(Group group) => _paused.Contains(group.Topic);
 
-    public bool IsAlwaysCopied(Group group) =>
-        group is { FirstConfig.IsRemote: true, IsDeleted: false } && !_paused.Contains(group.Topic) && !_sim.Store!.Check.Of(group).HasLost;
+    /// <summary>True if the point of the last plan promises the group's records.</summary>
+    public bool IsInPoint(Group group) =>
+        group is { FirstConfig.IsRemote: true, IsDeleted: false } && !IsExcused(group) && !_sim.Store!.Check.Of(group).HasLost;
+
+    public bool IsLeftOut(Group group) => _point?.LeftOut?.ContainsKey($"{group.Topic}-{group.Id.Partition}") == true;
 
     /// <summary>Where the committed records of each copied partition end now, as far as a leader has shown them.</summary>
     public Dictionary<Group, long> Committed() => _ends.ToDictionary(one => one.Key, one => Math.Min(one.Value, one.Key.ShownEnd));
 
     /// <summary>Null if the store has nothing to restore.</summary>
-    public RestorePlan? Plan(bool isLatest = false)
+    public RestorePlan? Plan(RestoreTarget target = RestoreTarget.Point)
     {
         try
         {
-            return new RestorePlanner(_store, StoreKeys.LatestOwner(_store, default), requests: 1, default).PlanRestore(isLatest);
+            int owner = StoreKeys.LatestOwner(_store, default);
+            _point = RestorePoint.ReadLatest(_store, owner, default);
+            if (_point?.LeftOut is not null) _sim.Used.Add(Feature.PartialPoints);
+            return new RestorePlanner(_store, owner, requests: 1, default).PlanRestore(target);
         }
         catch (ObjectStoreException)
         {
@@ -59,7 +67,7 @@ internal sealed class RestoreChecker
         foreach ((Group group, long end) in ends)
         {
             RemoteRangeChecker copy = _sim.Store!.Check.Of(group);
-            if (group.IsDeleted || copy.LogStart.Value >= end || _paused.Contains(group.Topic)) continue;
+            if (group.IsDeleted || copy.LogStart.Value >= end || IsExcused(group)) continue;
             KafkaOffset restored = plan?.Find(group.Id).End ?? KafkaOffset.Zero;
             if (restored.Value < end && !copy.HasLost)
                 throw new SimulationFailure($"{claim}, and a restore brings {group.Check.Name} only up to {restored}, not {end}");
@@ -71,7 +79,7 @@ internal sealed class RestoreChecker
     public void RequireAll(string claim)
     {
         RestorePlan? plan = Plan();
-        Require(plan, Committed(), claim);
+        Require(plan, Committed().Where(end => !MayBePausedNow(end.Key)).ToDictionary(), claim);
         foreach (Group group in _sim.Groups.Skip(1))
         {
             RestoredPartition? planned = plan?.TryFind(group.Id);
@@ -92,4 +100,9 @@ internal sealed class RestoreChecker
             if (_ends.GetValueOrDefault(group) > group.Check.CommittedEnd) _ends.Remove(group);
         }
     }
+
+    /// <summary>A pause counts until a restore point shows its end, because a node may hear of that late.</summary>
+    private bool IsExcused(Group group) => IsLeftOut(group) || (WasPaused(group) && _point?.Find(group.Id) is not { IsPaused: false });
+
+    private bool MayBePausedNow(Group group) => WasPaused(group) && _sim.Leader(group.Index) is not { View.Config.IsCopied: true };
 }

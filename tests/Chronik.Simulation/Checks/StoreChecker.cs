@@ -136,7 +136,8 @@ internal sealed class StoreChecker
             throw new SimulationFailure($"the store is closed, because {cause}");
         foreach (StoredTopic topic in IsBelow(StoreKeys.Clusters) ? StoredJson.ReadCluster(key, content).Topics : [])
             _described.UnionWith(Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(new TopicId(topic.Id), i)));
-        if (IsBelow(Bucket.Owners) && _sim.Standby is { IsAlone: true }) _owner++;
+        bool isHeir = IsBelow(Bucket.Owners) && StoredJson.ReadOwner(key, content).Restores is not { IsTakeOver: false };
+        if (isHeir && _sim.Standby is { IsAlone: true }) _owner++;
         foreach (Group group in Partitions)
         {
             if (IsBelow(StoredPositions.Prefix(_owner, group.Id))) _positions.Stored(group, content);

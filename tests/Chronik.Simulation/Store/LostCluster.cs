@@ -18,7 +18,7 @@ internal sealed class LostCluster
         Number = (lost.Former?.Number ?? 1) + 1;
         ClusterId = $"cluster {Number}";
         lost.Store.Check.Consistency.Check();
-        RestorePlan? latest = lost.Store.Check.Restore.Plan(isLatest: true);
+        RestorePlan? latest = lost.Store.Check.Restore.Plan(RestoreTarget.Latest);
         Plan = new OperatorRestore(lost, ClusterId).Run();
         RequirePlanned(lost, latest!);
     }

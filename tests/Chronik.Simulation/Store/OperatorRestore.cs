@@ -34,7 +34,9 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
         Decide(new RegisterBroker(_context.Self, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null));
         Repeat(new RestoreRequest(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true), isReadOnly: true);
         if (_image.Topics.Count > 0) throw new SimulationFailure("a dry run creates topics");
-        RestorePlan plan = Repeat(new RestoreRequest(IsForced: true), isReadOnly: false);
+        bool isExact = lost.Parameters.Store!.RestoresExactly && lost.Store!.Check.Restore.HasPoint;
+        RestoreTarget target = isExact ? RestoreTarget.Exact : RestoreTarget.Point;
+        RestorePlan plan = Repeat(new RestoreRequest(IsForced: true, Target: target), isReadOnly: false);
         foreach (RestoredTopic topic in plan.Topics) RequireAsBefore(topic.Topic);
         return plan;
     }

@@ -61,6 +61,12 @@ internal sealed record StoreParameters
     /// <summary>True if the run ends by waiting for the upload interval. Otherwise the operator runs 'cluster backup'.</summary>
     public bool AwaitsInterval { get; init; } = true;
 
+    /// <summary>For how long one partition may hold a restore point back.</summary>
+    public long PointDelayMicros { get; init; } = (long)Production.MaxPointDelay.TotalMicroseconds;
+
+    /// <summary>True if the operator restores with --exact.</summary>
+    public bool RestoresExactly { get; init; }
+
     /// <summary>True if an operator runs 'topic restore'.</summary>
     public bool HasUndo { get; init; }
 
@@ -111,8 +117,10 @@ internal sealed record StoreParameters
             BackupEvery = random.Chance(0.5) ? random.Logarithmic(1_000_000, 10_000_000) : 0,
             HasUndo = random.Chance(0.5),
             HasConsumer = seed % 3 > 0,
+            RestoresExactly = seed % 11 > 7,
             JoinedParts = seed % 7 == 0 ? Production.JoinedParts : 2 + (int)(seed % 7 / 2),
         };
+        if (seed % 13 > 8) quick = quick with { PointDelayMicros = 500_000 * (long)(seed % 13 - 8) };
         if (random.Chance(0.2)) quick = quick with { DeadlineMicros = random.Between(2_000_000, 15_000_000), Delays = quick.Delays / 10 };
         if (random.Chance(0.3)) quick = quick with { KeepMicros = (long)Production.KeepDeleted.TotalMicroseconds };
         if (random.Chance(0.5)) return quick;

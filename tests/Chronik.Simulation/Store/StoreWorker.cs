@@ -142,6 +142,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
             KeepDeleted = TimeSpan.FromMicroseconds(sim.Plant.Shell == ShellFault.DeleteEarly ? 0 : p.KeepMicros),
             HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
+            MaxPointDelay = TimeSpan.FromMicroseconds(p.PointDelayMicros),
             PlantedFault = sim.Plant.Store,
             RangeBytes = p.RangeBytes,
             JoinedParts = p.JoinedParts,

@@ -40,6 +40,7 @@ internal enum Feature
     Undo,
     StoreTakenOver,
     PointCuts,
+    PartialPoints,
     StoppedImports,
 
     // Not in runs with a store, a standby or an operator.

@@ -21,11 +21,16 @@ internal sealed class NodeNote
     private readonly Action<PartitionId, HoldRequest> _tellCoordinator;
     private readonly Dictionary<PartitionId, PartitionNote> _notes = [];
     private readonly Dictionary<PartitionId, HoldRequest> _holds = [];
+    private readonly HashSet<string> _uncopied;
+    private readonly HashSet<string> _overdue;
+    private HashSet<string> _leftOut = [];
 
     public NodeNote(NodeContext node, LocalPartitions partitions, PointRequest request, Action<PartitionId, HoldRequest> tellCoordinator)
     {
         _partitions = partitions;
         _tellCoordinator = tellCoordinator;
+        _uncopied = [.. request.Uncopied ?? []];
+        _overdue = [.. request.Overdue ?? []];
         Id = request.Id;
         BeganAt = node.Time.GetTimestamp();
         foreach (Partition partition in partitions.All)
@@ -45,9 +50,23 @@ internal sealed class NodeNote
     /// <summary>Each action releases a deletion that has waited for this point.</summary>
     public required IReadOnlyList<Action> Deletions { get; init; }
 
+    /// <summary>False if the point leaves out any partition, also of another node.</summary>
+    public bool IsComplete => _leftOut.Count == 0;
+
     public PartitionNote? Find(PartitionId id) => _notes.GetValueOrDefault(id);
 
-    /// <summary>Does a step for each partition that this node still leads. Returns the partitions for which it is done.</summary>
+    public bool LeavesOut(Partition partition) => !IsComplete && _leftOut.Contains($"{partition.Name}");
+
+    /// <summary>Forgets what was noted of partitions that the published point does not have.</summary>
+    public void LeaveOut(IEnumerable<string> partitions)
+    {
+        _leftOut = [.. partitions];
+        if (IsComplete) return;
+        foreach (PartitionId id in _notes.Keys.Where(id => _partitions.Find(id) is not { } partition || LeavesOut(partition)).ToList())
+            _notes.Remove(id);
+    }
+
+    /// <summary>Does a step for each partition that this node still leads. Returns what is noted of each.</summary>
     public List<NotedPartition> RunStep(PointRequest request)
     {
         List<NotedPartition> done = [];
@@ -55,21 +74,35 @@ internal sealed class NodeNote
         foreach ((PartitionId id, PartitionNote note) in _notes)
         {
             if (_partitions.Find(id) is not { } partition || !PointTopics.TakesPart(partition.Name.Topic, request.Step)) continue;
+            if (request.Step == PointStep.NoteCompacted && !request.Topics!.ContainsKey(id.Topic.Value)) continue;
             PartitionView view = partition.View;
             if (!note.IsValid(partition, view)) continue;
             if (request.Step == PointStep.Hold) Hold(id, view.Epoch, request.HoldMs);
             if (!isForCoordinators) done.Add(request.Step == PointStep.NotePositions ? note.NotePositions(view) : note.NoteEnd(view));
-            else if (_holds.GetValueOrDefault(id) is { Hold.IsQuiet: true }) done.Add(new NotedPartition(id.Topic.Value, id.Partition));
+            else if (_holds.GetValueOrDefault(id) is { } held) done.Add(Describe(id, held.Hold, request.Step));
         }
 
         if (request.Step == PointStep.Release) Release();
         return done;
     }
 
+    private NotedPartition Describe(PartitionId coordinator, CommitHold hold, PointStep step)
+    {
+        bool isQuiet = hold.IsQuiet; // Read first: later, fewer partitions lack their markers.
+        IEnumerable<TopicPartition> unmarked = step == PointStep.Hold ? hold.Unmarked.Where(one => !_uncopied.Contains(one.Topic)) : [];
+        return new NotedPartition(coordinator.Topic.Value, coordinator.Partition)
+        {
+            Obstacle = isQuiet ? null : PointAttempt.CauseOf(step),
+            Unmarked = [.. unmarked.Select(partition => $"{partition}")],
+        };
+    }
+
+    private bool NeedsMarker(TopicPartition partition) => !_uncopied.Contains(partition.Topic) && !_overdue.Contains($"{partition}");
+
     private void Hold(PartitionId id, LeaderEpoch epoch, int limitMs)
     {
         if (_holds.ContainsKey(id)) return;
-        _holds[id] = new HoldRequest(new CommitHold(limitMs), epoch);
+        _holds[id] = new HoldRequest(new CommitHold(limitMs) { NeedsMarker = NeedsMarker }, epoch);
         _tellCoordinator(id, _holds[id]);
     }
 

@@ -71,6 +71,7 @@ internal sealed class NodePoints(NodeContext node, LocalPartitions partitions, A
         // If the controller names the running attempt as its newest point, that attempt has been published.
         if (IsRunning(news.Id))
         {
+            _attempt!.LeaveOut(news.LeftOut?.Select(obstacle => obstacle.Partition) ?? []);
             Published = new PublishedPoint(node, _attempt);
             wake();
         }

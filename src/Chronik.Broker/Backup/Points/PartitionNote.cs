@@ -19,6 +19,7 @@ internal sealed class PartitionNote
     // Compaction has passed the copy's end. The rewrite that follows may reach beyond the point, and a restore cannot cut inside it.
     private readonly bool _isCompactedAhead;
     private List<Delivery> _openDeliveries;
+    private bool _hasEnd;
 
     /// <summary>
     /// Records the log's start and the positions. Also pauses the partition's deletions, so that its records can be copied first.
@@ -62,10 +63,12 @@ internal sealed class PartitionNote
         };
     }
 
+    /// <summary>Only the first call counts: a compacted partition is asked twice.</summary>
     public NotedPartition NoteEnd(PartitionView view)
     {
-        if (Point is not null) Point = Point with { StableEnd = view.LastStableOffset.Value, End = view.HighWatermark.Value };
-        _pause.End = view.HighWatermark.Value;
+        if (!_hasEnd && Point is not null) Point = Point with { StableEnd = view.LastStableOffset.Value, End = view.HighWatermark.Value };
+        _pause.End = Point?.End ?? view.HighWatermark.Value;
+        _hasEnd = true;
         return new NotedPartition(_id.Topic.Value, _id.Partition) { Point = Point };
     }
 }

@@ -23,7 +23,8 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time = context.Node.Time;
-    private volatile PointObstacle? _obstacle;
+    private readonly PointHoldups _holdups = new(context.Node.Time, context.Options.MaxPointDelay);
+    private volatile PointObstacle? _obstacle; // The job of an attempt reports its progress here.
     private PointReport? _published; // Null until the store is read.
     private RestorePoint? _newest;
     private (PointReport Published, long At)? _polled;
@@ -88,7 +89,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
                 // A damaged point must not keep the controller from writing a good one.
             }
 
-            _published = new PointReport(_newest?.Id ?? default, _newest?.Time);
+            _published = ReportOf(_newest);
             if (_newest is null) _dueSince = _time.GetTimestamp();
         }
     }
@@ -98,23 +99,35 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         _attempts++;
         PointId id = new(epoch.Value, _attempts);
         (IReadOnlyList<StoredTopic> described, RestorePoint? previous, TimeSpan holdLimit) = (DescribedTopics, _newest, _holdLimit);
+        bool mayLeaveOut = context.Node.Level >= FeatureLevel.PartialPoints;
+        HashSet<string> overdue = mayLeaveOut ? _holdups.FindOverdue(previous?.LeftOut?.Keys.AsEnumerable() ?? []) : [];
         long began = _time.GetTimestamp();
         return new Job(Run);
 
         JobResult Run(CancellationToken cancellation)
         {
-            PointAttempt attempt = new(context, metadata, id, cancellation) { HoldLimit = holdLimit };
-            RestorePoint? noted = attempt.Run(previous, described);
-            _obstacle = attempt.Obstacle ?? new PointUpload(context, [.. attempt.Needed], cancellation).Run(KeepsWaiting);
-            if (_obstacle is not null || !context.Ownership.Confirm(cancellation)) return Ended(point: null);
-            noted!.Write(context.Store, context.Ownership.Number, cancellation);
+            AttemptObstacles obstacles = new(overdue);
+            PointAttempt attempt = new(context, metadata, id, obstacles, cancellation) { HoldLimit = holdLimit };
+            bool isReady = attempt.TryNote() && new PointUpload(context, [.. attempt.Needed], obstacles, cancellation).TryRun(KeepsWaiting);
+            if (!isReady || !context.Ownership.Confirm(cancellation)) return Ended(point: null);
+            RestorePoint noted = attempt.ToPoint(previous, described);
+            noted.Write(context.Store, context.Ownership.Number, cancellation);
             deletions.TryDelete(typeof(RestorePoint), () => noted.DeleteOlder(context.Store, context.Ownership.Number, cancellation));
             return Ended(noted);
 
-            JobResult Ended(RestorePoint? point) =>
-                JobResult.Done(() => NoteResult(point, attempt.HoldDuration, _time.GetElapsedTime(began)));
+            JobResult Ended(RestorePoint? point) => JobResult.Done(() =>
+            {
+                _obstacle = obstacles.Failure;
+                _holdups.Update(obstacles);
+                NoteResult(point, attempt.HoldDuration, _time.GetElapsedTime(began));
+            });
         }
     }
+
+    private static PointReport ReportOf(RestorePoint? point) => new(point?.Id ?? default, point?.Time)
+    {
+        LeftOut = point?.LeftOut?.Select(entry => new PointObstacle(entry.Key, entry.Value)).ToList(),
+    };
 
     private bool KeepsWaiting(PointObstacle? awaited)
     {
@@ -133,7 +146,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             _holdLimit = TimeSpan.FromTicks(Math.Clamp(2 * heldFor.Ticks, ShortestHold.Ticks, LongestHold.Ticks));
         if (point is null) return;
         _newest = point;
-        _published = new PointReport(point.Id, point.Time) { Pause = heldFor };
+        _published = ReportOf(point) with { Pause = heldFor };
         _dueSince = null;
     }
 }

@@ -15,6 +15,9 @@ internal enum PointStep
     NoteOffsets = 3,
     NoteEnds = 4,
     Release = 5,
+
+    /// <summary>Comes between <see cref="NoteOffsets"/> and <see cref="NoteEnds"/>. Since level 8.</summary>
+    NoteCompacted = 6,
 }
 
 /// <summary>From the controller to /user/chronik/rpc: a step towards a restore point. Since level 7.</summary>
@@ -23,8 +26,17 @@ internal sealed record PointRequest(PointStep Step, PointId Id) : IRpcMessage
     /// <summary>For <see cref="PointStep.Poll"/>.</summary>
     public PointReport? News { get; init; }
 
-    /// <summary>For <see cref="PointStep.NotePositions"/>: the topics of the point, with their numbers of partitions.</summary>
+    /// <summary>
+    /// For <see cref="PointStep.NotePositions"/>: the topics of the point, with their numbers of partitions. For
+    /// <see cref="PointStep.NoteCompacted"/>: the compacted ones.
+    /// </summary>
     public Dictionary<Guid, int>? Topics { get; init; }
+
+    /// <summary>For <see cref="PointStep.NotePositions"/>: the topics without a copy. A hold does not wait for their markers.</summary>
+    public IReadOnlyList<string>? Uncopied { get; init; }
+
+    /// <summary>For <see cref="PointStep.NotePositions"/>: the partitions that the point may leave out.</summary>
+    public IReadOnlyCollection<string>? Overdue { get; init; }
 
     /// <summary>For <see cref="PointStep.Hold"/>.</summary>
     public int HoldMs { get; init; }
@@ -47,4 +59,7 @@ internal sealed record NotedPartition(Guid Topic, int Partition)
 
     /// <summary>Why the partition cannot be in a point now; null if it can.</summary>
     public string? Obstacle { get; init; }
+
+    /// <summary>For a hold: the copied partitions that lack the marker of a commit.</summary>
+    public IReadOnlyList<string>? Unmarked { get; init; }
 }

@@ -16,6 +16,12 @@ internal sealed class PointTopics
         _image = node.Metadata.Image;
         _topics = [.. _image.Topics.Values.Where(IsNeeded).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
         PartitionCounts = _topics.ToDictionary(IdOf, topic => topic.Partitions.Length);
+        CompactedCounts = _topics.Where(IsCompacted).ToDictionary(IdOf, topic => topic.Partitions.Length);
+
+        // Records refer to schemas, so those must be noted last.
+        bool IsCompacted(TopicImage topic) => !TopicNames.IsInternal(topic.Name) && topic.Name != TopicNames.Schemas
+            && TopicConfigs.Compacts(
+                TopicConfigs.CleanupPolicy, TopicConfigs.Value(_image, topic, node.Self, node.Settings, TopicConfigs.CleanupPolicy));
 
         bool IsNeeded(TopicImage topic) =>
             topic.Name == TopicNames.TransactionState || RemoteConfigs.IsRemote(_image, topic, node.Self, node.Settings);
@@ -24,9 +30,14 @@ internal sealed class PointTopics
     /// <summary>The number of partitions, by topic id.</summary>
     public Dictionary<Guid, int> PartitionCounts { get; }
 
+    /// <summary>The same for the compacted topics of users.</summary>
+    public Dictionary<Guid, int> CompactedCounts { get; }
+
     public IEnumerable<TopicImage> Copied => _topics.Where(topic => topic.Name != TopicNames.TransactionState);
 
     public IEnumerable<Guid> Uncopied => _image.Topics.Values.Select(IdOf).Except(Copied.Select(IdOf)).Order();
+
+    public IEnumerable<string> UncopiedNames => Uncopied.Select(id => _image.TopicsById[new TopicId(id)].Name);
 
     public static bool TakesPart(string topic, PointStep step) => step switch
     {
@@ -39,8 +50,9 @@ internal sealed class PointTopics
     public static IEnumerable<PartitionId> PartitionsOf(TopicImage topic) =>
         Enumerable.Range(0, topic.Partitions.Length).Select(number => new PartitionId(topic.Id, number));
 
-    public IEnumerable<PartitionId> PartitionsIn(PointStep step) =>
-        _topics.Where(topic => TakesPart(topic.Name, step)).SelectMany(PartitionsOf);
+    public IEnumerable<PartitionId> PartitionsIn(PointStep step) => _topics
+        .Where(topic => step == PointStep.NoteCompacted ? CompactedCounts.ContainsKey(IdOf(topic)) : TakesPart(topic.Name, step))
+        .SelectMany(PartitionsOf);
 
     public bool Exists(Guid topic) => _image.TopicsById.ContainsKey(new TopicId(topic));
 

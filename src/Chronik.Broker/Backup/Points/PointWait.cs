@@ -11,21 +11,24 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
     private readonly NodePoints _points = backups.Points;
     private readonly TimeProvider _time = backups.Node.Time;
 
-    public string Obstacle =>
-        $"the restore point waits for {_points.ControllerReport.Obstacle?.ToString() ?? "the controller or the store"}";
+    public string Obstacle => _points.ControllerReport is { LeftOut: [var first, ..] }
+        ? $"the restore point leaves out {first}"
+        : $"the restore point waits for {_points.ControllerReport.Obstacle?.ToString() ?? "the controller or the store"}";
 
-    /// <summary>False if the caller gives up. Below level 7 there is nothing to wait for.</summary>
+    /// <summary>Waits for a point that leaves nothing out. False if the caller gives up. Below level 7 there are no points.</summary>
     public bool Await(Func<bool> keepsWaiting, CancellationToken cancellation)
     {
         if (backups.Node.Level < FeatureLevel.Verifiable) return true;
         long requestedAt = _points.RequestPoint();
-        while (!_points.Published.Covers(requestedAt))
+        while (true)
         {
+            PublishedPoint point = _points.Published;
+            bool isNew = point.Covers(requestedAt);
+            if (isNew && point.Note!.IsComplete) return true;
             if (!keepsWaiting()) return false;
-            replicas.Pause(options.CheckInterval / PollsInCheck, cancellation);
+            replicas.Pause(isNew ? options.CheckInterval : options.CheckInterval / PollsInCheck, cancellation);
+            if (isNew) requestedAt = _points.RequestPoint();
         }
-
-        return true;
     }
 
     /// <summary>Gives up when the point has the same obstacle for a while, such as a long transaction.</summary>

@@ -67,7 +67,7 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
             PartitionView view = partition.PublishedView;
             bool wouldLoseChanges = RestoreWouldLoseChanges(partition, view);
             hasChanged |= wouldLoseChanges || HasNewRecords(partition, view);
-            hasNewcomer |= wouldLoseChanges && IsNew(partition, view);
+            hasNewcomer |= wouldLoseChanges && IsNew(partition, view) && note?.LeavesOut(partition) != true;
         }
 
         if (!hasChanged) Volatile.Write(ref _unchangedUntil, now);

@@ -12,8 +12,8 @@ namespace Chronik.Broker.Remote;
 /// <param name="IsDry">True to change nothing, and only return the plan.</param>
 /// <param name="IsForced">True to take the store even if its cluster still runs.</param>
 /// <param name="From">Another store, which is only read; null for the cluster's own.</param>
-/// <param name="IsLatest">True to restore all that the store has, also after its restore point.</param>
-internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false, string? From = null, bool IsLatest = false);
+internal sealed record RestoreRequest(
+    bool IsDry = false, bool IsForced = false, string? From = null, RestoreTarget Target = RestoreTarget.Point);
 
 /// <param name="Notes">How the new cluster differs from the old one.</param>
 internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
@@ -26,6 +26,7 @@ internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Not
     {
         Notes = Notes,
         RestoredTo = Plan.RestoredTo,
+        IsExact = Plan.IsExact,
         BytesPerBroker = BytesPerBroker,
     };
 }
@@ -149,7 +150,7 @@ public sealed class ClusterRestore
         using IObjectStore opened = StoreLocation.Open(location);
         using PatientStore store = new(opened, _options?.BusyPatience ?? PatientStore.UsualPatience);
         RestorePlanner planner = new(store, LastOwner.ReadFrom(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
-        RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
+        RestoreResult result = await SubmitAsync(planner.PlanRestore(request.Target), location, request.IsDry).ConfigureAwait(false);
         return isRepeated ? result.With(RepeatedTrial) : result;
     }
 
@@ -169,8 +170,10 @@ public sealed class ClusterRestore
                 $"{last.Store.Name} has belonged to this cluster from the beginning: there is nothing to restore");
         if (isOurs && last.Owner.Restores!.IsTakeOver) return TakeOverResult(last.Owner.Restores.ClusterId, "has");
         if (last.Owner.ClusterId == Predecessor) return await FollowTakeOverAsync(request, last).ConfigureAwait(false);
-        if (isOurs && request.IsLatest && last.Owner.Restores!.RestoredTo is not null)
+        if (isOurs && request.Target == RestoreTarget.Latest && last.Owner.Restores!.RestoredTo is not null)
             throw new ObjectStoreException($"this cluster is restored to a restore point, so --latest is too late. {PlanNotes.CutAdvice}");
+        if (isOurs && request.Target == RestoreTarget.Exact && !last.Owner.Restores!.IsExact)
+            throw new ObjectStoreException("this cluster has begun its restore without --exact, so that option is too late");
         if (!isOurs)
         {
             if (!request.IsDry) RequireUnused(); // First, because the next check takes several heartbeats.
@@ -181,7 +184,7 @@ public sealed class ClusterRestore
 
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
-            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));
+            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.Target));
         RestoreResult dryRun = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return isOurs ? dryRun.With(RepeatedRestore) : dryRun;
         if (!isOurs) last.Replace(ownClusterId, _metadata.Image.Level, plan, Stopping);
@@ -251,6 +254,8 @@ public sealed class ClusterRestore
             notes.AddWaitingSchedule(topic);
         }
 
+        foreach (string partition in plan.LeftOut ?? [])
+            notes.Add("Transactions may come back in part, and groups may skip work, because the restore point leaves out", partition);
         if (plan.Settings is null) notes.Add("The store of a cluster below level 6 lacks", "settings, users, ACLs and quotas");
         long bytes = BytesPerBroker(plan);
         if (_metadata.Image.NextProducerId < plan.NextProducerId) notes.AddLackOfRoom(bytes, FreeBytes()); // Not for a repetition.
