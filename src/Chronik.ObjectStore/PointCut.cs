@@ -13,6 +13,7 @@ namespace Chronik.ObjectStore;
 internal sealed class PointCut(RestorePlanner planner, RestorePoint point, PartitionObjects objects)
 {
     private const string ConsumerOffsets = "__consumer_offsets";
+    private const string CleanupPolicy = "cleanup.policy";
     private const string Schemas = "_schemas";
 
     // All that the store has, as a restore without a point would plan it.
@@ -58,8 +59,8 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
         {
             // The point has no offsets for this topic, so its transactions may come back in part. A MissedEnd of 0 makes the restore warn
             // the operator, but reports no offsets as lost.
-            bool hasTransactions = OriginalRanges.Any(range => range.HasTransactions);
-            return _latest with { MissedEnd = hasTransactions ? 0 : null };
+            bool wouldBeCut = OriginalRanges.Any(range => range.HasTransactions || isExact);
+            return _latest with { MissedEnd = wouldBeCut ? 0 : null };
         }
 
         RestoredPartition plan = FindCut(topic, isExact) is { } cut ? CutAt(cut) : _latest;
@@ -73,8 +74,15 @@ internal sealed class PointCut(RestorePlanner planner, RestorePoint point, Parti
     /// <summary>The first offset that is not restored; null if all records may come back.</summary>
     private long? FindCut(StoredTopic topic, bool isExact)
     {
-        // A partition that the point leaves out has the end of an older point. Later records may have replaced those deleted since.
-        if (point.LeftOut?.ContainsKey($"{topic.Name}-{objects.Id.Partition}") == true && Start > AtPoint.Start) return null;
+        if (point.LeftOut?.ContainsKey($"{topic.Name}-{objects.Id.Partition}") == true)
+        {
+            // It has the end of an older point, so a cut would take records that the others' positions have passed. Only positions go back
+            // there, unless later records have replaced those that were deleted since.
+            bool isCompacted = topic.Configs.GetValueOrDefault(CleanupPolicy)?.Contains("compact", StringComparison.Ordinal) == true;
+            bool hasPositions = topic.Name == ConsumerOffsets || (isExact && isCompacted);
+            if (!hasPositions || Start > AtPoint.Start) return null;
+        }
+
         if (isExact && topic.Name != Schemas) return AtPoint.End; // Later schemas do no harm, and clients may have their ids.
         if (HasOpenTransactions || topic.Name == ConsumerOffsets) return AtPoint.End;
         // Cut at the first object that has transactional records after the point, but never before the point.

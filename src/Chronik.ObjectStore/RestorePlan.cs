@@ -53,6 +53,11 @@ public sealed record RestorePlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsExact { get; init; }
 
+    /// <summary>True if the plan is exact, but its point has not noted compacted topics first.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool MayHavePositionsAhead { get; init; }
+
     /// <summary>The names of the partitions that the restore point leaves out; null if there are none.</summary>
     [JsonInclude]
     internal IReadOnlyList<string>? LeftOut { get; init; }

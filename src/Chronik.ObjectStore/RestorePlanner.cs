@@ -196,6 +196,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         List<RestoredTopic> topics =
             stored.ConvertAll(topic => PlanTopic(topic, HasCopy(topic) ? listings.Dequeue() : PartitionObjects.None(topic)));
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
+        bool isFirstPoint = point is { Id.Epoch: 0 }; // It stands for the plan with which the owner began.
         return new RestorePlan
         {
             ClusterId = cluster?.ClusterId ?? PreviousPlan!.ClusterId,
@@ -205,7 +206,9 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             Settings = cluster is null ? PreviousPlan!.Settings : cluster.Settings,
             RestoredTo = point?.Time,
             IsExact = isExact,
-            LeftOut = point?.LeftOut?.Keys.ToList(),
+            MayHavePositionsAhead =
+                isExact && (isFirstPoint ? PreviousPlan is not { IsExact: true, MayHavePositionsAhead: false } : !point!.HasCompactedFirst),
+            LeftOut = isFirstPoint ? PreviousPlan?.LeftOut : point?.LeftOut?.Keys.ToList(),
         };
 
         static bool HasCopy(StoredTopic topic) => !topic.IsCopyDeleted;

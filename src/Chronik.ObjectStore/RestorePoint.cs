@@ -31,6 +31,10 @@ internal sealed record RestorePoint
     /// </summary>
     public SortedDictionary<string, string>? LeftOut { get; init; }
 
+    /// <summary>True if the ends of compacted topics were noted before those of the others, as from level 8 on.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasCompactedFirst { get; init; }
+
     public static string Prefix(int owner) => $"points/{StoreKeys.Format(owner)}/";
 
     /// <summary>The point with which a restored cluster begins: each partition is as its plan says.</summary>

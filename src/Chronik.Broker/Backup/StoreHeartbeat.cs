@@ -28,6 +28,11 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
         }
     }
 
+    /// <summary>True if the store has just taken a heartbeat of this node.</summary>
+    /// <param name="delay">How long it may take until a heartbeat that is due is begun.</param>
+    public bool IsRecent(TimeSpan delay) => Volatile.Read(ref _writtenAt) is var writtenAt and not Never
+        && time.GetElapsedTime(writtenAt) < WatchedIntervals * (interval + delay);
+
     public bool IsCleaningDue => Volatile.Read(ref _heartbeatCount) > Volatile.Read(ref _cleanAfterCount);
 
     /// <summary>

@@ -38,7 +38,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
         }
 
         if (_term?.View.Epoch != view.Epoch)
-            _term = new Term(log, view, new(context, view.Epoch), new PointPublisher(context, deletions, log, view.Epoch));
+            _term = new Term(log, view, new(context, view.Epoch), new PointPublisher(context, heartbeat, deletions, log, view.Epoch));
         Term term = _term!;
         // A deliberate bug that the simulator must find: the topics are released without waiting at the gate.
         if (context.Options.PlantedFault == BackupFault.DropTopicBeforeCopy) term.ReleasedTopics.UnionWith(term.DeletedTopics.Keys);

@@ -41,8 +41,11 @@ internal sealed record CopyState
     /// <summary>The timestamp at which the last check began.</summary>
     public long CheckedAt { get; init; }
 
+    /// <summary>The same for this leader's first check; null until that has ended.</summary>
+    public long? FirstCheckedAt { get; init; }
+
     /// <summary>True once a check has found the start that the store has.</summary>
-    public bool IsStartKnown { get; init; }
+    public bool IsStartKnown => FirstCheckedAt is not null;
 
     /// <summary>True if the last check has found any range in the store.</summary>
     public bool HasFoundRanges { get; init; }
@@ -71,6 +74,9 @@ internal sealed record CopyState
     /// <summary>The ranges that are joined next; null if there are none.</summary>
     public IReadOnlyList<RemoteRange>? PlannedJoin { get; init; }
 
+    /// <summary>True from a join until the last of those that follow it. Only then are all their parts cleaned up.</summary>
+    public bool HasJoined { get; init; }
+
     /// <summary>Not null in the phases <see cref="BackupPhase.Rewriting"/> and <see cref="BackupPhase.Replacing"/>.</summary>
     public RunningRewrite? Rewrite { get; init; }
 
@@ -87,6 +93,9 @@ internal sealed record CopyState
 
     public BackupStep LastStep { get; init; }
 
+    /// <summary>The lost ranges from which those before a log start are removed already.</summary>
+    private (ImmutableList<RemoteRange>?, KafkaOffset) LostFrom { get; init; }
+
     /// <summary>True if a restore would find the ranges of the log. Read the log's view before this state.</summary>
     public bool IsWhole => Phase is BackupPhase.Checked or BackupPhase.Rewriting && MissingRanges.IsEmpty;
 
@@ -100,6 +109,11 @@ internal sealed record CopyState
     public CopyState WithoutCopy() =>
         Invalidated() with { Settled = new SettledLog(Settled.Start, null), LostRanges = [], UnconfirmedRange = null };
 
+    /// <summary>Forgets the lost ranges that have expired. An archiving rule may make them many, so each start is used only once.</summary>
+    public CopyState WithoutLostBefore(KafkaOffset start) => LostRanges.IsEmpty || LostFrom == (LostRanges, start)
+        ? this
+        : WithLost(LostRanges.RemoveAll(range => range.Next <= start), start);
+
     /// <summary>Allows the store to learn of the deletions up to this state of the log.</summary>
     public CopyState WithSettled(SettledLog log) => log.Start > Settled.Start ? this with { Settled = log } : this;
 
@@ -110,4 +124,7 @@ internal sealed record CopyState
     /// <summary>No effect if other objects were pinned since.</summary>
     public CopyState WithReleased(PinnedObjects pinned) =>
         Pinned == pinned ? this with { Pinned = pinned with { IsReleased = true } } : this;
+
+    private CopyState WithLost(ImmutableList<RemoteRange> lost, KafkaOffset start) =>
+        this with { LostRanges = lost, LostFrom = (lost, start) };
 }

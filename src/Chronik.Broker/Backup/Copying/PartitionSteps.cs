@@ -63,7 +63,7 @@ internal sealed class PartitionSteps
         CopyState state = backup.State;
         bool hasCopy = view.HasCopy();
         if (!hasCopy && state.IsStartKnown) state = state.WithoutCopy();
-        if (!state.LostRanges.IsEmpty) state = state with { LostRanges = state.LostRanges.FindAll(view.Remote.Lists) };
+        state = state.WithoutLostBefore(view.LogStartOffset);
         bool isStoreEmpty = state is { Phase: BackupPhase.Checked, HasFoundRanges: false, HasWritten: false };
         // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
         if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) state = state.WithStoredStart(view.LogStartOffset);

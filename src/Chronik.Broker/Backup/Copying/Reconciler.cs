@@ -74,7 +74,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         {
             Phase = BackupPhase.Checked,
             CheckedAt = began,
-            IsStartKnown = true,
+            FirstCheckedAt = state.FirstCheckedAt ?? began,
             HasFoundRanges = !objects.Ranges.IsEmpty || view.Remote.End > KafkaOffset.Zero, // A listing may lack the last objects.
             MissingRanges = [.. isRepairable[true]],
             LostRanges = lost,

@@ -15,6 +15,7 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
     private readonly CopyState _state = input.State;
     private readonly Leftovers _leftovers = new(context, input, cancellation);
     private PinnedObjects? _pinned = input.State.Pinned;
+    private bool _lacksParts; // The store must be compared with the log again.
     private CopyListing? _listing; // Null after a request has failed, because it may have changed the store.
 
     /// <summary>With the progress of a call that has failed.</summary>
@@ -26,7 +27,7 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
         : 0;
 
     /// <summary>Keeps the state's pins unless this run has changed them, because the gate may have released them meanwhile.</summary>
-    public CopyState Apply(CopyState state) => state with
+    public CopyState Apply(CopyState state) => (_lacksParts ? state.Invalidated() : state) with
     {
         Cleaning = Record with { LastEpochs = _leftovers.LastEpochs },
         Listing = _listing,
@@ -45,17 +46,18 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
         if (known is null || _state.Cleaning.Last is null) context.Store.DeleteUnfinished(StoreKeys.Partition(input.Id), cancellation);
         CopyListing listing = known is null ? ListAll() : WithNewNotes(known);
         List<RemoteRange> unneeded = [.. listing.Unlisted.Where(MayDelete)];
-        KeepStandIns(unneeded);
-        bool awaitsGate = unneeded.RemoveAll(range => !IsSettled(range)) > 0;
+        bool mayKeepErased = KeepStandIns(unneeded);
+        mayKeepErased |= unneeded.RemoveAll(range => !IsSettled(range)) > 0;
         bool isCopyGone = RangeCleaner.IsCopyTurnedOff(_view) && unneeded.Count == 0; // Such a copy needs no more deletion notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? new KeptRanges(context.Store, context.Ownership, delay).FindDeletable(input, listing.Notes, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(input.Id, range)), null);
 
-        awaitsGate |= TryPin(keys);
+        mayKeepErased |= TryPin(keys);
+        bool keepsFormerJoins = KeepFormerJoins(keys);
         bool isPostponed = keys.Count > 0 && !TryDelete(keys);
-        if (isPostponed) wait = context.Options.PauseAfterFailure;
-        if (!isPostponed && !awaitsGate) erasure.OnObjectsDeleted(_time, wait);
+        if (isPostponed || keepsFormerJoins) wait = context.Options.PauseAfterFailure;
+        if (!isPostponed && !keepsFormerJoins && !mayKeepErased) erasure.OnObjectsDeleted(_time, wait);
         // Only a listing shows that the operator has deleted a leftover.
         bool hasLeftovers = ReportLeftovers(listing.Unlisted);
         bool isDueSoon = wait is { } left && left < context.Options.PauseAfterFailure;
@@ -69,24 +71,48 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
     /// <summary>Lists only the notes that this leader has written since, because their timestamps come from the store.</summary>
     private CopyListing WithNewNotes(CopyListing known)
     {
-        bool lacksStart = _state.StoredStart.Value > (DeletionNote.Among(known.Notes, input.Id).Max(note => note.LogStart?.Value) ?? 0);
-        if (lacksStart && delay.Applies) ListAgain(DeletionNote.StartPrefix(input.Id));
-        // A cleaning that has written a note asks for the next one at once.
-        if (_state.Cleaning.Last?.Wait == TimeSpan.Zero) ListAgain(DeletionNote.UnusedPrefix(input.Id));
+        bool hasWrittenNote = _state.Cleaning.Last?.Wait == TimeSpan.Zero; // Such a cleaning asks for the next one at once.
+        bool lacksStart = _state.StoredStart > KafkaOffset.Zero && delay.Applies
+            && !DeletionNote.Among(known.Notes, input.Id).Any(note => note.LogStart == _state.StoredStart);
+        if (hasWrittenNote || lacksStart) ListAgain(DeletionNote.StartPrefix(input.Id));
+        if (hasWrittenNote) ListAgain(DeletionNote.UnusedPrefix(input.Id));
         return known;
 
         void ListAgain(string prefix) => known = known.WithNotes(prefix, context.Store.List(prefix, cancellation));
     }
 
-    /// <summary>Nothing is deleted while its replacement is missing or damaged. The next check that finds it whole releases it.</summary>
-    private void KeepStandIns(List<RemoteRange> unneeded)
+    /// <summary>Nothing is deleted while its replacement is missing or damaged. True if any object stays for that.</summary>
+    private bool KeepStandIns(List<RemoteRange> unneeded)
     {
         RangeSequence faulty =
             RangeSequence.Of(_state.MissingRanges.Concat(_state.LostRanges).Where(_view.Remote.Lists).OrderBy(range => range.First.Value));
-        if (faulty.IsEmpty) return;
-        unneeded.RemoveAll(range => faulty.From(faulty.IndexOfFirstAfter(range.First)).TakeWhile(range.Overlaps)
-            .Any(listed => range.IsJoined || listed.IsJoined));
+        return !faulty.IsEmpty && unneeded.RemoveAll(range => OtherSideOfJoin(range, faulty).Any()) > 0;
     }
+
+    /// <summary>
+    /// After a recovery, the log may list parts that the former cluster has joined. Its request to delete them may still be under way, or
+    /// not show in a listing. So its joined object stays until the parts have been looked up after that time. True if any stays.
+    /// </summary>
+    private bool KeepFormerJoins(List<string> keys)
+    {
+        int formerEpoch = context.Ownership.FormerEpochOf(input.Id, _view);
+        bool awaitsLateRequests = _time.GetElapsedTime(_state.FirstCheckedAt ?? _time.GetTimestamp()) < context.Options.LateRequests;
+        return formerEpoch > 0 && keys.RemoveAll(MustStay) > 0;
+
+        bool MustStay(string key)
+        {
+            if (StoreKeys.RangeOf(input.Id, key) is not { IsJoined: true } joined || joined.WrittenIn > formerEpoch) return false;
+            List<RemoteRange> parts = [.. OtherSideOfJoin(joined, _view.Remote.Listed).Where(part => part.WrittenIn <= formerEpoch)];
+            if (parts.Count == 0 || awaitsLateRequests) return parts.Count > 0;
+            _lacksParts |= !parts.TrueForAll(part => context.Store.Exists(StoreKeys.Range(input.Id, part), cancellation));
+            return _lacksParts;
+        }
+    }
+
+    /// <summary>The listed ranges that an unlisted one could stand in for, because one of the two is joined.</summary>
+    private static IEnumerable<RemoteRange> OtherSideOfJoin(RemoteRange unlisted, RangeSequence listed) =>
+        listed.From(listed.IndexOfFirstAfter(unlisted.First)).TakeWhile(unlisted.Overlaps)
+            .Where(range => (range.IsJoined || unlisted.IsJoined) && !range.IsRewritten && !unlisted.IsRewritten);
 
     private void Finish(TimeSpan? wait) =>
         Record = Record with { Last = new LastCleaning(CleanedLog.Of(_view, _state), _time.GetTimestamp(), wait) };
@@ -99,7 +125,8 @@ internal sealed class CleaningRun(BackupContext context, DeletionDelay delay, St
     {
         // Until a restored partition has copied its last records again, a second restore uses the plan of the first.
         bool usesPlan = _view.Config.IsCopied && _view.Remote.End.Value <= context.Ownership.Plan?.Find(input.Id).Cut;
-        bool mayBeCut = usesPlan || context.Backups.Points.Published.MayCut(input.Partition, _view);
+        PublishedPoint point = context.Backups.Points.Published;
+        bool mayBeCut = usesPlan || point.MayCut(input.Partition, _view) || point.MayCutRewrite(input.Partition, _view);
         PinnedObjects? released = _pinned is { IsReleased: true } ? _pinned : null;
         HashSet<string> pinned = mayBeCut ? [.. keys.Where(key => released is null || !released.Keys.Contains(key))] : [];
         if (pinned.Count == 0) _pinned = null;

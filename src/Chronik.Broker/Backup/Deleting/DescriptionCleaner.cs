@@ -58,12 +58,10 @@ internal sealed class DescriptionCleaner(BackupContext context, StoreDeletions d
                 [.. oldestKept.Topics.Select(topic => topic.Id), .. context.Node.Metadata.Image.TopicsById.Keys.Select(id => id.Value)];
             IEnumerable<StoredCluster> expired = keys.SkipLast(1).Select(Read).OfType<StoredCluster>();
             IEnumerable<Guid> formerTopics = expired.SelectMany(cluster => cluster.Topics).Select(topic => topic.Id);
-            foreach (TopicId topic in formerTopics.Except(needed).Select(id => new TopicId(id)))
-            {
-                if (delay.IsBeingRestored(topic, cancellation)) return context.Options.CleaningDelay;
-                DeleteTopic(topic, cancellation);
-            }
-
+            ILookup<bool, TopicId> isBeingRestored =
+                formerTopics.Except(needed).Select(id => new TopicId(id)).ToLookup(topic => delay.IsBeingRestored(topic, cancellation));
+            DeletionFailures.DeleteEach(isBeingRestored[false], topic => DeleteTopic(topic, cancellation));
+            if (isBeingRestored.Contains(true)) return context.Options.CleaningDelay;
             _store.Delete(keys[..^1], cancellation);
         }
 
@@ -76,7 +74,7 @@ internal sealed class DescriptionCleaner(BackupContext context, StoreDeletions d
     {
         string[] prefixes = [StoreKeys.Topic(topic), StoredPositions.Prefix(context.Ownership.Number, topic)];
         IEnumerable<string> keys = prefixes.SelectMany(prefix => _store.Scan(prefix, cancellation)).Select(found => found.Key);
-        foreach (string[] page in keys.Chunk(StoreScans.PageLength)) _store.Delete(page, cancellation);
+        DeletionFailures.DeleteEach(keys.Chunk(StoreScans.PageLength), page => _store.Delete(page, cancellation));
         _store.DeleteUnfinished(StoreKeys.Topic(topic), cancellation);
     }
 

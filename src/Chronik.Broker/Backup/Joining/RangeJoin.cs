@@ -28,6 +28,7 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
         HashSet<RemoteRange> lost = [.. state.LostRanges];
         List<RemoteRange>? parts = new JoinPlanner(context.Options, view.Config).Find(
             view.Remote.Listed.TakeWhile(range => range.Next <= limit), range => range.First >= rewrittenTo && !lost.Contains(range));
+        if (parts is null && state.HasJoined) state = state with { HasJoined = false, Cleaning = state.Cleaning with { Last = null } };
         return state with { JoinsPlannedTo = limit, PlannedJoin = parts };
     }
 
@@ -52,7 +53,7 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
     {
         int requests = Math.Max(1, context.Options.RequestsOfJob / RequestsDivisor);
         Download[] downloads = ConcurrentRequests.Select(sources, requests, source => Read(input.Id, source, cancellation));
-        if (Array.Find(downloads, download => download.Content is null) is { } failed) return GiveUp(input, failed, cancellation);
+        if (Array.FindAll(downloads, download => download.Content is null) is [_, ..] failed) return GiveUp(input, failed, cancellation);
         RemoteRange joined = parts[^1] with
         {
             First = parts[0].First,
@@ -62,7 +63,7 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
             JoinedIn = input.View.Epoch.Value,
         };
         if (RangeObject.Join(input.Id, joined, Array.ConvertAll(downloads, download => download.Content!)) is not var (content, bytes))
-            return GiveUp(input, downloads[0] with { Damage = "its batches do not continue in the next object" }, cancellation);
+            return GiveUp(input, [downloads[0] with { Damage = "its batches do not continue in the next object" }], cancellation);
         joined = joined with { Bytes = bytes };
         string key = StoreKeys.Range(input.Id, joined);
         if (!context.Store.TryCreate(key, content, cancellation)) throw RangeWriter.HasOtherContent(context.Store, key);
@@ -92,8 +93,9 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
             UnconfirmedRange = null,
             JoinsPlannedTo = null,
             MissingRanges = state.MissingRanges.RemoveAll(range => isListed && joined.Contains(range)),
+            LostRanges = state.LostRanges.RemoveAll(range => isListed && joined.Contains(range)),
             Listing = isListed ? state.Listing : null,
-            Cleaning = state.Cleaning with { Last = null },
+            HasJoined = true,
         });
     }
 
@@ -110,15 +112,18 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
     }
 
     /// <summary>A part that cannot be read is a fault of the backup. A source that the log does not list is only of no use.</summary>
-    private StepResult GiveUp(StepInput input, Download failed, CancellationToken cancellation)
+    private StepResult GiveUp(StepInput input, Download[] failed, CancellationToken cancellation)
     {
-        string key = StoreKeys.Range(input.Id, failed.Range);
-        if (!input.View.Remote.Lists(failed.Range))
-            return StepResult.Done(state => state with { Listing = state.Listing?.Without(input.Id, [key]) });
-        if (failed.Damage is null) return new StepResult(HasAdvanced: false, state => state.Invalidated()); // The check will miss it, too.
-        context.Logger.Error("{0}: {1} cannot be used: {2}. Run 'chronik cluster verify'.", input.Partition.Name, key, failed.Damage);
-        DamageNote.Write(context.Store, key, cancellation);
-        return StepResult.Done(state => state with { LostRanges = state.LostRanges.Add(failed.Range), JoinsPlannedTo = null });
+        string[] keys = Array.ConvertAll(failed, download => StoreKeys.Range(input.Id, download.Range));
+        if (!input.View.Remote.Lists(failed[0].Range))
+            return StepResult.Done(state => state with { Listing = state.Listing?.Without(input.Id, keys) });
+        if (Array.Exists(failed, download => download.Damage is null))
+            return new StepResult(HasAdvanced: false, state => state.Invalidated()); // The next check finds out what is missing.
+        context.Logger.Error(
+            "{0}: {1} cannot be used: {2}. Run 'chronik cluster verify'.", input.Partition.Name, keys[0], failed[0].Damage);
+        foreach (string key in keys) DamageNote.Write(context.Store, key, cancellation);
+        IEnumerable<RemoteRange> lost = failed.Select(download => download.Range);
+        return StepResult.Done(state => state with { LostRanges = state.LostRanges.AddRange(lost), JoinsPlannedTo = null });
     }
 
     /// <summary>Without content and without damage, the object is gone.</summary>

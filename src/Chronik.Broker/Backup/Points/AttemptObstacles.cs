@@ -14,9 +14,12 @@ internal enum PointStage
 
 /// <summary>The partitions that stand in the way of one attempt to make a restore point. Only its job's thread calls it.</summary>
 /// <param name="overdue">The partitions that have held points back for too long. The attempt goes on without them.</param>
-internal sealed class AttemptObstacles(IReadOnlySet<string> overdue)
+internal sealed class AttemptObstacles(IReadOnlySet<string> overdue, Dictionary<string, long> stalledAt)
 {
     public IReadOnlySet<string> Overdue => overdue;
+
+    /// <summary>For partitions that a point has stopped waiting for: where their copy ended then. Later attempts take it over.</summary>
+    public Dictionary<string, long> StalledAt => stalledAt;
 
     /// <summary>The last stage that was tried.</summary>
     public PointStage Reached { get; private set; }

@@ -6,20 +6,31 @@ namespace Chronik.Broker.Backup;
 /// </summary>
 internal sealed class PointHoldups(TimeProvider time, TimeSpan limit)
 {
+    private const int LeastAttempts = 10; // While the store is down, no attempt runs. That time must not count against a partition.
+
     private Dictionary<string, Holdup> _holding = [];
+    private Dictionary<string, long> _stalledAt = [];
 
     /// <param name="leftOut">The partitions that the last point has left out.</param>
-    public HashSet<string> FindOverdue(IEnumerable<string> leftOut) =>
-        [.. leftOut, .. _holding.Where(entry => time.GetElapsedTime(entry.Value.Since) >= limit).Select(entry => entry.Key)];
+    public AttemptObstacles BeginAttempt(IEnumerable<string> leftOut)
+    {
+        HashSet<string> overdue = [.. leftOut, .. _holding.Where(entry => entry.Value.Held >= limit).Select(entry => entry.Key)];
+        return new AttemptObstacles(overdue, new Dictionary<string, long>(_stalledAt));
+    }
 
     /// <summary>A partition is forgotten once an attempt has passed the stage at which it stood in the way.</summary>
-    public void Update(AttemptObstacles attempt)
+    public void EndAttempt(AttemptObstacles attempt)
     {
         Dictionary<string, Holdup> before = _holding;
         _holding = before.Where(entry => entry.Value.Stage > attempt.Reached).ToDictionary();
+        _stalledAt = attempt.StalledAt;
         foreach ((string partition, PointStage stage) in attempt.Found)
-            _holding[partition] = new(stage, before.TryGetValue(partition, out Holdup? known) ? known.Since : time.GetTimestamp());
+            _holding[partition] = new Holdup(stage, time.GetTimestamp(), HeldUntilNow(before.GetValueOrDefault(partition)));
     }
 
-    private sealed record Holdup(PointStage Stage, long Since);
+    private TimeSpan HeldUntilNow(Holdup? last) => last is null
+        ? TimeSpan.Zero
+        : last.Held + TimeSpan.FromTicks(Math.Min(time.GetElapsedTime(last.FoundAt).Ticks, limit.Ticks / LeastAttempts));
+
+    private sealed record Holdup(PointStage Stage, long FoundAt, TimeSpan Held);
 }

@@ -10,7 +10,8 @@ namespace Chronik.Broker.Backup;
 /// idle cluster causes no request to the store. Only the scheduler's thread calls it.
 /// </summary>
 /// <param name="metadata">The controller's log.</param>
-internal sealed class PointPublisher(BackupContext context, StoreDeletions deletions, Partition metadata, LeaderEpoch epoch)
+internal sealed class PointPublisher(
+    BackupContext context, StoreHeartbeat heartbeat, StoreDeletions deletions, Partition metadata, LeaderEpoch epoch)
 {
     // Each attempt holds the commits of transactions back and causes uploads. So each failure adds a step to the backoff. A step is as long
     // as the last attempt, but between 1 and 6 check intervals.
@@ -70,6 +71,9 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     {
         if (!context.Ownership.IsOwner) return null;
         if (_published is null) return new Job(ReadNewest);
+        // A partition that has recovered need not have changes that make a point due.
+        bool retriesLeftOut = _newest?.LeftOut is not null && _time.GetElapsedTime(_backoff.Since) >= context.Options.UploadInterval;
+        if (retriesLeftOut) _dueSince ??= _time.GetTimestamp();
         return _dueSince is not null && _time.GetElapsedTime(_backoff.Since) >= _backoff.Length ? Attempt() : null;
     }
 
@@ -99,16 +103,15 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
         _attempts++;
         PointId id = new(epoch.Value, _attempts);
         (IReadOnlyList<StoredTopic> described, RestorePoint? previous, TimeSpan holdLimit) = (DescribedTopics, _newest, _holdLimit);
-        bool mayLeaveOut = context.Node.Level >= FeatureLevel.PartialPoints;
-        HashSet<string> overdue = mayLeaveOut ? _holdups.FindOverdue(previous?.LeftOut?.Keys.AsEnumerable() ?? []) : [];
+        AttemptObstacles obstacles = _holdups.BeginAttempt(previous?.LeftOut?.Keys.AsEnumerable() ?? []);
         long began = _time.GetTimestamp();
         return new Job(Run);
 
         JobResult Run(CancellationToken cancellation)
         {
-            AttemptObstacles obstacles = new(overdue);
             PointAttempt attempt = new(context, metadata, id, obstacles, cancellation) { HoldLimit = holdLimit };
-            bool isReady = attempt.TryNote() && new PointUpload(context, [.. attempt.Needed], obstacles, cancellation).TryRun(KeepsWaiting);
+            bool isReady = attempt.TryNote()
+                && new PointUpload(context, [.. attempt.Needed], obstacles, cancellation).TryRun(KeepsWaiting, IsStoreWorking);
             if (!isReady || !context.Ownership.Confirm(cancellation)) return Ended(point: null);
             RestorePoint noted = attempt.ToPoint(previous, described);
             noted.Write(context.Store, context.Ownership.Number, cancellation);
@@ -118,7 +121,7 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
             JobResult Ended(RestorePoint? point) => JobResult.Done(() =>
             {
                 _obstacle = obstacles.Failure;
-                _holdups.Update(obstacles);
+                if (context.Node.Level >= FeatureLevel.PartialPoints) _holdups.EndAttempt(obstacles);
                 NoteResult(point, attempt.HoldDuration, _time.GetElapsedTime(began));
             });
         }
@@ -128,6 +131,8 @@ internal sealed class PointPublisher(BackupContext context, StoreDeletions delet
     {
         LeftOut = point?.LeftOut?.Select(entry => new PointObstacle(entry.Key, entry.Value)).ToList(),
     };
+
+    private bool IsStoreWorking() => heartbeat.IsRecent(context.Options.CheckInterval);
 
     private bool KeepsWaiting(PointObstacle? awaited)
     {

@@ -47,6 +47,10 @@ internal sealed class PublishedPoint(NodeContext node, NodeNote? note)
         return ends.StableEnd < ends.End || view.Remote.TransactionsTo.Value > ends.End;
     }
 
+    /// <summary>True if a restore with --exact needs the objects from before a rewrite. A restore cannot cut inside one.</summary>
+    public bool MayCutRewrite(Partition partition, PartitionView view) =>
+        node.Level >= FeatureLevel.ExactRestores && UsesPoints(view) && view.RewrittenTo().Value > EndsOf(partition, view)?.End;
+
     /// <summary>No restore cuts the partition before this offset; 0 if this node did not lead it at the point.</summary>
     public KafkaOffset StableEndOf(PartitionId id) => new(note?.Find(id)?.Point is { IsPaused: false } ends ? ends.StableEnd : 0);
 

@@ -255,7 +255,9 @@ public sealed class ClusterRestore
         }
 
         foreach (string partition in plan.LeftOut ?? [])
-            notes.Add("Transactions may come back in part, and groups may skip work, because the restore point leaves out", partition);
+            notes.Add("Transactions may be torn, and groups and schedules may skip work, because the restore point leaves out", partition);
+        if (plan.MayHavePositionsAhead)
+            notes.Add("A position in a topic may be ahead of its output", "the restore point is from below level 8, or from a restore");
         if (plan.Settings is null) notes.Add("The store of a cluster below level 6 lacks", "settings, users, ACLs and quotas");
         long bytes = BytesPerBroker(plan);
         if (_metadata.Image.NextProducerId < plan.NextProducerId) notes.AddLackOfRoom(bytes, FreeBytes()); // Not for a repetition.

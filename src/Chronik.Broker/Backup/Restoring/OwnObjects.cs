@@ -32,8 +32,18 @@ internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPar
         KafkaOffset begin = Plan.Begin;
         RangeSequence others = RangeSequence.Of(stored.Value.Where(IsOther).OrderBy(range => range.First.Value));
         gone.UnionWith(FindGone(others, stored, requests));
-        return RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(
+        List<RemoteRange> remaining = RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(
             [.. planned.TakeWhile(range => range.Next <= irreplaceableTo)], planned.Concat(others).Where(range => !gone.Contains(range))));
+
+        // The log has the records of a gap that a joined object spans. It cannot refer to a part of that object, so it copies them again.
+        List<RemoteRange> joined = [.. stored.Value.Where(range => range.IsJoined)];
+        for (int i = 1; i < remaining.Count; i++)
+        {
+            KafkaOffset end = remaining[i - 1].Next;
+            if (end < remaining[i].First && joined.Exists(range => range.First < end && end < range.Next)) return remaining[..i];
+        }
+
+        return remaining;
 
         bool IsOther(RemoteRange range) => range.Next > begin && range.First >= irreplaceableTo && planned.IndexOf(range) < 0
             && Plan.MayReference(range) && !Plan.HasCutOff(range);

@@ -21,9 +21,7 @@ internal static class RestoreCut
         {
             RemoteRange range = ranges[i];
             if (range.MaxTimestamp <= untilMs && range.Next.Value <= untilOffset) continue;
-            KafkaOffset cut = objects.Read(range, range.First) is var (_, content)
-                ? FindFirstUnwanted(content.Batches.Span, range)
-                : range.First;
+            KafkaOffset cut = FindCutIn(range);
             // All batches may be wanted after all: the MaxTimestamp of an object without records is the time of its upload.
             if (cut >= range.Next) continue;
             int keptRangeCount = cut > range.First ? i + 1 : i;
@@ -34,7 +32,20 @@ internal static class RestoreCut
 
         return plan;
 
-        KafkaOffset FindFirstUnwanted(ReadOnlySpan<byte> batches, RemoteRange range)
+        // The parts of a joined object may stand in for it.
+        KafkaOffset FindCutIn(RemoteRange range)
+        {
+            KafkaOffset from = range.First;
+            while (from < range.Next && objects.Read(range, from) is var (found, content))
+            {
+                if (FindFirstUnwanted(content.Batches.Span[content.PositionOf(from)..]) is { } unwanted) return unwanted;
+                from = found.Next;
+            }
+
+            return from;
+        }
+
+        KafkaOffset? FindFirstUnwanted(ReadOnlySpan<byte> batches)
         {
             while (batches.Length > 0)
             {
@@ -44,7 +55,7 @@ internal static class RestoreCut
                 batches = batches[(int)batch.Size..];
             }
 
-            return range.Next;
+            return null;
         }
     }
 
