@@ -66,6 +66,14 @@ public sealed class TieredReadTests : IDisposable
     }
 
     [Fact]
+    public async Task Several_small_objects_are_read_ahead_at_once()
+    {
+        await using GatewayHost host = await StartAsync(partitions: 1, cacheMiB: 128, count: 1, objects: 8);
+        await ConsumeAsync(host, [0], 1);
+        await Eventually.TrueAsync(() => _store.Requests == 1 + 4); // They have 1 MiB together.
+    }
+
+    [Fact]
     public async Task Objects_that_do_not_answer_hold_up_no_other()
     {
         await using GatewayHost host = await StartAsync(partitions: 9, cacheMiB: 128, count: 10, objects: 1);

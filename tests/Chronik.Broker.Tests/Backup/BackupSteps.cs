@@ -51,6 +51,37 @@ internal static class BackupSteps
         return partition;
     }
 
+    /// <summary>Appends records whose value is their offset, and copies each into an object of its own.</summary>
+    public static async Task CopyOneByOneAsync(NodeFixture node, Partition partition, int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            await node.AppendAsync(partition, $"{partition.View.HighWatermark}");
+            await node.Node.Backup.FlushTopicsAsync([TopicReference.ByName(partition.Name.Topic)], Eventually.Timeout);
+        }
+    }
+
+    /// <summary>The values of all records, also of those that only the store has.</summary>
+    public static async Task<List<string>> AllValuesAsync(NodeFixture node, Partition partition)
+    {
+        PartitionView view = partition.View;
+        List<string> values = [];
+        foreach (RemoteRange range in view.Remote.Ranges.Where(range => range.First < view.LocalStartOffset))
+            AddValues((await node.Node.RemoteReader!.ReadAsync(partition, range)).Content!.Batches.Span);
+        CommittedRecords.ForEach(view, view.LocalStartOffset, (in RecordView record) => values.Add(Encoding.UTF8.GetString(record.Value)));
+        return values;
+
+        void AddValues(ReadOnlySpan<byte> batches)
+        {
+            for (; batches.Length > 0; batches = batches[(int)new RecordBatchView(batches).Size..])
+                foreach (RecordView record in new RecordBatchView(batches).Records())
+                    if (record.Offset >= view.LogStartOffset && record.Offset < view.LocalStartOffset)
+                        values.Add(Encoding.UTF8.GetString(record.Value));
+        }
+    }
+
+    public static IEnumerable<string> Numbers(int count) => Enumerable.Range(0, count).Select(number => $"{number}");
+
     public static Task PutAsync(NodeFixture node, Partition partition, string key, string? value, long timeMs = 1_000) => node.AppendAsync(
         partition, new RecordBatchBuilder().Add(timeMs, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value)));
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 
@@ -19,6 +20,15 @@ internal sealed class HoldingStore : IObjectStore
     /// <summary>Chooses the objects that listings do not show yet.</summary>
     public Func<string, bool> IsUnlisted { get; set; } = _ => false;
 
+    /// <summary>Chooses the objects that are in an archive tier.</summary>
+    public Func<string, bool> IsArchived { get; set; } = _ => false;
+
+    /// <summary>Is called with the key or prefix of each read, listing and deletion, and may throw.</summary>
+    public Action<string> Asking { get; set; } = _ => { };
+
+    /// <summary>The prefixes of all listings.</summary>
+    public ConcurrentQueue<string> Listings { get; } = [];
+
     /// <summary>The requests that wait now.</summary>
     public int Held => Volatile.Read(ref _held);
 
@@ -30,14 +40,29 @@ internal sealed class HoldingStore : IObjectStore
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         Memory.TryCreate(Await(key, cancellation), content, cancellation) || AcceptsSecondWrites;
 
-    public byte[]? Read(string key, CancellationToken cancellation) => Memory.Read(Await(key, cancellation), cancellation);
+    public byte[]? Read(string key, CancellationToken cancellation)
+    {
+        Asking(key);
+        return IsArchived(key)
+            ? throw new ObjectStoreException("archived") { IsArchived = true }
+            : Memory.Read(Await(key, cancellation), cancellation);
+    }
 
     public bool Exists(string key, CancellationToken cancellation) => Memory.Exists(key, cancellation);
 
-    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
-        Memory.List(prefix, cancellation).Where(found => !IsUnlisted(found.Key));
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation)
+    {
+        Asking(prefix);
+        Listings.Enqueue(prefix);
+        return Memory.List(prefix, cancellation).Where(found => !IsUnlisted(found.Key))
+            .Select(found => found with { IsArchived = IsArchived(found.Key) });
+    }
 
-    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Memory.Delete(keys, cancellation);
+    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => DeletionFailures.DeleteEach(keys, key =>
+    {
+        Asking(key);
+        Memory.Delete([key], cancellation);
+    });
 
     public void Dispose()
     {

@@ -90,6 +90,56 @@ public sealed class RestorePointTests : IDisposable
     }
 
     [Fact]
+    public async Task An_exact_restore_cuts_records_without_transactions_too()
+    {
+        await using (NodeFixture old = await StartWithAsync(Options))
+        {
+            Partition orders = await CreateAsync(old, new KeyValuePair<string, string?>("cleanup.policy", "compact"));
+            await PutAsync(old, orders, "key", "later");
+            await CopyAsync(old, orders);
+        }
+
+        await using NodeFixture fresh = await StartWithAsync(Options);
+        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, Target: RestoreTarget.Exact));
+        Assert.Equal(["Records after the restore point are cut: orders-0 from offset 1 on."], result.Notes);
+        Assert.Equal("first", Committed(await ServedAsync(fresh)));
+    }
+
+    [Fact]
+    public async Task A_point_is_given_up_if_its_records_are_deleted_before_their_copy()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
+        await BeginPointAsync(node, "orders-0: a transaction is open since offset 1");
+        PointId before = RestorePoint.ReadLatest(_store, owner: 1, default)!.Id;
+
+        await orders.DeleteRecordsAsync(new KafkaOffset(2));
+
+        RestorePoint next = await Eventually.GetAsync(
+            () => Task.FromResult(RestorePoint.ReadLatest(_store, owner: 1, default)!), point => point.Id != before);
+        Assert.Equal((before.Attempt + 2, 2), (next.Id.Attempt, next.Find(orders.Id)!.Start));
+    }
+
+    [Fact]
+    public async Task A_partition_that_holds_the_point_back_for_too_long_is_left_out_and_named_until_it_recovers()
+    {
+        const string Cause = "a transaction is open since offset 1";
+        await using NodeFixture node = await StartWithAsync(Options with { MaxPointDelay = TimeSpan.FromMilliseconds(300) });
+        Partition orders = await CreateAsync(node);
+        await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
+
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.RequestPoint());
+
+        Assert.Equal(["orders-0"], RestorePlan.Make(_store, owner: 1, default).LeftOut!);
+        await Eventually.TrueAsync(() => node.Node.Backup.Status!.Warnings!.Any(line => line.Contains(Cause, StringComparison.Ordinal)));
+        Assert.Contains((await VerifyAsync(node)).Faults, fault => fault.Contains("leaves out orders-0", StringComparison.Ordinal));
+        await EndAsync(node, orders, producer: 1, isCommit: true);
+        await BackUpAsync(node);
+        Assert.Null(RestorePlan.Make(_store, owner: 1, default).LeftOut);
+    }
+
+    [Fact]
     public async Task Readers_of_the_store_skip_a_transaction_that_the_restore_has_aborted()
     {
         await LoseWithOpenTransactionAsync(new KeyValuePair<string, string?>("local.retention.bytes", "1"));

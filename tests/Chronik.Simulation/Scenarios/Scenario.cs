@@ -1,6 +1,7 @@
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Simulation.Store;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -13,9 +14,9 @@ internal sealed class Scenario : IDisposable
 
     private const long Bound = 30_000_000;
 
-    public Scenario(Parameters parameters, Plant? plant = null)
+    public Scenario(Parameters parameters, Plant? plant = null, LostCluster? former = null)
     {
-        Sim = new Simulation(parameters, plant);
+        Sim = new Simulation(parameters, plant, former: former);
         Sim.Start();
     }
 

@@ -43,6 +43,10 @@ public sealed class WorldTests(ITestOutputHelper output)
         RequireSeedWith(Feature.Joins, run => run.Store is { JoinedParts: <= 4, UploadMicros: < 1_000_000 });
 
     [Fact]
+    public void A_default_seed_leaves_a_partition_out_of_a_restore_point() =>
+        RequireSeedWith(Feature.PartialPoints, run => run.Store is { PointDelayMicros: <= 1_000_000, UploadMicros: < 3_000_000 });
+
+    [Fact]
     public void A_default_seed_grows_from_one_node() => RequireSeedWith(Feature.Growth, run => run.Grows);
 
     [Fact]

@@ -32,13 +32,13 @@ internal enum Feature
 
     // Events in runs with a store. They are too rare to meet every feature.
     Rewrites,
-    Joins,
     LocalParts,
     Positions,
     Backups,
     UpToDate,
     Undo,
     StoreTakenOver,
+    Joins,
     PointCuts,
     PartialPoints,
     StoppedImports,

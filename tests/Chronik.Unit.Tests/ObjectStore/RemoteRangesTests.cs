@@ -44,6 +44,35 @@ public sealed class RemoteRangesTests
         Assert.Equal([Range(0, 10, 1)], RemoteRanges.Choose([Range(0, 10, 1), Rewritten(0, 10), Rewritten(10, 20)]));
 
     [Fact]
+    public void A_joined_range_is_preferred_to_its_parts_and_to_older_joins()
+    {
+        RemoteRange[] log = [Joined(0, 30, joinedIn: 3), Range(30, 40, 1)];
+        RemoteRange[] unlisted = [Range(0, 10, 1), Range(20, 30, 1), Joined(0, 20, joinedIn: 1), Joined(20, 40, joinedIn: 2)];
+        Assert.Equal(log, RemoteRanges.Choose(unlisted.Concat(log)));
+    }
+
+    [Fact]
+    public void After_a_take_over_the_beginning_of_a_joined_range_fills_the_gap_before_the_survivors_ranges()
+    {
+        RemoteRange joined = Joined(0, 30, joinedIn: 1);
+        RemoteRange shortened = joined with { Next = new KafkaOffset(20) };
+        RemoteRange[] parts = [Range(0, 10, 1), Range(10, 20, 1)];
+        RemoteRange own = Range(20, 25, 1_001);
+
+        Assert.Equal([.. parts, own], RemoteRanges.Choose([joined, own, .. parts]));
+        Assert.Equal([shortened, own], RemoteRanges.Choose([joined, own, parts[0]]));
+        Assert.Equal([joined], StandIns.Covering(shortened, [joined, own]));
+    }
+
+    [Fact]
+    public void Parts_stand_in_for_their_joined_range_but_not_those_of_an_earlier_cluster()
+    {
+        RemoteRange joined = Joined(0, 20, joinedIn: 1_003) with { Epoch = new LeaderEpoch(1_002) };
+        Assert.Equal([Range(0, 10, 1_001), Range(10, 20, 1_002)], StandIns.Covering(joined, [Range(10, 20, 1_002), Range(0, 10, 1_001)]));
+        Assert.Null(StandIns.Covering(joined, [Range(0, 10, 1), Range(10, 20, 1_002)]));
+    }
+
+    [Fact]
     public void Missing_objects_are_counted() =>
         Assert.Equal(5, RemoteRanges.CountMissing(RemoteRanges.Choose([Range(10, 20, 1), Range(25, 30, 1)])));
 
@@ -81,6 +110,9 @@ public sealed class RemoteRangesTests
             content[i] ^= 0x10;
         }
     }
+
+    private static RemoteRange Joined(long first, long next, int joinedIn) =>
+        StoreKeys.Parse($"{first}-{next}-1-0-1-1-1-0-{joinedIn}")!.Value;
 
     private static RemoteRange Rewritten(long first, long next) => StoreKeys.Parse($"{first}-{next}-2-0-1-1-{next}")!.Value;
 

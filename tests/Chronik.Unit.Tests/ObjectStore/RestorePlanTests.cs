@@ -43,6 +43,25 @@ public sealed class RestorePlanTests
         Assert.Equal((4, 15), (second.Begin.Value, second.End.Value));
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.Verifiable, 70)]
+    [InlineData(FeatureLevel.Newest, 0)]
+    public void The_plan_of_a_large_topic_has_all_ranges_and_is_small_from_level_8_on(int level, int leastBytesForRange)
+    {
+        const int Count = 1_500;
+        StoredTopic topic = new() { Name = "orders", Id = _partition.Topic.Value, Partitions = 2, ReplicationFactor = 3, Configs = [] };
+        StoredCluster cluster = new() { ClusterId = "first", NextProducerId = 7, Topics = [topic] };
+        Create(StoreKeys.Cluster(owner: 1, new KafkaOffset(5)), StoredJson.ToBytes(cluster));
+        for (int i = 0; i < Count; i++) Copy(i, i + 1, epoch: 1);
+        RestorePlan plan = RestorePlan.Make(_store, owner: 1, default);
+
+        byte[] owner = StoredJson.ToBytes(new StoredOwner { Format = StoredJson.FormatAt(level), ClusterId = "second", Restores = plan });
+
+        Assert.InRange(owner.Length / Count, leastBytesForRange, leastBytesForRange + 10);
+        Assert.Equal(Count, plan.Find(_partition).Ranges.Count);
+        Assert.Equal(plan.Find(_partition).Ranges, StoredJson.ReadOwner("owner", owner).Restores!.Find(_partition).Ranges);
+    }
+
     private void Copy(long first, long next, int epoch)
     {
         RemoteRange range = new(new KafkaOffset(first), new KafkaOffset(next), new LeaderEpoch(epoch), KafkaOffset.Zero);

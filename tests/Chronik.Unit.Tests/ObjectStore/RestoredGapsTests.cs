@@ -81,7 +81,7 @@ public sealed class RestoredGapsTests
         Restore();
         UploadPastPoint();
         Rewrite(first: 5);
-        Assert.Equal(_uploads, NewPlanner().PlanRestore(isLatest: true).Find(Id).Chosen());
+        Assert.Equal(_uploads, NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen());
     }
 
     [Theory]

@@ -74,7 +74,8 @@ public sealed class StoredChecksumTests
         return flipped;
     }
 
-    private List<string> Faults() => new StoredObjectCheck(_store, owner: 1, default).FindFaults();
+    private List<string> Faults() =>
+        new StoredObjectCheck(_store, owner: 1, default).FindFaults(_store.List(StoreKeys.Topics, default).Select(found => found.Key));
 
     private void Replace(string key, byte[] content)
     {

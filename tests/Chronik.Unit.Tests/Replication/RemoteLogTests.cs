@@ -37,6 +37,34 @@ public sealed class RemoteLogTests
         Assert.Equal((true, new KafkaOffset(4)), (found.IsRestored, found.LogStart));
     }
 
+    [Fact]
+    public void A_joined_range_replaces_its_parts_and_survives_being_written()
+    {
+        RemoteRange joined = Range(10, 30, 1) with { Bytes = 7, MaxTimestamp = 9, Number = 1, JoinedIn = 4 };
+        RemoteLog parts = RemoteLog.Empty.With(Add(0, Range(0, 10, 1), Range(10, 20, 1), Range(20, 30, 1), Range(30, 40, 2)));
+
+        RemoteLog log = parts.With(RemoteLogChange.Read(Join(parts, joined).ToBytes()));
+
+        byte[] state = ReplicaState.Write(new([new NodeId(1)]), EpochHistory.Empty, new(10), StateParts.Empty with { Remote = log });
+        Assert.Equal([Range(0, 10, 1), joined, Range(30, 40, 2)], ReplicaState.ReadParts(state).Remote.Ranges);
+        Assert.Equal(log.Ranges, SnapshotManifest.Read(new SnapshotManifest("c", default, []) { Stored = log.Ranges }.Write()).Stored);
+    }
+
+    [Theory]
+    [InlineData(0, 20, 5)] // Its first part has expired.
+    [InlineData(10, 25, 5)] // It ends inside a range.
+    [InlineData(30, 60, 5)] // It spans a gap.
+    [InlineData(50, 70, 5)] // A part is rewritten.
+    [InlineData(20, 40, 2)] // A later join has taken a part.
+    public void A_joined_range_that_does_not_fit_the_log_changes_nothing(long first, long next, long number)
+    {
+        RemoteLog log = RemoteLog.Empty.With(Add(
+            0, Range(10, 20, 1), Range(20, 30, 1) with { Number = 3, JoinedIn = 1 }, Range(30, 40, 1), Range(50, 60, 1),
+            Range(60, 70, 1) with { Number = 4 }));
+
+        Assert.Equal(log.Ranges, log.With(Join(log, Range(first, next, 1) with { Number = number, JoinedIn = 1 })).Ranges);
+    }
+
     [Theory]
     [InlineData(null, null, 0)]
     [InlineData(1_000L, null, 0)] // The first range has just reached the age limit.
@@ -60,7 +88,7 @@ public sealed class RemoteLogTests
     {
         RemoteLog log = RemoteLog.Empty.With(Add(0, Range(5, 10, 1), Range(10, 20, 1), Range(25, 30, 1)));
         Assert.Equal(
-            [0, 2, 1, 0, 1], ((long[])[0, 5, 12, 22, 27]).Select(offset => log.CoveringFrom(new KafkaOffset(offset)).Count));
+            [0, 2, 1, 0, 1], ((long[])[0, 5, 12, 22, 27]).Select(offset => log.CoveringFrom(new KafkaOffset(offset)).Count()));
     }
 
     /// <summary>
@@ -75,6 +103,9 @@ public sealed class RemoteLogTests
     {
         for (int run = 0; run < 300; run++) Simulate(new Random((seed * 1000) + run));
     }
+
+    private static RemoteLogChange Join(RemoteLog log, RemoteRange joined) =>
+        new() { ExpectedEnd = log.End, End = log.End, Joined = joined };
 
     private static void Simulate(Random random)
     {

@@ -43,6 +43,18 @@ public sealed class CheckpointWriterTests
         Assert.Equal("broken", Assert.Throws<IOException>(() => _writer.Write([.. Jobs(partitions: 32, index: 1)])).Message);
     }
 
+    [Fact]
+    public void A_failure_on_the_second_thread_alone_fails_the_round()
+    {
+        int caller = Environment.CurrentManagedThreadId;
+        _disk.Opening = _ =>
+        {
+            if (Environment.CurrentManagedThreadId != caller) throw new IOException("broken");
+        };
+
+        Assert.Equal("broken", Assert.Throws<IOException>(() => _writer.Write([.. Jobs(partitions: 32, index: 1)])).Message);
+    }
+
     private static IEnumerable<CheckpointJob> Jobs(int partitions, long index)
     {
         Checkpoint checkpoint = new(new LogIndex(index), new Term(1), default, default, default, default);

@@ -55,6 +55,21 @@ public sealed class CommitHoldTests
     }
 
     [Fact]
+    public void A_hold_waits_only_for_the_markers_that_the_restore_point_needs()
+    {
+        _rig.Add(_producer.ProducerId, _producer.ProducerEpoch, partition: 1);
+        _rig.HoldsMarkers = true;
+        AskEnd(commits: true);
+        CommitHold hold = _rig.Hold(limitMs: 500, needsMarker: partition => partition.Partition == 0);
+        Assert.False(hold.IsQuiet);
+
+        TransactionMarker marker = Assert.Single(_rig.Markers);
+        _rig.Answer(marker with { Partitions = [marker.Partitions[0]] });
+
+        Assert.Equal((true, 1), (hold.IsQuiet, Assert.Single(hold.Unmarked).Partition));
+    }
+
+    [Fact]
     public void A_hold_waits_for_a_decision_that_is_being_written_and_ends_with_its_coordinator()
     {
         _rig.HoldsWrites = true;

@@ -110,9 +110,9 @@ internal sealed class TransactionRig
         Step(Core.Tick);
     }
 
-    public CommitHold Hold(int limitMs)
+    public CommitHold Hold(int limitMs, Func<TopicPartition, bool>? needsMarker = null)
     {
-        CommitHold hold = new(limitMs);
+        CommitHold hold = new(limitMs) { NeedsMarker = needsMarker ?? (_ => true) };
         Step(() => Core.HoldCommits(hold));
         return hold;
     }
