@@ -78,6 +78,32 @@ public sealed class DefaultIntervalTests : IDisposable
     }
 
     [Fact]
+    public async Task A_topic_that_is_deleted_before_a_restored_cluster_has_described_itself_waits_for_earlier_writes_too()
+    {
+        await using (NodeFixture old = await NodeFixture.StartAsync(objectStore: Options))
+        {
+            await old.CreateAsync("results", 1, Copied);
+            await old.CreateAsync("orders", 1, Copied);
+            await BackUpAsync(old);
+        }
+
+        string descriptions = StoreKeys.ClustersOf(2);
+        _store.Asking = key => _ = key == descriptions ? throw new ObjectStoreException("down") : 0;
+        await using NodeFixture node = await RestoreFromAsync(_store);
+        Partition output = await ServedAsync(node, "results");
+        await ServedAsync(node);
+        _store.HoldBack(key => key.StartsWith(StoreKeys.Partition(output.Id), StringComparison.Ordinal));
+        await node.AppendAsync(output, "result");
+        await DeleteTopicAsync(node);
+
+        _store.Asking = _ => { };
+        await Eventually.TrueAsync(() => _store.Memory.List(descriptions, default).Any());
+
+        Assert.Equal(["orders", "results"], StoredCluster.ReadLatest(_store, 2, default)!.Topics.Select(topic => topic.Name));
+        _store.Release();
+    }
+
+    [Fact]
     public async Task A_topic_is_deleted_although_the_store_hangs()
     {
         ObjectStoreOptions options = Options with { FlushTimeout = TimeSpan.FromMilliseconds(50) };

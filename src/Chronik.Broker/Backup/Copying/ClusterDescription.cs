@@ -78,7 +78,9 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     private IReadOnlyList<StoredTopic> ReadLatestTopics(CancellationToken cancellation)
     {
         string? key = _store.List(StoreKeys.ClustersOf(context.Ownership.Number), cancellation).LastOrDefault().Key;
-        if (key is null || _store.Read(key, cancellation) is not { } bytes) return [];
+        // Until the first description, a restore brings the topics with which this cluster began.
+        if (key is null) return context.Ownership.Plan?.Topics.Select(topic => topic.Topic).ToList() ?? [];
+        if (_store.Read(key, cancellation) is not { } bytes) return [];
         try
         {
             return StoredJson.ReadCluster(key, bytes).Topics;
