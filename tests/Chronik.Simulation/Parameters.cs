@@ -388,7 +388,7 @@ internal sealed record Parameters
     {
         CommitsQuickly = Seed % 5 > 0,
         HasShares = true,
-        Store = StoreParameters.Draw(Seed) with { HasConsumer = true, UploadMicros = 1_000_000, RangeBytes = 1_000, AwayEvery = 0 },
+        Store = StoreParameters.Draw(Seed).Prompt() with { HasConsumer = true, UploadMicros = 1_000_000, RangeBytes = 1_000 },
     };
 
     /// <summary>Adds a store that the standby takes over.</summary>

@@ -91,6 +91,10 @@ internal sealed record StoreParameters
     /// <summary>How often the controller writes a sign of life.</summary>
     public long SignMicros { get; init; } = 2_000_000;
 
+    /// <summary>A store that seldom keeps a node waiting, so that a short run has time for copies and restore points.</summary>
+    public StoreParameters Prompt() =>
+        this with { AwayEvery = 0, Losses = Losses / 10, Delays = Delays / 20, DelayMicros = Math.Min(DelayMicros, 20_000) };
+
     public static StoreParameters Draw(ulong seed)
     {
         SimRandom random = new(seed ^ 0x570E);

@@ -47,11 +47,11 @@ public sealed class StoredChecksumTests
     [Fact]
     public void A_newer_format_is_not_called_damaged()
     {
-        byte[] newer = StoredJson.ToBytes(new StoredOwner { Format = 4, ClusterId = "c" });
+        byte[] newer = StoredJson.ToBytes(new StoredOwner { Format = 5, ClusterId = "c" });
 
         ObjectStoreException refusal = Assert.Throws<ObjectStoreException>(() => StoredJson.ReadOwner("key", newer));
 
-        Assert.Equal("key has format 4, this version reads up to 3. Use a newer version.", refusal.Message);
+        Assert.Equal("key has format 5, this version reads up to 4. Use a newer version.", refusal.Message);
     }
 
     [Fact]
