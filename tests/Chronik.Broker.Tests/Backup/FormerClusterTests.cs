@@ -38,6 +38,23 @@ public sealed class FormerClusterTests
     }
 
     [Fact]
+    public async Task A_topic_that_the_survivor_never_knew_does_not_count_as_deleted()
+    {
+        (MemoryDisk disk, _) = await RunFirstClusterAsync();
+        StoredCluster known = StoredCluster.ReadLatest(_store, 1, default)!;
+        StoredCluster later = known with { Topics = [.. known.Topics, known.Topics[0] with { Name = "unknown", Id = Guid.NewGuid() }] };
+        Assert.True(_store.TryCreate(StoreKeys.Cluster(1, new KafkaOffset(1_000)), StoredJson.ToBytes(later), default));
+        TakeOverOn(disk);
+
+        await using NodeFixture heir = await NodeFixture.StartAsync(disk, objectStore: Quick(_store));
+        await Eventually.TrueAsync(() => _store.List(StoreKeys.ClustersOf(2), default).Any());
+
+        // A broker deletes the objects of a topic that one of its own descriptions had, and a later one lacks.
+        string first = _store.List(StoreKeys.ClustersOf(2), default).First().Key;
+        Assert.Equal(["orders"], StoredJson.ReadCluster(first, _store.Objects[first]).Topics.Select(topic => topic.Name));
+    }
+
+    [Fact]
     public async Task A_take_over_keeps_the_records_that_a_later_leader_wrote_in_place_of_those_of_the_survivor()
     {
         (MemoryDisk disk, Partition lost) = await RunFirstClusterAsync();

@@ -78,8 +78,9 @@ internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoc
     private IReadOnlyList<StoredTopic> ReadLatestTopics(CancellationToken cancellation)
     {
         string? key = _store.List(StoreKeys.ClustersOf(context.Ownership.Number), cancellation).LastOrDefault().Key;
-        // Until the first description, a restore brings the topics with which this cluster began.
-        if (key is null) return context.Ownership.Plan?.Topics.Select(topic => topic.Topic).ToList() ?? [];
+        // Until the first description, a restore brings the topics with which this cluster began. The plan of a take-over also has
+        // topics that the surviving node never knew. They must not count as deleted, because the store has their only copy.
+        if (key is null) return context.Ownership.Plan is { IsTakeOver: false } plan ? [.. plan.Topics.Select(topic => topic.Topic)] : [];
         if (_store.Read(key, cancellation) is not { } bytes) return [];
         try
         {
