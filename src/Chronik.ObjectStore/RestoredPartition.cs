@@ -93,6 +93,10 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal HashSet<string>? CutRanges { get; init; }
 
+    /// <summary>Only in an outline: where the plan leaves the objects of former clusters; null if it has no recovered cluster's.</summary>
+    [JsonInclude]
+    internal FormerEnd[]? FormerEnds { get; init; }
+
     /// <summary>
     /// For 'topic restore': true if the <see cref="CutRanges"/> are left out, because the wanted time is after their cut.
     /// </summary>
@@ -187,9 +191,13 @@ public sealed record RestoredPartition
     /// Returns the "outline": the plan as JSON with only its last range, so that it fits into the metadata. <c>CompleteOutline</c> finds
     /// the other ranges again.
     /// </summary>
-    internal string ToOutline() => JsonSerializer.Serialize(
-        WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
-        StoredJsonContext.Default.RestoredPartition);
+    internal string ToOutline()
+    {
+        FormerEnd[] ends = [.. FormerEnd.AllIn(Chosen())];
+        RestoredPartition outline = WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null };
+        return JsonSerializer.Serialize(
+            outline with { FormerEnds = ends.Length > 0 ? ends : null }, StoredJsonContext.Default.RestoredPartition);
+    }
 
     /// <summary>
     /// Completes an outline with the earlier ranges. Their objects may differ from those of the original plan, but have the same records.
@@ -202,16 +210,25 @@ public sealed record RestoredPartition
         RangeSequence stored = PartitionObjects.List(store, partition, cancellation).Ranges;
         // The last range may have been joined with earlier ones since the outline was made.
         IEnumerable<RemoteRange> spare = stored.Where(range => range.IsJoined && range.Overlaps(last) && range.IsOfSameCluster(last));
-        KafkaOffset begin = Begin;
-        return WithRanges(RemoteRanges.ChooseKept(listed, stored.Where(IsEarlier).Append(last), spare).Where(range => range.Next > begin));
-
-        bool IsEarlier(RemoteRange range)
+        IEnumerable<RemoteRange> earlier = stored.Where(IsEarlier);
+        foreach (FormerEnd end in FormerEnds ?? [])
         {
-            // A rewrite, which copies a compacted log again, mixes new objects with old ones that it keeps. So the offsets of its ranges
-            // are in order, but their epochs are not.
-            bool belongsToRewrite = range.IsRewritten || inList.Contains(range);
-            return belongsToRewrite ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
+            List<RemoteRange> shortened = [.. earlier.Where(range => !BelongsToRewrite(range) && end.Divides(range)).Select(end.Shorten)];
+            earlier = earlier.Where(range => BelongsToRewrite(range) || !end.IsPassedBy(range));
+            // No object has the name of a shortened range, so one that really ends there is better.
+            if (earlier.Append(last).Any(range => range.Next.Value == end.Offset && !range.IsRewritten))
+                spare = spare.Concat(shortened.Where(range => range.IsJoined));
+            else earlier = earlier.Concat(shortened);
         }
+
+        KafkaOffset begin = Begin;
+        return WithRanges(RemoteRanges.ChooseKept(listed, earlier.Append(last), spare).Where(range => range.Next > begin));
+
+        // A rewrite, which copies a compacted log again, mixes new objects with old ones that it keeps. So the offsets of its ranges
+        // are in order, but their epochs are not.
+        bool IsEarlier(RemoteRange range) => BelongsToRewrite(range) ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
+
+        bool BelongsToRewrite(RemoteRange range) => range.IsRewritten || inList.Contains(range);
     }
 
     private List<RemoteRange> ReadList(IObjectStore store, CancellationToken cancellation)

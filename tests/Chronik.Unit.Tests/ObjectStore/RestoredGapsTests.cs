@@ -46,6 +46,38 @@ public sealed class RestoredGapsTests
         Assert.Equal(_uploads[..^1], plan.Chosen());
     }
 
+    [Theory]
+    [InlineData(30, false)]
+    [InlineData(30, true)]
+    [InlineData(35, false)]
+    [InlineData(35, true)]
+    public void An_outline_fills_no_gap_with_an_object_that_the_restore_has_left_behind(long gapStart, bool isGapPlanned)
+    {
+        RemoteRange leftBehind = Range(30, 40);
+        Restore();
+        Create(leftBehind);
+        if (gapStart > 30) Upload(Range(30, gapStart));
+        RemoteRange lost = Range(gapStart, PointEnd);
+        if (!isGapPlanned) Upload(lost);
+        Upload(Range(PointEnd, End));
+        string outline = PlanOutline();
+        Delete(lost);
+
+        Assert.Equal(_uploads, Complete(outline));
+    }
+
+    [Fact]
+    public void An_outline_keeps_the_restored_part_of_an_object_that_the_former_cluster_has_joined_later()
+    {
+        RemoteRange joined = Range(20, 40) with { Number = 1, JoinedIn = _epoch.Value };
+        Restore();
+        Create(joined);
+        Delete(_uploads[1]);
+        Upload(Range(PointEnd, End));
+
+        Assert.Equal([_uploads[0], joined with { Next = new KafkaOffset(30) }, _uploads[1]], Complete(PlanOutline()));
+    }
+
     [Fact]
     public void Records_that_only_the_rewrite_has_are_restored()
     {
@@ -107,6 +139,11 @@ public sealed class RestoredGapsTests
         Assert.Equal([rewritten], plan.Chosen());
         Assert.Equal(PointEnd, plan.MissedEnd);
     }
+
+    private string PlanOutline() => NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).ToOutline();
+
+    private IReadOnlyList<RemoteRange> Complete(string outline) =>
+        RestoredPartition.ReadOutline(outline).CompleteOutline(_store, Id, default).Chosen();
 
     private RestorePlanner NewPlanner() => new(_store, _owner, requests: 1, default);
 
