@@ -67,7 +67,9 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
         }
         catch (InvalidDataException damage)
         {
-            throw new InvalidDataException($"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}. {AdviceOnDamage}");
+            bool isArchived = damage.InnerException is ObjectStoreException { IsArchived: true }; // It is intact, so it must stay.
+            string advice = isArchived ? "" : $" {AdviceOnDamage}";
+            throw new InvalidDataException($"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}.{advice}");
         }
     }
 
