@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Chronik.Broker.Partitions;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -45,7 +44,7 @@ public sealed class OldFolderTests
         await StartAsync(3);
         await WriteAsync(cluster, "known", "other");
         await cluster[2].Ready.WaitAsync(Eventually.Timeout);
-        if (needsSnapshot) await Task.WhenAll(cluster.Hosts.Select(CheckpointMetadataAsync));
+        if (needsSnapshot) await Task.WhenAll(cluster.Hosts.Select(TestCluster.CheckpointMetadataAsync));
         await StartAsync(1);
 
         string aside = Path.Combine(cluster.FolderOf(1), "set-aside");
@@ -60,14 +59,6 @@ public sealed class OldFolderTests
 
         bool IsAside(string value) => Directory.GetFiles(aside, "*.log", SearchOption.AllDirectories)
             .Any(file => File.ReadAllText(file, Encoding.Latin1).Contains(value, StringComparison.Ordinal));
-    }
-
-    private static Task CheckpointMetadataAsync(ChronikHost host)
-    {
-        Partition metadata = host.Node!.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
-        long known = metadata.View.HighWatermark.Value;
-        metadata.Replica.Tell(StartCheckpoint.Instance, sender: null);
-        return Eventually.TrueAsync(() => metadata.View.Log.DurableTo >= known);
     }
 
     private static void DelayIfForMetadata(string folder)

@@ -1,5 +1,6 @@
 using Chronik.Broker;
 using Chronik.Broker.Controller;
+using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Server.Configuration;
@@ -167,6 +168,15 @@ internal sealed class TestCluster : IAsyncDisposable
             attempts++;
             return SubmitAsync(node, command);
         }
+    }
+
+    /// <summary>Waits until the node would know its present metadata after a restart.</summary>
+    public static Task CheckpointMetadataAsync(ChronikHost host)
+    {
+        Partition metadata = host.Node!.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
+        long known = metadata.View.HighWatermark.Value;
+        metadata.Replica.Tell(StartCheckpoint.Instance, sender: null);
+        return Eventually.TrueAsync(() => metadata.View.Log.DurableTo >= known);
     }
 
     /// <summary>The result of a command; null where clients would retry.</summary>

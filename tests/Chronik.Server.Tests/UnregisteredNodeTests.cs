@@ -61,9 +61,7 @@ public sealed class UnregisteredNodeTests
         NewTopic topic = new() { Name = "t", Assignments = [new PartitionAssignment(0, [id])], Configs = [new("retention.ms", "1")] };
         await TestCluster.ApplyAsync(controller.Node!, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
         await Eventually.TrueAsync(() => TakesWriteAsync(owner));
-        Partition metadata = owner.Node.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
-        long known = metadata.View.HighWatermark.Value;
-        await Eventually.TrueAsync(() => metadata.View.Log.DurableTo >= known);
+        await TestCluster.CheckpointMetadataAsync(owner);
 
         Dictionary<int, int?> ports = cluster.Hosts.ToDictionary(host => host.Node!.Id.Value, host => host.AkkaPort);
         foreach (int node in ports.Keys) await cluster.StopAsync(node);
