@@ -151,7 +151,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
 
     /// <summary>The kind of run that shows the fault.</summary>
     public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == BackupFault.CopyCompactedAgain ? RunKind.Compacted
-        : Store == BackupFault.CleanDuringJoin ? RunKind.Store
+        : Store == BackupFault.DeleteBeforeJoin ? RunKind.Store
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
         : Store is BackupFault.DeleteBeforeCopy or BackupFault.DropTopicBeforeCopy ? RunKind.Undo
         : Shell is ShellFault.ClaimInSync or ShellFault.HideUnreachable ? RunKind.Growing

@@ -17,6 +17,6 @@ internal enum BackupFault
     /// <summary>The same for the deletion of a topic.</summary>
     DropTopicBeforeCopy,
 
-    /// <summary>The cleaning does not wait until the log has taken a joined object, and so takes it for a failed one.</summary>
-    CleanDuringJoin,
+    /// <summary>The parts of a joined object are deleted before the log lists that object in their place.</summary>
+    DeleteBeforeJoin,
 }

@@ -52,7 +52,7 @@ public sealed class PlantTests
         { "CompactUncopied", 18, 100 },
         { "CopyUndescribed", 1, 100 },
         { "DeleteEarly", 23, 100 },
-        { "CleanDuringJoin", 1, 200 },
+        { "DeleteBeforeJoin", 7, 200 },
         { "ForgetRetention", 1, 100 },
         { "ClaimInDryRun", 1, 100 },
         { "RestoreWithoutGap", 1, 100 },

@@ -1,3 +1,4 @@
+using Chronik.Simulation.World;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -16,5 +17,9 @@ public sealed class StoreTests
 
     [Fact]
     [Trait("Tier", "2")]
-    public void A_restore_has_whole_transactions_and_skips_no_work() => Scenario.Seeds(RunKind.Points, 10);
+    public void A_restore_has_whole_transactions_and_skips_no_work() => Scenario.Each(10, seed =>
+    {
+        Outcome outcome = RunKind.Points.Run(seed, null, null);
+        Assert.True(outcome.Failure is null && outcome.Used.Contains(Feature.Store), outcome.Describe(seed));
+    });
 }

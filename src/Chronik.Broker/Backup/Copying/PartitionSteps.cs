@@ -1,4 +1,3 @@
-using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
@@ -83,8 +82,6 @@ internal sealed class PartitionSteps
         if (state.StoredStart < state.Settled.Start) return BackupStep.NoteDeletion;
         // In the two remaining phases, Rewriting and Replacing, a rewrite is running.
         if (state.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
-        // A deliberate bug that the simulator must find.
-        if (_context.Options.PlantedFault == BackupFault.CleanDuringJoin && state.LastStep == BackupStep.Join) return BackupStep.Clean;
         if (RangeJoin.AwaitsConfirmation(state) || RangeUpload.AwaitsConfirmation(state, view)) return BackupStep.Confirm;
         if (_context.Backups.NeedsRecheck(state, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.

@@ -12,7 +12,7 @@ namespace Chronik.Broker.Backup;
 /// </summary>
 internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
 {
-    private const int RequestsDivisor = 4; // Half of the transfers may join at once, and nobody waits for them.
+    private const int RequestsDivisor = 4; // Half of the transfers may join at once, and joins are not urgent.
 
     /// <summary>
     /// Searches the ranges again if the last restore point has passed more of them. No restore to that point or a later one cuts a range
@@ -68,6 +68,9 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
         string key = StoreKeys.Range(input.Id, joined);
         if (!context.Store.TryCreate(key, content, cancellation)) throw RangeWriter.HasOtherContent(context.Store, key);
         context.Status.Uploaded(content.Length);
+        // A deliberate bug that the simulator must find.
+        if (context.Options.PlantedFault == BackupFault.DeleteBeforeJoin)
+            context.Store.Delete([.. parts.Select(part => StoreKeys.Range(input.Id, part))], cancellation);
         CopyListing? withParts = input.State.Listing?.AsOf(input.View.Remote);
         return StepResult.Done(state => state with { UnconfirmedRange = joined, Listing = withParts });
     }
@@ -118,7 +121,7 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
         if (!input.View.Remote.Lists(failed[0].Range))
             return StepResult.Done(state => state with { Listing = state.Listing?.Without(input.Id, keys) });
         if (Array.Exists(failed, download => download.Damage is null))
-            return new StepResult(HasAdvanced: false, state => state.Invalidated()); // The next check finds out what is missing.
+            return new StepResult(HasAdvanced: false, state => state.Invalidated()); // The reconciler finds the missing objects.
         context.Logger.Error(
             "{0}: {1} cannot be used: {2}. Run 'chronik cluster verify'.", input.Partition.Name, keys[0], failed[0].Damage);
         foreach (string key in keys) DamageNote.Write(context.Store, key, cancellation);
