@@ -24,7 +24,7 @@ public readonly record struct RemoteRange(
     /// <summary>True if the object has exactly the batches of its parts, so either can stand in for the other.</summary>
     internal bool IsJoined => JoinedIn > 0;
 
-    /// <summary>True if the leader has copied a compacted log again. The object may lack the tombstones for records in older ones.</summary>
+    /// <summary>True if the leader has copied a compacted log again. The object may lack tombstones for records in older ones.</summary>
     internal bool IsRewritten => Number > 0 && !IsJoined;
 
     /// <summary>The epoch of the leader that wrote this very object.</summary>

@@ -61,7 +61,7 @@ public interface IObjectStore : IDisposable
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoredObject(string Key, DateTimeOffset Written)
 {
-    /// <summary>True if the object is in an archive tier, where nobody can read it.</summary>
+    /// <summary>True if the object is in an archive tier, so that it cannot be read.</summary>
     internal bool IsArchived { get; init; }
 }
 

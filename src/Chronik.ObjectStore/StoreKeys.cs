@@ -21,12 +21,12 @@ public static class StoreKeys
 
     /// <summary>The highest number of an owner; 0 if there is none.</summary>
     public static int LatestOwner(IObjectStore store, CancellationToken cancellation) =>
-        store.List(Owners, cancellation).Select(found => (int)ParseNumber(found.Key[Owners.Length..])).DefaultIfEmpty().Max();
+        store.List(Owners, cancellation).Select(found => (int)ParseNumber(found.Key.AsSpan(Owners.Length))).DefaultIfEmpty().Max();
 
     /// <summary>The number of the first owner that came after a time; the highest possible number if none did.</summary>
     internal static int FirstOwnerAfter(IObjectStore store, DateTimeOffset time, CancellationToken cancellation) =>
         store.List(Owners, cancellation).Where(found => found.Written > time)
-            .Select(found => (int)ParseNumber(found.Key[Owners.Length..])).FirstOrDefault(int.MaxValue);
+            .Select(found => (int)ParseNumber(found.Key.AsSpan(Owners.Length))).FirstOrDefault(int.MaxValue);
 
     /// <summary>The prefix of an owner's <see cref="StoredCluster"/> objects.</summary>
     public static string ClustersOf(int owner) => $"{Clusters}{Format(owner)}/";

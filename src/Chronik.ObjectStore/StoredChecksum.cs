@@ -16,7 +16,7 @@ internal static class StoredChecksum
     private static int FieldLength => FieldStart.Length + Digits + FieldEnd.Length;
 
     /// <summary>The number at the end of a key; -1 if there is none.</summary>
-    public static long InKey(string key) => StoreKeys.ParseNumber(key[(key.LastIndexOf('-') + 1)..]);
+    public static long InKey(string key) => StoreKeys.ParseNumber(key.AsSpan(key.LastIndexOf('-') + 1));
 
     public static bool MatchesKey(string key, byte[] content) => Crc32C.Compute(content) == InKey(key);
 

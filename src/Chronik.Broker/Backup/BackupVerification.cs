@@ -145,7 +145,7 @@ internal sealed class BackupVerification(
             objects.Ranges.Where(range => _checked.GetValueOrDefault(objects.Id, RangeSequence.Empty).IndexOf(range) < 0);
     }
 
-    /// <summary>Adds a fault if the next restore point is far too late or incomplete, and reports the time of the store's newest point.</summary>
+    /// <summary>Adds a fault if the next restore point is far too late or incomplete, and reports the time of the newest one.</summary>
     private void CheckRestorePoint(int owner, bool isNew)
     {
         PointReport news = backups.Points.ControllerReport;

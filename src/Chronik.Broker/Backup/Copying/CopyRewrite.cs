@@ -1,7 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Replication;
-using Chronik.Storage;
 
 namespace Chronik.Broker.Backup;
 

@@ -129,7 +129,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
     }
 
     /// <summary>
-    /// Returns a result if the comparison must stop. If this cluster has written objects that it no longer knows of, closes the store for all
+    /// Returns a result if the comparison must stop. If this cluster has written objects that it has forgotten, closes the store for all
     /// nodes. If a new leader may have written the objects, only invalidates the backup, so that the comparison is repeated.
     /// </summary>
     private StepResult? HaltIfStoreIsAhead(StepInput input, RangeSequence unlisted, CancellationToken cancellation)

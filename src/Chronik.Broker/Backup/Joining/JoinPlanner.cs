@@ -1,6 +1,5 @@
 using Chronik.Broker.Partitions;
 using Chronik.Model;
-using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 

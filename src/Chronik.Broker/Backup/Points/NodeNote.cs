@@ -57,7 +57,7 @@ internal sealed class NodeNote
 
     public bool LeavesOut(Partition partition) => !IsComplete && _leftOut.Contains($"{partition.Name}");
 
-    /// <summary>Forgets what was noted of partitions that the published point does not have.</summary>
+    /// <summary>Forgets the noted ends of partitions that the published point does not have.</summary>
     public void LeaveOut(IEnumerable<string> partitions)
     {
         _leftOut = [.. partitions];
@@ -66,7 +66,7 @@ internal sealed class NodeNote
             _notes.Remove(id);
     }
 
-    /// <summary>Does a step for each partition that this node still leads. Returns what is noted of each.</summary>
+    /// <summary>Does a step for each partition that this node still leads. Returns the noted state of each.</summary>
     public List<NotedPartition> RunStep(PointRequest request)
     {
         List<NotedPartition> done = [];

@@ -47,7 +47,7 @@ internal static class PlanNotes
             if (partition.CutRecords > 0) notes.Add("Records after the restore point are cut", $"{name} from offset {partition.End} on");
             // MissedEnd is null, unless the store lacks the objects to end at the restore point. Then it is the point's end offset.
             if (partition.MissedEnd <= partition.End.Value)
-                notes.Add("The store lacks the state at the restore point, so later records come back, and transactions maybe in part", name);
+                notes.Add("The store lacks the state at the restore point, so later records come back, maybe half a transaction", name);
         }
     }
 
