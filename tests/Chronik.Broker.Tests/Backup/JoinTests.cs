@@ -108,6 +108,22 @@ public sealed class JoinTests : IDisposable
     }
 
     [Fact]
+    public async Task An_object_that_fails_as_the_source_of_a_repair_is_deleted_all_the_same()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        RemoteRange lost = await JoinedAsync(node, orders);
+        string useless = StoreKeys.Range(orders.Id, new RemoteRange(lost.First, lost.Next, lost.Epoch, lost.LogStart, Bytes: 1));
+        _store.TryCreate(useless, new byte[1], default);
+        _store.Delete([StoreKeys.Range(orders.Id, lost)], default);
+
+        node.Node.Backup.Backups.Answer(new DescribeCopies([]) { Checks = true });
+
+        await Eventually.TrueAsync(() => RangeKeys(_store, orders) is [var only] && only != useless);
+        await VerifiedAsync(node);
+    }
+
+    [Fact]
     public async Task A_restore_reads_the_joined_object_if_the_old_cluster_has_replaced_the_planned_ones()
     {
         Dictionary<string, byte[]> joined;

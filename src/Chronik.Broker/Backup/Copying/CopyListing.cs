@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
@@ -14,6 +15,12 @@ namespace Chronik.Broker.Backup;
 /// <param name="Notes">The objects that hold no records.</param>
 internal sealed record CopyListing(RemoteLog Log, RangeSequence Unlisted, IReadOnlyList<StoredObject> Notes)
 {
+    /// <summary>Unlisted ranges that have failed as the source of a repair. They stay in Unlisted, so that they are deleted.</summary>
+    private ImmutableHashSet<RemoteRange> Unusable { get; init; } = [];
+
+    /// <summary>The unlisted ranges from which a repair may take records.</summary>
+    public IEnumerable<RemoteRange> Sources => Unlisted.Where(range => !Unusable.Contains(range));
+
     /// <summary>Also returns the ranges of the log that the listing lacks.</summary>
     public static (CopyListing Listing, List<RemoteRange> Missing) Compare(PartitionObjects objects, RemoteLog log)
     {
@@ -39,6 +46,8 @@ internal sealed record CopyListing(RemoteLog Log, RangeSequence Unlisted, IReadO
     /// <summary>Replaces the notes whose keys have a prefix.</summary>
     public CopyListing WithNotes(string prefix, IEnumerable<StoredObject> listed) =>
         this with { Notes = [.. Notes.Where(note => !note.Key.StartsWith(prefix, StringComparison.Ordinal)), .. listed] };
+
+    public CopyListing WithUnusable(IEnumerable<RemoteRange> ranges) => this with { Unusable = Unusable.Union(ranges) };
 
     public CopyListing Without(PartitionId id, IReadOnlyCollection<string> keys)
     {

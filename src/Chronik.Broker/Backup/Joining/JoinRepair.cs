@@ -12,13 +12,13 @@ namespace Chronik.Broker.Backup;
 internal sealed class JoinRepair(NodeContext node, PartitionView view, CopyListing listing)
 {
     private readonly Lazy<KafkaOffset> _rewrittenTo = new(view.RewrittenTo);
-    private readonly Lazy<List<RemoteRange>> _joined = new(() => [.. listing.Unlisted.Where(range => range.IsJoined)]);
+    private readonly Lazy<List<RemoteRange>> _joined = new(() => [.. listing.Sources.Where(range => range.IsJoined)]);
 
     /// <summary>Unlisted objects with all records of a missing one; null if there are none.</summary>
     public List<RemoteRange>? FindSources(RemoteRange missing)
     {
         if (node.Level < FeatureLevel.JoinedRanges || missing.First < _rewrittenTo.Value) return null;
-        IEnumerable<RemoteRange> candidates = missing.IsJoined ? listing.Unlisted : _joined.Value;
+        IEnumerable<RemoteRange> candidates = missing.IsJoined ? listing.Sources : _joined.Value;
         return StandIns.Covering(missing, candidates.Where(missing.IsOfSameCluster));
     }
 

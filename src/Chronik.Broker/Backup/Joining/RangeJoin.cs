@@ -117,16 +117,16 @@ internal sealed class RangeJoin(BackupContext context, ObjectNumbers numbers)
     /// <summary>A part that cannot be read is a fault of the backup. A source that the log does not list is only of no use.</summary>
     private StepResult GiveUp(StepInput input, Download[] failed, CancellationToken cancellation)
     {
-        string[] keys = Array.ConvertAll(failed, download => StoreKeys.Range(input.Id, download.Range));
-        if (!input.View.Remote.Lists(failed[0].Range))
-            return StepResult.Done(state => state with { Listing = state.Listing?.Without(input.Id, keys) });
+        RemoteRange[] ranges = Array.ConvertAll(failed, download => download.Range);
+        if (!input.View.Remote.Lists(ranges[0]))
+            return StepResult.Done(state => state with { Listing = state.Listing?.WithUnusable(ranges) });
         if (Array.Exists(failed, download => download.Damage is null))
             return new StepResult(HasAdvanced: false, state => state.Invalidated()); // The reconciler finds the missing objects.
+        string[] keys = Array.ConvertAll(ranges, range => StoreKeys.Range(input.Id, range));
         context.Logger.Error(
             "{0}: {1} cannot be used: {2}. Run 'chronik cluster verify'.", input.Partition.Name, keys[0], failed[0].Damage);
         foreach (string key in keys) DamageNote.Write(context.Store, key, cancellation);
-        IEnumerable<RemoteRange> lost = failed.Select(download => download.Range);
-        return StepResult.Done(state => state with { LostRanges = state.LostRanges.AddRange(lost), JoinsPlannedTo = null });
+        return StepResult.Done(state => state with { LostRanges = state.LostRanges.AddRange(ranges), JoinsPlannedTo = null });
     }
 
     /// <summary>Without content and without damage, the object is gone.</summary>
