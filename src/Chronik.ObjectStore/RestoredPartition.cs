@@ -97,6 +97,14 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal FormerEnd[]? FormerEnds { get; init; }
 
+    /// <summary>Only in an outline: how many offsets the plan has no object for.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long PlannedMissing { get; init; }
+
+    /// <summary>For a completed outline: true if objects of the plan were not found again.</summary>
+    internal bool HasNewGaps => CountMissing() > PlannedMissing;
+
     /// <summary>
     /// For 'topic restore': true if the <see cref="CutRanges"/> are left out, because the wanted time is after their cut.
     /// </summary>
@@ -195,8 +203,8 @@ public sealed record RestoredPartition
     {
         FormerEnd[] ends = [.. FormerEnd.AllIn(Chosen())];
         RestoredPartition outline = WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null };
-        return JsonSerializer.Serialize(
-            outline with { FormerEnds = ends.Length > 0 ? ends : null }, StoredJsonContext.Default.RestoredPartition);
+        outline = outline with { FormerEnds = ends.Length > 0 ? ends : null, PlannedMissing = CountMissing() };
+        return JsonSerializer.Serialize(outline, StoredJsonContext.Default.RestoredPartition);
     }
 
     /// <summary>
@@ -230,6 +238,9 @@ public sealed record RestoredPartition
 
         bool BelongsToRewrite(RemoteRange range) => range.IsRewritten || inList.Contains(range);
     }
+
+    private long CountMissing() =>
+        Chosen() is [var first, ..] ? Math.Max(0, first.First - Begin) + RemoteRanges.CountMissing(Chosen()) : 0;
 
     private List<RemoteRange> ReadList(IObjectStore store, CancellationToken cancellation)
     {

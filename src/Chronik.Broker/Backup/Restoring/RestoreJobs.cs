@@ -21,6 +21,9 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
 {
     private const int RequestsOfAllJobs = 128;
     private const int LeastRequestsOfJob = 4;
+    private const int ListingsMax = 4;
+
+    private static readonly TimeSpan PauseBetweenListings = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, Lazy<IObjectStore>> _stores = [];
     private readonly Dictionary<Partition, JobLane> _lanes = [];
@@ -117,8 +120,8 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
 
         IObjectStore store = source.Store is { } name ? GetOrOpenStore(name) : OwnBackup!.Store;
         PartitionId from = new(source.Topic, partition.Id.Partition);
-        RestoredPartition filled =
-            RestoredPartition.ReadOutline(source.Partitions[from.Partition]).CompleteOutline(store, from, cancellation);
+        RestoredPartition filled = Complete(RestoredPartition.ReadOutline(source.Partitions[from.Partition]), store, from, cancellation);
+        if (filled.HasNewGaps) logger.Warning("{0} lacks records whose objects have left {1} since the plan", partition.Name, store.Name);
         SourceObjects objects = source.Store is null
             ? new OtherTopicObjects(store, from, filled, partition.Id, cancellation)
             : new SourceObjects(store, from, filled, cancellation) { FailsIfRewritten = true };
@@ -126,6 +129,17 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
 
         PartitionRestore RestoreOf(SourceObjects read, Func<TopicPartition, RestoredPartition?> planOf) =>
             new(new RestoreContext(node, replicas, status, logger), partition, read, planOf, cancellation);
+    }
+
+    /// <summary>A listing may lack the latest objects. So a new gap counts only if later listings show it, too.</summary>
+    private RestoredPartition Complete(RestoredPartition outline, IObjectStore store, PartitionId from, CancellationToken cancellation)
+    {
+        for (int listing = 1; ; listing++)
+        {
+            RestoredPartition filled = outline.CompleteOutline(store, from, cancellation);
+            if (!filled.HasNewGaps || listing == ListingsMax) return filled;
+            replicas.Pause(PauseBetweenListings, cancellation);
+        }
     }
 
     private IObjectStore GetOrOpenStore(string location) =>
