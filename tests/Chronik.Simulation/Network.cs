@@ -48,10 +48,13 @@ internal sealed class Network
         _lastArrival = new long[parameters.Nodes, parameters.Nodes];
         _lastSnapshot = new long[parameters.Nodes, parameters.Nodes];
         Loss = parameters.Loss;
+        DelayMax = parameters.DelayMax;
         Duplication = parameters.Duplication;
     }
 
     public double Loss { get; set; }
+
+    public long DelayMax { get; set; }
 
     public double Duplication { get; set; }
 
@@ -77,9 +80,9 @@ internal sealed class Network
 
     private void Plan(Envelope envelope)
     {
-        long at = _queue.Now + _random.Between(_parameters.DelayMin, _parameters.DelayMax);
+        long at = _queue.Now + _random.Between(_parameters.DelayMin, DelayMax);
         if (envelope.From >= _parameters.FirstFar != envelope.To >= _parameters.FirstFar) at += _parameters.FarDelay;
-        if (_random.Chance(0.002)) at += _random.Between(0, 20 * _parameters.DelayMax);
+        if (_random.Chance(0.002)) at += _random.Between(0, 20 * DelayMax);
         bool isSnapshot = envelope.Snapshot is not null;
         ref long last = ref (isSnapshot ? _lastSnapshot : _lastArrival)[envelope.From, envelope.To];
         if (isSnapshot || !_parameters.Reorders) at = Math.Max(at, last);

@@ -52,6 +52,9 @@ internal sealed class RaftGroupChecker
 
     public long Acknowledged { get; private set; }
 
+    /// <summary>The highest watermark that a replica has shown. No write of a later record can be acknowledged yet.</summary>
+    public long ShownEnd { get; private set; }
+
     public long Reads { get; private set; }
 
     public ElectionChecker Elections { get; }
@@ -154,6 +157,7 @@ internal sealed class RaftGroupChecker
         if (watermark.Value < _watermark[node])
             throw Violation($"node {node} shows high watermark {watermark} after {_watermark[node]}");
         _watermark[node] = watermark.Value;
+        ShownEnd = Math.Max(ShownEnd, watermark.Value);
         if (watermark.Value > CommittedEnd) throw Violation($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
     }
 

@@ -37,10 +37,12 @@ internal sealed class ScheduleChecker
     public Action ExpectCancellation(string id)
     {
         Scheduled? record = _byId.GetValueOrDefault(id);
+        long shownEnd = _group.Check.ShownEnd;
         return () =>
         {
             if (record is not { IsCancelled: false } || record.DueMs <= _sim.Clocks.LatestMs) return;
             long offset = _byOffset.FirstOrDefault(one => ReferenceEquals(one.Value, record)).Key;
+            if (offset >= shownEnd) return; // A full disk delays its acknowledgement, so the two writes have no order.
             if (!IsOver(offset, record)) throw Violation(offset, "still waits after another partition has acknowledged its id");
         };
     }

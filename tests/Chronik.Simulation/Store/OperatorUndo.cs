@@ -21,13 +21,22 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
     private RestoredTopic? _plan;
     private Dictionary<PartitionId, RemoteRange[]> _namedBefore = [];
     private bool _stopped;
+    private bool _isTooLate; // A list of the plan has expired before the new topic could keep it.
 
     private bool IsCreated => sim.Topics.Committed.Topics.ContainsKey(Topics.Undone);
 
     private bool IsPlanning => _command is null && _planner is not null && sim.Nodes.Any(node => node.Store == _planner);
 
-    public void Begin() => sim.After(
-        random.Between(0, sim.Parameters.Duration), () => sim.Repeat(random, RetryMicros, () => _stopped || IsCreated, Continue));
+    public void Begin()
+    {
+        sim.After(
+            random.Between(0, sim.Parameters.Duration), () => sim.Repeat(random, RetryMicros, () => _stopped || IsCreated, Continue));
+        sim.Topics.ForEach(group =>
+        {
+            // From then on, no deletion is under way that began before the new topic existed.
+            if (group.Topic == Topics.Undone) sim.After(sim.Parameters.Store!.DeadlineMicros, () => _isTooLate |= LacksList(group));
+        });
+    }
 
     /// <summary>Called without faults. Afterwards, the new topic exists or never will.</summary>
     public void Stop()
@@ -35,7 +44,12 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
         _stopped = true;
         if (_command is null) Continue();
         if (!sim.RunUntil(() => !IsPlanning, sim.Parameters.ProgressWithin)) throw new SimulationFailure("'topic restore' does not end");
-        if (_command is not null) sim.Retry(Submit, () => IsCreated, "an undo");
+        if (_command is null) return;
+        sim.Retry(Submit, () => IsCreated, "an undo");
+        if (_plan!.Partitions.All(partition => partition.List is null)) return;
+        sim.RunFor(sim.Parameters.Store!.DeadlineMicros);
+        // The operator follows the advice of the partition's leader.
+        if (_isTooLate) sim.Retry(() => Submit(new DeleteTopics([TopicReference.ByName(Topics.Undone)])), () => !IsCreated, "a deletion");
     }
 
     /// <summary>The plan of a partition of the new topic.</summary>
@@ -67,6 +81,8 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
                 throw new SimulationFailure($"group {undone.Check.Name}: the undo lacks the record at {offset}, which the store had");
         }
     }
+
+    private bool LacksList(Group undone) => PlanOf(undone).List is { } key && sim.Store!.Bucket.Read(key) is null;
 
     private void Continue()
     {
@@ -114,10 +130,12 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
         }
     }
 
+    private void Submit() => Submit(_command!);
+
     /// <summary>With fewer brokers, the topic would get too few replicas to survive the run's faults.</summary>
-    private void Submit()
+    private void Submit(MetadataCommand command)
     {
         if (sim.Leader(0) is { Commands.IsIdle: true } controller && controller.Metadata!.Image.Brokers.Count == sim.Nodes.Count)
-            controller.Node.Do(() => controller.Commands.Submit(_command!));
+            controller.Node.Do(() => controller.Commands.Submit(command));
     }
 }
