@@ -218,19 +218,19 @@ public sealed record RestoredPartition
         RangeSequence stored = PartitionObjects.List(store, partition, cancellation).Ranges;
         // The last range may have been joined with earlier ones since the outline was made.
         IEnumerable<RemoteRange> spare = stored.Where(range => range.IsJoined && range.Overlaps(last) && range.IsOfSameCluster(last));
-        IEnumerable<RemoteRange> earlier = stored.Where(IsEarlier);
+        IEnumerable<RemoteRange> usable = stored;
         foreach (FormerEnd end in FormerEnds ?? [])
         {
-            List<RemoteRange> shortened = [.. earlier.Where(range => !BelongsToRewrite(range) && end.Divides(range)).Select(end.Shorten)];
-            earlier = earlier.Where(range => BelongsToRewrite(range) || !end.IsPassedBy(range));
+            List<RemoteRange> shortened = [.. usable.Where(range => !BelongsToRewrite(range) && end.Divides(range)).Select(end.Shorten)];
+            usable = usable.Where(range => BelongsToRewrite(range) || !end.IsPassedBy(range));
             // No object has the name of a shortened range, so one that really ends there is better.
-            if (earlier.Append(last).Any(range => range.Next.Value == end.Offset && !range.IsRewritten))
+            if (usable.Append(last).Any(range => range.Next.Value == end.Offset && !range.IsRewritten))
                 spare = spare.Concat(shortened.Where(range => range.IsJoined));
-            else earlier = earlier.Concat(shortened);
+            else usable = usable.Concat(shortened);
         }
 
         KafkaOffset begin = Begin;
-        return WithRanges(RemoteRanges.ChooseKept(listed, earlier.Append(last), spare).Where(range => range.Next > begin));
+        return WithRanges(RemoteRanges.ChooseKept(listed, usable.Where(IsEarlier).Append(last), spare).Where(range => range.Next > begin));
 
         // A rewrite, which copies a compacted log again, mixes new objects with old ones that it keeps. So the offsets of its ranges
         // are in order, but their epochs are not.

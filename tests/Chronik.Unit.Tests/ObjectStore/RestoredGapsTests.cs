@@ -66,14 +66,16 @@ public sealed class RestoredGapsTests
         Assert.Equal(_uploads, Complete(outline));
     }
 
-    [Fact]
-    public void An_outline_keeps_the_restored_part_of_an_object_that_the_former_cluster_has_joined_later()
+    [Theory]
+    [InlineData(30)]
+    [InlineData(PointEnd)]
+    public void An_outline_keeps_the_restored_part_of_an_object_that_the_former_cluster_has_joined_later(long lastFrom)
     {
         RemoteRange joined = Range(20, 40) with { Number = 1, JoinedIn = _epoch.Value };
         Restore();
         Create(joined);
         Delete(_uploads[1]);
-        Upload(Range(PointEnd, End));
+        Upload(Range(lastFrom, End));
 
         Assert.Equal([_uploads[0], joined with { Next = new KafkaOffset(30) }, _uploads[1]], Complete(PlanOutline()));
     }
