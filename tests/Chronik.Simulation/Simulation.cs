@@ -236,8 +236,6 @@ internal sealed class Simulation
         Growth?.Finish();
         Store?.IsCalm = true;
         Store?.AwayUntil = 0;
-        // A restore point needs the leases of all leaders at once. So a network that is too slow for leases is a fault, which ends here.
-        if (Store is not null && !Parameters.HasLeases) Network.DelayMax = Parameters.DelayMin;
         Undo?.Stop();
         if (Store is not null && Standby is { IsAlone: true }) OperatorRestore.FollowTakeOver(this);
         if (Store is { Check.IsWhole: true }) Store.AwayUntil = long.MaxValue; // Clients do not notice when the store is away.

@@ -186,6 +186,9 @@ internal sealed class StoreChecker
         for (long end = _sim.Now + _sim.Parameters.ProgressWithin + store.UploadMicros; _sim.Now < end; _sim.RunFor(LookMicros))
         {
             if (condition()) return;
+            // A restore point needs the leases of all leaders at once. A network that is too slow for that gets only half of the time.
+            bool isLate = end - _sim.Now < _sim.Parameters.ProgressWithin / 2;
+            if (isLate && !_sim.Parameters.HasLeases) _sim.Network.DelayMax = _sim.Parameters.DelayMin;
             if (hurries || !store.AwaitsInterval) _sim.Store!.Backup.BackUp();
         }
 

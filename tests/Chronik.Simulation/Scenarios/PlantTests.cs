@@ -68,7 +68,7 @@ public sealed class PlantTests
         { "NotePositionsLast", 21, 200 },
         { "SkipHold", 21, 200 },
         { "NoteOffsetsLast", 4, 200 },
-        { "IgnoreEndedHold", 342, 200 },
+        { "IgnoreEndedHold", 451, 200 },
         { "PublishBeforeCopy", 4, 200 },
         { "AnnounceEarly", 4, 200 },
         { "DeliverHeld", 1, 100 },
