@@ -20,7 +20,8 @@ namespace Chronik.Replication;
 /// <param name="inherited">The delivery that an earlier leader has left open.</param>
 internal sealed class DeliverySender(GroupContext group, IStepper raft, string name, IDeliverySource source, Delivery? inherited)
 {
-    private const long FirstProducerId = 1L << 62; // Far above the ids of clients, which the controller counts from 0.
+    public const long FirstProducerId = 1L << 62; // Far above the ids of clients, which the controller counts from 0.
+
     private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);

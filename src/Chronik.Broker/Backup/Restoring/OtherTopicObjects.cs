@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
 
 namespace Chronik.Broker.Backup;
 
@@ -52,8 +53,10 @@ internal sealed class OtherTopicObjects(
         return new RangeContent(content.Batches, [.. content.Aborts.Select(abort => abort with { ProducerId = Shift(abort.ProducerId) })]);
     }
 
-    /// <summary>The mask keeps the id from becoming negative if the sum overflows.</summary>
-    private static long Shift(long producerId) => (producerId + ProducerIdShift) & long.MaxValue;
+    /// <summary>The highest ids wrap around to the first one of the brokers, so that none becomes the id of a client.</summary>
+    private static long Shift(long producerId) => producerId <= long.MaxValue - ProducerIdShift
+        ? producerId + ProducerIdShift
+        : DeliverySender.FirstProducerId + (producerId % ProducerIdShift);
 
     private bool TryCopy(RemoteRange range)
     {
