@@ -28,6 +28,9 @@ internal static class RecoveryGaps
     /// <summary>Records name their schema by its id, and producers cache it.</summary>
     public const int SchemaIds = 1_000_000;
 
+    /// <summary>An election raises the epoch by little, so half of a recovery's jump tells the two apart.</summary>
+    public static bool IsRecoveryBetween(int earlierEpoch, int laterEpoch) => laterEpoch - earlierEpoch >= Epochs / 2;
+
     /// <summary>Rises with each recovery of a cluster or of its predecessors; 0 if there was none.</summary>
     public static int CountRecoveries(long nextProducerId) => (int)(nextProducerId / ProducerIds);
 }

@@ -45,6 +45,10 @@ public readonly record struct RemoteRange(
 
     internal bool Contains(RemoteRange other) => First <= other.First && other.Next <= Next;
 
-    /// <summary>An election raises the epoch by little, and a recovery by about <see cref="RecoveryGaps.Epochs"/>.</summary>
-    internal bool IsOfSameCluster(RemoteRange other) => Math.Abs(Epoch.Value - other.Epoch.Value) < RecoveryGaps.Epochs / 2;
+    /// <summary>True if this object can end the part of a log that a recovery has kept. A rewrite's objects need their list.</summary>
+    internal bool IsUploadEndingAt(KafkaOffset end) => Next == end && !IsRewritten;
+
+    internal bool IsOfClusterBefore(int epoch) => RecoveryGaps.IsRecoveryBetween(Epoch.Value, epoch);
+
+    internal bool IsOfSameCluster(RemoteRange other) => !IsOfClusterBefore(other.Epoch.Value) && !other.IsOfClusterBefore(Epoch.Value);
 }

@@ -27,7 +27,7 @@ internal sealed record FormerEnd(int Epoch, long Offset)
         }
     }
 
-    public bool IsPassedBy(RemoteRange range) => Epoch - range.Epoch.Value >= RecoveryGaps.Epochs / 2 && range.Next.Value > Offset;
+    public bool IsPassedBy(RemoteRange range) => range.IsOfClusterBefore(Epoch) && range.Next.Value > Offset;
 
     public bool Divides(RemoteRange range) => IsPassedBy(range) && range.First.Value < Offset;
 

@@ -92,6 +92,27 @@ public sealed record RestorePlan
         return planned.Epoch ?? Epoch;
     }
 
+    /// <summary>Leaves out the ranges of former clusters that this plan has cut off, or that come after its end.</summary>
+    internal IEnumerable<RemoteRange> Keep(PartitionId partition, IEnumerable<RemoteRange> stored)
+    {
+        if (TryFind(partition) is not { } planned) return stored;
+        int formerEpoch = FormerEpochOf(partition);
+        KafkaOffset end = planned.End;
+        IEnumerable<RemoteRange> ranges = stored.Where(range => !planned.HasCutOff(range));
+        // If no object outside a rewrite ends where the plan ends, a range that crosses that end is shortened to it.
+        bool lacksEnd = planned.Cut is null && !ranges.Any(range => range.IsUploadEndingAt(end));
+        return Kept();
+
+        IEnumerable<RemoteRange> Kept()
+        {
+            foreach (RemoteRange range in ranges)
+            {
+                if (range.Epoch.Value > formerEpoch || planned.MayReference(range)) yield return range;
+                else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
+            }
+        }
+    }
+
     /// <summary>Returns the plan with a change applied to each partition.</summary>
     internal RestorePlan MapPartitions(Func<RestoredTopic, RestoredPartition, RestoredPartition> change)
     {

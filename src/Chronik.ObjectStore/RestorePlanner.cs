@@ -20,7 +20,16 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     private readonly Dictionary<string, StoredPositions> _positions =
         StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
 
-    private readonly Lazy<RestorePlan?> _restoreBeforeOwner = new(() => ReadRestoreBefore(store, owner, cancellation));
+    private readonly Lazy<RestorePlan?> _restoreBeforeOwner =
+        new(() => StoredOwner.ReadPlansBefore(store, owner, cancellation).FirstOrDefault(earlier => !earlier.Plan.IsTakeOver).Plan);
+
+    // The oldest first. Only their ends matter, so each partition keeps only its last range.
+    private readonly List<(int Owner, RestorePlan Plan)> _earlierEnds =
+    [
+        .. StoredOwner.ReadPlansBefore(store, owner, cancellation)
+            .Select(earlier => (earlier.Owner, earlier.Plan.MapPartitions((_, plan) => plan.WithRanges(plan.Chosen().TakeLast(1)))))
+            .Reverse(),
+    ];
 
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
     public RestorePlan? PreviousPlan { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
@@ -68,7 +77,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             int formerEpoch = laterRestore?.FormerEpochOf(partition) ?? 0;
             int lastEpoch = ownerAfterAsOf <= owner && formerEpoch > 0 ? formerEpoch : int.MaxValue;
             bool isBeforeRestore = lastEpoch < int.MaxValue;
-            IEnumerable<RemoteRange> stored = isBeforeRestore && hasCutRanges ? itsObjects.Ranges : RangesOf(itsObjects);
+            IEnumerable<RemoteRange> stored =
+                isBeforeRestore && hasCutRanges ? RangesBefore(ownerAfterAsOf, itsObjects) : RangesOf(itsObjects);
             List<RangeList> lists = [.. RangeList.Among(itsObjects.Notes, partition).Where(list => list.Epoch <= lastEpoch)];
             IEnumerable<RemoteRange> ranges = stored.Where(range => range.Epoch.Value <= lastEpoch);
 
@@ -104,27 +114,6 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     {
         RestorePlan? restore = PreviousPlan is { IsTakeOver: true } ? _restoreBeforeOwner.Value : PreviousPlan;
         return new RestoredGaps(restore?.Find(partition).Chosen() ?? []);
-    }
-
-    /// <summary>The plan of the last restore before an owner. Null if there was none, or if an owner object is damaged.</summary>
-    private static RestorePlan? ReadRestoreBefore(IObjectStore store, int owner, CancellationToken cancellation)
-    {
-        // The store's first owner has no plan.
-        for (int number = owner - 1; number > 1; number--)
-        {
-            string key = StoreKeys.Owner(number);
-            if (store.Read(key, cancellation) is not { } bytes) continue;
-            try
-            {
-                if (StoredJson.ReadOwner(key, bytes).Restores is { IsTakeOver: false } plan) return plan;
-            }
-            catch (ObjectStoreException)
-            {
-                return null; // The old plan only improves the choice of ranges, so its damage must not stop a restore.
-            }
-        }
-
-        return null;
     }
 
     /// <summary>
@@ -302,22 +291,16 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         return new Choice(list!.Object.Key, RemoteRanges.ChooseKept(listed, ranges));
     }
 
-    /// <summary>
-    /// The partition's usable ranges: those that the owner wrote, and those of the former cluster as far as the owner has restored them.
-    /// </summary>
-    public IEnumerable<RemoteRange> RangesOf(PartitionObjects objects)
+    /// <summary>The partition's usable ranges: the owner's, and those of former clusters as far as each recovery has kept them.</summary>
+    public IEnumerable<RemoteRange> RangesOf(PartitionObjects objects) =>
+        PreviousPlan?.Keep(objects.Id, RangesBefore(owner, objects)) ?? RangesBefore(owner, objects);
+
+    /// <summary>The ranges that the recoveries before this owner have not left behind.</summary>
+    private IEnumerable<RemoteRange> RangesBefore(int number, PartitionObjects objects)
     {
-        RestoredPartition former = PreviousPlan?.Find(objects.Id) ?? RestoredPartition.Empty;
-        int formerEpoch = FormerEpochOf(objects.Id);
-        KafkaOffset end = former.End;
-        IEnumerable<RemoteRange> ranges = objects.Ranges.Where(range => !former.HasCutOff(range));
-        // If no object outside a rewrite ends where the former plan ends, a range that crosses that end is shortened to it.
-        bool lacksEnd = former.Cut is null && !ranges.Any(range => range.Next == end && !range.IsRewritten);
-        foreach (RemoteRange range in ranges)
-        {
-            if (range.Epoch.Value > formerEpoch || former.MayReference(range)) yield return range;
-            else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
-        }
+        IEnumerable<RemoteRange> ranges = objects.Ranges;
+        foreach ((_, RestorePlan plan) in _earlierEnds.Where(earlier => earlier.Owner < number)) ranges = plan.Keep(objects.Id, ranges);
+        return ranges;
     }
 
     private int FormerEpochOf(PartitionId partition) => PreviousPlan?.FormerEpochOf(partition) ?? 0;

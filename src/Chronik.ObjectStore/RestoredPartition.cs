@@ -224,7 +224,7 @@ public sealed record RestoredPartition
             List<RemoteRange> shortened = [.. usable.Where(range => !BelongsToRewrite(range) && end.Divides(range)).Select(end.Shorten)];
             usable = usable.Where(range => BelongsToRewrite(range) || !end.IsPassedBy(range));
             // No object has the name of a shortened range, so one that really ends there is better.
-            if (usable.Append(last).Any(range => range.Next.Value == end.Offset && !range.IsRewritten))
+            if (usable.Append(last).Any(range => range.IsUploadEndingAt(new KafkaOffset(end.Offset))))
                 spare = spare.Concat(shortened.Where(range => range.IsJoined));
             else usable = usable.Concat(shortened);
         }

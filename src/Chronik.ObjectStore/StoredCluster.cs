@@ -83,6 +83,31 @@ public sealed record StoredOwner
     internal static StoredOwner? Read(IObjectStore store, int number, CancellationToken cancellation) =>
         store.Read(StoreKeys.Owner(number), cancellation) is { } bytes ? StoredJson.ReadOwner(StoreKeys.Owner(number), bytes) : null;
 
+    /// <summary>
+    /// The plans of the owners before a number, the newest first. They end at a damaged owner object: old plans only improve the choice of
+    /// ranges, so their damage must not stop a restore.
+    /// </summary>
+    internal static IEnumerable<(int Owner, RestorePlan Plan)> ReadPlansBefore(IObjectStore store, int owner, CancellationToken cancellation)
+    {
+        // The store's first owner has no plan.
+        for (int number = owner - 1; number > 1; number--)
+        {
+            string key = StoreKeys.Owner(number);
+            if (store.Read(key, cancellation) is not { } bytes) continue;
+            RestorePlan? plan;
+            try
+            {
+                plan = StoredJson.ReadOwner(key, bytes).Restores;
+            }
+            catch (ObjectStoreException)
+            {
+                yield break;
+            }
+
+            if (plan is not null) yield return (number, plan);
+        }
+    }
+
     /// <summary>False if another owner has the number.</summary>
     internal bool TryWrite(IObjectStore store, int number, CancellationToken cancellation) =>
         store.TryCreate(StoreKeys.Owner(number), StoredJson.ToBytes(this), cancellation);

@@ -135,6 +135,33 @@ public sealed class RestoredGapsTests
         Assert.Equal(_uploads, plan.Partitions[0].Chosen());
     }
 
+    [Fact]
+    public void Deleted_records_come_back_without_those_that_a_recovery_before_the_last_has_left_behind()
+    {
+        RemoteRange leftBehind = Range(30, 35);
+        Restore();
+        Create(leftBehind);
+        Upload(Range(PointEnd, End) with { LogStart = new KafkaOffset(PointEnd) });
+        Restore();
+        RestorePlanner planner = NewPlanner();
+
+        RestoredTopic plan = planner.PlanKept(_topic, planner.List(_topic), DateTimeOffset.MaxValue, expiredUntil: DateTimeOffset.MinValue);
+
+        Assert.Equal(_uploads, plan.Partitions[0].Chosen());
+    }
+
+    [Fact]
+    public void What_a_recovery_before_the_last_has_left_behind_fills_no_gap()
+    {
+        RemoteRange leftBehind = Range(30, 35);
+        Restore();
+        Create(leftBehind);
+        Upload(Range(PointEnd, End));
+        Restore();
+
+        Assert.Equal(_uploads, NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen());
+    }
+
     private void AssertRestoreTakes(RemoteRange rewritten)
     {
         RestoredPartition plan = NewPlanner().PlanRestore().Find(Id);

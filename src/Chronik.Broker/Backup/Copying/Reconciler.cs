@@ -123,9 +123,7 @@ internal sealed class Reconciler(BackupContext context, StoreDeletions deletions
         if (range.WrittenIn == view.Epoch.Value) return !state.HasWritten;
         IEnumerable<int> epochs = view.Epochs.Starts.Select(start => start.Epoch.Value);
         int nextEpoch = epochs.FirstOrDefault(epoch => epoch > range.Epoch.Value, view.Epoch.Value);
-        // An election raises the epoch by little, and a recovery by about RecoveryGaps.Epochs. Half of that tells the two apart.
-        bool precedesRecovery = nextEpoch - range.Epoch.Value >= RecoveryGaps.Epochs / 2;
-        return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view) && !precedesRecovery;
+        return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view) && !range.IsOfClusterBefore(nextEpoch);
     }
 
     /// <summary>

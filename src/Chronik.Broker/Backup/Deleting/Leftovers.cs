@@ -57,13 +57,12 @@ internal sealed class Leftovers(BackupContext context, StepInput input, Cancella
 
     /// <summary>
     /// True if a recovery's jump may have skipped the range's last records. The log may not know the epochs of records that are only in the
-    /// store. So this is assumed if the listed object for the range's last offset is only in the store, and is from a later cluster: its
-    /// epoch is higher by more than half a jump.
+    /// store. So this is assumed if the listed object for the range's last offset is only in the store, and is from a later cluster.
     /// </summary>
     private bool MayEndInGap(RemoteRange range)
     {
         if (range.Next <= _view.LogStartOffset) return false;
         if (_view.Remote.FindFrom(new KafkaOffset(range.Next.Value - 1)) is not { IsRewritten: false } listed) return false;
-        return !_view.IsLocal(listed) && listed.Epoch.Value - range.Epoch.Value > RecoveryGaps.Epochs / 2;
+        return !_view.IsLocal(listed) && range.IsOfClusterBefore(listed.Epoch.Value);
     }
 }
