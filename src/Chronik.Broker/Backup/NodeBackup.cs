@@ -41,7 +41,7 @@ internal sealed class NodeBackup
     public static RestoredTopicAnswer Describe(RestoredTopic topic)
     {
         long records = topic.Partitions.Sum(partition => RemoteRanges.CountRecords(partition.Chosen(), partition.Begin, partition.End));
-        long missing = topic.Partitions.Sum(partition => RemoteRanges.CountMissing(partition.Chosen()));
+        long missing = topic.Partitions.SelectMany(partition => partition.FindGaps()).Sum(gap => gap.Last - gap.First + 1);
         return new RestoredTopicAnswer(topic.Topic.Name, topic.Partitions.Count, records, missing, topic.LatestUpload?.ToUniversalTime())
         {
             Cut = topic.Partitions.Sum(partition => partition.CutRecords ?? 0),

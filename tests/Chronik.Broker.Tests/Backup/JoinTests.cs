@@ -48,21 +48,6 @@ public sealed class JoinTests : IDisposable
     }
 
     [Fact]
-    public async Task An_undo_lists_the_store_again_if_an_object_of_its_plan_does_not_show()
-    {
-        await using NodeFixture node = await StartWithAsync(Options);
-        Partition orders = await CreateAsync(node);
-        string late = RangeKeys(_store, orders)[2];
-        int listings = 0;
-        _store.IsUnlisted = key => key == late && node.Node.Metadata.Topics.ContainsKey("undone") && ++listings == 1;
-
-        await node.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone"), default);
-
-        Assert.Equal(Numbers(Records), await AllValuesAsync(node, await ServedAsync(node, "undone")));
-        Assert.InRange(listings, 2, int.MaxValue);
-    }
-
-    [Fact]
     public async Task A_joined_object_says_which_transactions_were_aborted()
     {
         await using NodeFixture node = await StartWithAsync(Options);

@@ -1,5 +1,6 @@
 using Chronik.Broker.Backup;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
@@ -119,6 +120,52 @@ public sealed class TopicRestoreTests
 
         static RecordBatchBuilder FirstBatch(ReadOnlySpan<byte> value) =>
             new RecordBatchBuilder { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }.Add(1_000, null, value.ToArray());
+    }
+
+    [Fact]
+    public async Task The_producer_id_of_a_delivery_stays_above_those_of_clients()
+    {
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
+        Partition orders = await node.CreateAsync("orders", 1, Copied);
+        await AppendInTransactionAsync(node, orders, producer: long.MaxValue - 7, sequence: 0);
+        await EndAsync(node, orders, producer: long.MaxValue - 7, isCommit: false);
+
+        Partition undone = await UndoAsync(node, _request);
+
+        await UploadedAsync(undone);
+        RangeRead read = await node.Node.RemoteReader!.ReadAsync(undone, undone.View.Remote.Ranges[0]);
+        Assert.InRange(new RecordBatchView(read.Content!.Batches.Span).ProducerId, 1L << 62, long.MaxValue - 8);
+    }
+
+    [Fact]
+    public async Task The_store_is_listed_again_if_an_object_of_the_plan_does_not_show()
+    {
+        using HoldingStore store = new();
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(store) with { UploadInterval = TimeSpan.FromDays(1) });
+        Partition orders = await node.CreateAsync("orders", 1, Copied);
+        await CopyOneByOneAsync(node, orders, 4);
+        string late = RangeKeys(store, orders)[2];
+        int listings = 0;
+        store.IsUnlisted = key => key == late && node.Node.Metadata.Topics.ContainsKey("undone") && ++listings == 1;
+
+        Assert.Equal(["0", "1", "2", "3"], NodeFixture.Values(await UndoAsync(node, _request)));
+        Assert.InRange(listings, 2, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task The_plan_counts_and_names_the_missing_records_at_the_start_and_in_the_middle()
+    {
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store) with { UploadInterval = TimeSpan.FromDays(1) });
+        Partition orders = await node.CreateAsync("orders", 1, Copied);
+        await CopyOneByOneAsync(node, orders, 4);
+        await DeleteTopicAsync(node);
+        List<string> keys = RangeKeys(_store, orders);
+        _store.Delete([keys[0], keys[2]], default);
+
+        RestoreAnswer plan = await node.Node.Backup.RestoreAsync(_request with { IsDry = true }, default);
+
+        Assert.Equal((2, 2), (plan.Topics[0].Records, plan.Topics[0].Missing));
+        Assert.Contains(plan.Notes!, note => note.Contains("orders-0 from 0 to 0, orders-0 from 2 to 2", StringComparison.Ordinal));
     }
 
     [Fact]

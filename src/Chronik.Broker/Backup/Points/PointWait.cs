@@ -11,9 +11,12 @@ internal sealed class PointWait(PartitionBackups backups, IReplicaCalls replicas
     private readonly NodePoints _points = backups.Points;
     private readonly TimeProvider _time = backups.Node.Time;
 
-    public string Obstacle => _points.ControllerReport is { LeftOut: [var first, ..] }
-        ? $"the restore point leaves out {first}"
-        : $"the restore point waits for {_points.ControllerReport.Obstacle?.ToString() ?? "the controller or the store"}";
+    public string Obstacle => _points.ControllerReport switch
+    {
+        { LeftOut: [var first, ..] } => $"the restore point leaves out {first}",
+        { Obstacle: { } obstacle } => $"the restore point waits for {obstacle}",
+        _ => "the controller has not stored the restore point yet",
+    };
 
     /// <summary>Waits for a point that leaves nothing out. False if the caller gives up. Below level 7 there are no points.</summary>
     public bool Await(Func<bool> keepsWaiting, CancellationToken cancellation)

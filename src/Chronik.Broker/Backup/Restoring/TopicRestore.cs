@@ -64,7 +64,7 @@ internal sealed class TopicRestore(
         if (highestPartition >= topic.Partitions.Count)
             throw new ObjectStoreException($"{request.Name} has no partition {highestPartition}: it has {topic.Partitions.Count}");
 
-        notes.AddGaps(topic, knowsDeletions: true);
+        notes.AddGaps(topic with { Topic = kept.Latest }, knowsDeletions: true);
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
         SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
         IEnumerable<RestoredPartition> cut = topic.Partitions.Select(ApplyCut);
