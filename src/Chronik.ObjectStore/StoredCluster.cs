@@ -84,22 +84,20 @@ public sealed record StoredOwner
         store.Read(StoreKeys.Owner(number), cancellation) is { } bytes ? StoredJson.ReadOwner(StoreKeys.Owner(number), bytes) : null;
 
     /// <summary>
-    /// The plans of the owners before a number, the newest first. They end at a damaged owner object: old plans only improve the choice of
-    /// ranges, so their damage must not stop a restore.
+    /// The plans of the owners before a number, the newest first. They end at an owner object that is damaged or archived. Old plans
+    /// only improve the choice of ranges, so that must not stop a restore.
     /// </summary>
     internal static IEnumerable<(int Owner, RestorePlan Plan)> ReadPlansBefore(IObjectStore store, int owner, CancellationToken cancellation)
     {
         // The store's first owner has no plan.
         for (int number = owner - 1; number > 1; number--)
         {
-            string key = StoreKeys.Owner(number);
-            if (store.Read(key, cancellation) is not { } bytes) continue;
             RestorePlan? plan;
             try
             {
-                plan = StoredJson.ReadOwner(key, bytes).Restores;
+                plan = Read(store, number, cancellation)?.Restores;
             }
-            catch (ObjectStoreException)
+            catch (ObjectStoreException failure) when (!failure.IsTransient)
             {
                 yield break;
             }
