@@ -8,6 +8,7 @@ namespace Chronik.ObjectStore;
 internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
 {
     private const string UnfinishedPrefix = ".unfinished-";
+    private const int CreationAttempts = 3;
 
     public string Name => folder;
 
@@ -16,11 +17,10 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
         string path = PathOf(key);
         string parent = Path.GetDirectoryName(path)!;
         if (File.Exists(path)) return SyncIfSameContent(path, content);
-        Directory.CreateDirectory(parent);
         string unfinished = Path.Combine(parent, UnfinishedPrefix + Guid.NewGuid().ToString("N"));
         try
         {
-            using (IDiskFile file = disk.Open(unfinished, DiskOpen.CreateNew))
+            using (IDiskFile file = CreateWithFolder(unfinished))
             {
                 HideFromOtherUsers(unfinished);
                 file.Write(content.Span, 0);
@@ -98,16 +98,18 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
             if (File.Exists(path)) disk.Delete(path);
             return true;
         }, cancellation));
+        foreach (string prefix in keys.Select(PrefixOf).Distinct()) DeleteEmptyFolders(prefix);
     }
 
     /// <remarks>If a write is still running, it fails when it tries to give the deleted file its final name.</remarks>
     public void DeleteUnfinished(string prefix, CancellationToken cancellation) => Call(() =>
     {
-        foreach (string path in FilesBelow(prefix).Where(IsUnfinished).Select(PathOf).ToList())
+        foreach (string key in FilesBelow(prefix).Where(IsUnfinished).ToList())
         {
             cancellation.ThrowIfCancellationRequested();
-            disk.Delete(path);
-            disk.SyncDirectory(Path.GetDirectoryName(path)!); // The file may hold erased values, which must not return.
+            disk.Delete(PathOf(key));
+            SyncNearestFolder(PrefixOf(key)); // The file may hold erased values, which must not return.
+            DeleteEmptyFolders(PrefixOf(key));
         }
 
         return true;
@@ -119,14 +121,70 @@ internal sealed class FolderStore(string folder, IDisk disk) : IScannedStore
 
     private static bool IsUnfinished(string key) => Path.GetFileName(key).StartsWith(UnfinishedPrefix, StringComparison.Ordinal);
 
+    private static string PrefixOf(string key) => key[..Math.Max(0, key.LastIndexOf('/'))];
+
+    /// <summary>Another node may delete the folder while it is still empty.</summary>
+    private IDiskFile CreateWithFolder(string path)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+                return disk.Open(path, DiskOpen.CreateNew);
+            }
+            catch (Exception gone) when (gone is DirectoryNotFoundException or FileNotFoundException && attempt < CreationAttempts)
+            {
+                if (!Directory.Exists(folder)) throw;
+            }
+        }
+    }
+
+    /// <summary>Another node may have deleted the folder once it was empty.</summary>
+    private void SyncNearestFolder(string prefix)
+    {
+        try
+        {
+            disk.SyncDirectory(PathOf(prefix));
+        }
+        catch (IOException) when (prefix.Length > 0 && !Directory.Exists(PathOf(prefix)))
+        {
+            SyncNearestFolder(PrefixOf(prefix));
+        }
+    }
+
+    /// <summary>Otherwise each deleted partition would leave a folder. The few folders at the top stay.</summary>
+    private void DeleteEmptyFolders(string prefix)
+    {
+        try
+        {
+            for (; prefix.Contains('/', StringComparison.Ordinal); prefix = PrefixOf(prefix))
+            {
+                if (Directory.EnumerateFileSystemEntries(PathOf(prefix)).Any()) return;
+                Directory.Delete(PathOf(prefix));
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Another node has filled or deleted the folder meanwhile.
+        }
+    }
+
     /// <summary>The names of all files with a prefix, written as keys.</summary>
     private IEnumerable<string> FilesBelow(string prefix)
     {
         string parent = Path.Combine(folder, prefix[..(prefix.LastIndexOf('/') + 1)]);
         if (!Directory.Exists(parent)) return [];
-        return Directory.EnumerateFiles(parent, "*", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
-            .Where(key => key.StartsWith(prefix, StringComparison.Ordinal));
+        try
+        {
+            return Directory.EnumerateFiles(parent, "*", SearchOption.AllDirectories)
+                .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
+                .Where(key => key.StartsWith(prefix, StringComparison.Ordinal));
+        }
+        catch (DirectoryNotFoundException) when (Directory.Exists(folder))
+        {
+            return []; // Its last object has just been deleted.
+        }
     }
 
     /// <summary>

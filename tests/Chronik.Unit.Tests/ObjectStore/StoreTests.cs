@@ -18,6 +18,19 @@ public sealed class StoreTests : IDisposable
     [Fact]
     public void A_folder_keeps_what_was_written_first() => StoreDuties.Check(StoreLocation.Open(_folder));
 
+    [Fact]
+    public void The_folders_of_deleted_objects_are_deleted_too()
+    {
+        using IObjectStore store = StoreLocation.Open(_folder);
+        string[] keys = ["topics/gone/0/a", "topics/gone/1/a", "topics/kept/0/a"];
+        foreach (string key in (string[])[.. keys, "topics/kept/0/b"]) store.TryCreate(key, new byte[1], default);
+
+        store.Delete(keys, default);
+
+        Assert.Equal("kept", Path.GetFileName(Assert.Single(Directory.GetDirectories(Path.Combine(_folder, "topics")))));
+        Assert.Equal("topics/kept/0/b", Assert.Single(store.List("topics/", default)).Key);
+    }
+
     [LinuxFact]
     [System.Runtime.Versioning.SupportedOSPlatform("linux")]
     public void Other_users_cannot_read_the_objects_in_a_folder()
