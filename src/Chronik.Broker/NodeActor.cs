@@ -43,7 +43,8 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
         // The worker must see that a take-over is under way. So it is created before /partitions, which ends the take-over.
         _objectStore = new ObjectStoreWorker(setup.Backup.Backups, setup.Backup.Replicas, Context.System);
-        IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
+        Dictionary<TopicId, TopicConfig> stored = MetadataLog.StoredConfigs(setup.Node.Storage, setup.Controller.Settings);
+        IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions, stored)), "partitions");
         IActorRef groups = Context.ActorOf(
             Props.Create(() => new CoordinatorsActor(
                 TopicNames.ConsumerOffsets, setup.Groups.Coordinators, setup.Partitions, setup.Groups.Coordinator)),

@@ -12,8 +12,8 @@ internal sealed class Members
     {
         _state = state;
         History = new MembershipHistory(restart.SnapshotIndex, restart.Membership);
-        foreach (LogEntry entry in restart.Entries)
-            if (entry.Kind == EntryKind.Membership) History.Add(entry.Index, Membership.Read(entry.Payload.Span));
+        foreach (LogEntry entry in restart.Entries.Where(entry => entry.Kind == EntryKind.Membership))
+            History.Add(entry.Index, restart.ReadMembership?.Invoke(entry.Index) ?? Membership.Read(entry.Payload.Span));
         Own = new Progress(state.Self);
         FormQuorum();
     }

@@ -47,6 +47,12 @@ public sealed class RaftEffects
     /// </summary>
     public List<LogEntry> Committed { get; } = [];
 
+    /// <summary>
+    /// True if this step has committed <see cref="StoredEntries"/>. They are too many for <see cref="Committed"/>, so the shell applies
+    /// <see cref="RaftCore.UnappliedTo"/> instead.
+    /// </summary>
+    internal bool CommitsStored { get; set; }
+
     /// <summary>Reads that may proceed once their index is applied.</summary>
     public List<ReadGrant> ReadsGranted { get; } = [];
 
@@ -85,7 +91,8 @@ public sealed class RaftEffects
         Messages.Clear();
         AfterWrite.Clear();
         Committed.Clear();
-        if (Committed.Capacity > KeptEntries) Committed.Capacity = 0; // A restart made it as large as the log after the checkpoint.
+        if (Committed.Capacity > KeptEntries) Committed.Capacity = 0; // A follower that was far behind has made it large.
+        CommitsStored = false;
         ReadsGranted.Clear();
         ReadsRefused.Clear();
         SnapshotsNeeded.Clear();

@@ -8,6 +8,7 @@ namespace Chronik.Raft;
 /// </summary>
 /// <remarks>
 /// Invariant: base &lt;= applied &lt;= last. The base entry is the last one that a checkpoint covers; its term is still known.
+/// The unapplied entries begin with the stored ones, which a restart has found on disk. The tail follows them.
 /// </remarks>
 internal sealed class RaftLog
 {
@@ -17,6 +18,8 @@ internal sealed class RaftLog
     private LogEntry[] _tail = []; // A ring of the unapplied entries. Its length is a power of two, so a mask wraps an index.
     private int _tailHead;
     private int _tailCount;
+    private StoredEntries? _stored;
+    private int _storedCount; // Those that are neither applied nor truncated.
     private KafkaOffset _appliedOffset; // The log end offset after the last applied entry.
     private LogIndex _onDiskOnly; // Payloads up to this entry may be on disk only.
 
@@ -27,44 +30,57 @@ internal sealed class RaftLog
 
     public LogIndex Applied { get; private set; }
 
-    public LogIndex Last => Applied + _tailCount;
+    /// <summary>The entry before the tail.</summary>
+    public LogIndex LastStored => Applied + _storedCount;
+
+    public LogIndex Last => LastStored + _tailCount;
 
     public Term LastTerm => _terms[^1].Term;
 
     /// <summary>The last entry whose payload is only on disk. Later payloads are in memory.</summary>
     public LogIndex LastOnDiskOnly => Applied > _onDiskOnly ? Applied : _onDiskOnly;
 
-    public KafkaOffset NextOffset => _tailCount == 0 ? _appliedOffset : Unapplied(Last).NextOffset;
+    public KafkaOffset NextOffset => Last == Applied ? _appliedOffset : Unapplied(Last).NextOffset;
 
     public void Append(in LogEntry entry)
     {
-        Invariant.Require(entry.Index == Last.Next);
-        Invariant.Require(entry.Term >= LastTerm);
-        Invariant.Require(entry.Kind == EntryKind.Batch ? entry.NextOffset > NextOffset : entry.NextOffset == NextOffset);
-        if (entry.Term > LastTerm) _terms.Add(new TermStart(entry.Index, entry.Term));
+        Admit(entry);
         if (_tailCount == _tail.Length) Grow();
         _tail[(_tailHead + _tailCount) & (_tail.Length - 1)] = entry;
         _tailCount++;
+    }
+
+    /// <summary>Begins an empty log with these entries, and does not copy them.</summary>
+    public void BeginWith(StoredEntries stored)
+    {
+        Invariant.Require(Last == Base);
+        foreach (LogEntry entry in stored)
+        {
+            Admit(entry);
+            _stored = stored;
+            _storedCount++;
+        }
     }
 
     /// <summary>Removes the entries from <paramref name="index"/> on. None of them may be applied.</summary>
     public void TruncateFrom(LogIndex index)
     {
         Invariant.Require(index > Applied && index <= Last);
-        while (Last >= index)
+        while (_tailCount > 0 && Last >= index)
         {
+            InTail(Last) = default;
             _tailCount--;
-            _tail[(_tailHead + _tailCount) & (_tail.Length - 1)] = default;
         }
 
+        DropStored((int)(Last.Next - index));
         while (_terms[^1].From >= index) _terms.RemoveAt(_terms.Count - 1);
         if (_onDiskOnly >= index) _onDiskOnly = index.Previous;
     }
 
-    public ref readonly LogEntry Unapplied(LogIndex index)
+    public LogEntry Unapplied(LogIndex index)
     {
         Invariant.Require(index > Applied && index <= Last);
-        return ref _tail[(_tailHead + (int)(index - Applied) - 1) & (_tail.Length - 1)];
+        return index <= LastStored ? _stored![(int)(index - _stored.First)] : InTail(index);
     }
 
     /// <summary>Called when entries up to <paramref name="through"/> are durable: their payloads can be read from disk.</summary>
@@ -75,9 +91,9 @@ internal sealed class RaftLog
 
     public void ForgetPayloads(LogIndex through)
     {
-        for (LogIndex index = Applied.Next; index <= through; index = index.Next)
+        for (LogIndex index = LastStored.Next; index <= through; index = index.Next)
         {
-            ref LogEntry entry = ref _tail[(_tailHead + (int)(index - Applied) - 1) & (_tail.Length - 1)];
+            ref LogEntry entry = ref InTail(index);
             entry = entry with { Payload = default };
         }
 
@@ -117,7 +133,8 @@ internal sealed class RaftLog
         Invariant.Require(through >= Applied && through <= Last);
         if (through == Applied) return;
         _appliedOffset = Unapplied(through).NextOffset;
-        int count = (int)(through - Applied);
+        int count = (int)Math.Max(0, through - LastStored);
+        DropStored((int)(through - Applied) - count);
         for (int i = 0; i < count; i++)
         {
             _tail[_tailHead] = default; // Another owner may reuse the payload's buffer from now on.
@@ -127,7 +144,7 @@ internal sealed class RaftLog
         _tailCount -= count;
         Applied = through;
         if (_tailCount > 0 || _tail.Length <= MaxKeptTailLength) return;
-        _tail = []; // A restart or a slow disk has made it large.
+        _tail = []; // A slow disk has made it large.
         _tailHead = 0;
     }
 
@@ -147,6 +164,7 @@ internal sealed class RaftLog
         _tail = [];
         _tailHead = 0;
         _tailCount = 0;
+        DropStored(_storedCount);
         _terms.Clear();
         _terms.Add(new TermStart(index, term));
         _appliedOffset = nextOffset;
@@ -154,6 +172,22 @@ internal sealed class RaftLog
         Base = index;
         Applied = index;
     }
+
+    private void Admit(in LogEntry entry)
+    {
+        Invariant.Require(entry.Index == Last.Next);
+        Invariant.Require(entry.Term >= LastTerm);
+        Invariant.Require(entry.Kind == EntryKind.Batch ? entry.NextOffset > NextOffset : entry.NextOffset == NextOffset);
+        if (entry.Term > LastTerm) _terms.Add(new TermStart(entry.Index, entry.Term));
+    }
+
+    private void DropStored(int count)
+    {
+        _storedCount -= count;
+        if (_storedCount == 0) _stored = null;
+    }
+
+    private ref LogEntry InTail(LogIndex index) => ref _tail[(_tailHead + (int)(index - LastStored) - 1) & (_tail.Length - 1)];
 
     private void Grow()
     {

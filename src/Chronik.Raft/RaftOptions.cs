@@ -72,6 +72,9 @@ public sealed class RaftRestart
     /// </summary>
     public IReadOnlyList<LogEntry> Entries { get; init; } = [];
 
+    /// <summary>Reads a change of the membership whose payload is not in <see cref="Entries"/>.</summary>
+    internal Func<LogIndex, Membership>? ReadMembership { get; init; }
+
     /// <summary>
     /// True if this node has lost, or may have lost, votes or entries that were durable. It then neither votes nor starts elections nor
     /// counts, until a leader knows that nothing it may have forgotten matters (<see cref="RaftEffects.Recovered"/>). Messages to or from

@@ -21,7 +21,8 @@ internal sealed class RaftState
         IsRecovering = restart.IsRecovering;
         Life = new LogIndex(restart.Life);
         Log = new RaftLog(restart.SnapshotIndex, restart.SnapshotTerm, restart.SnapshotNextOffset);
-        foreach (LogEntry entry in restart.Entries) Log.Append(entry);
+        if (restart.Entries is StoredEntries stored) Log.BeginWith(stored);
+        else foreach (LogEntry entry in restart.Entries) Log.Append(entry);
         Invariant.Require(Log.LastTerm <= Term);
         Log.LeavePayloadsOnDisk(Log.Last);
         CommitIndex = restart.SnapshotIndex;
@@ -102,8 +103,11 @@ internal sealed class RaftState
 
     public void Commit(LogIndex through)
     {
-        for (LogIndex index = CommitIndex.Next; index <= through; index = index.Next) Effects.Committed.Add(Log.Unapplied(index));
-        if (through > CommitIndex) CommitIndex = through;
+        if (through <= CommitIndex) return;
+        Effects.CommitsStored |= CommitIndex < Log.LastStored;
+        LogIndex first = CommitIndex < Log.LastStored ? Log.LastStored.Next : CommitIndex.Next;
+        for (LogIndex index = first; index <= through; index = index.Next) Effects.Committed.Add(Log.Unapplied(index));
+        CommitIndex = through;
     }
 
     /// <summary>

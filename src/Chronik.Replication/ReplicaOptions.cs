@@ -65,6 +65,12 @@ internal sealed record ReplicaOptions(
     public LogOptions Log { get; init; } = LogOptions.Default;
 
     /// <summary>
+    /// The topic's settings before this node's start, if the present ones are not known yet. They only divide the replayed batches into
+    /// segments.
+    /// </summary>
+    public TopicConfig? StoredConfig { get; init; }
+
+    /// <summary>
     /// Set if this node has lost promises that it may have made to the group: a number that no earlier life of the replica had
     /// (<see cref="RaftRestart.Life"/>). The replica has no vote until the leader gives it back.
     /// </summary>

@@ -19,7 +19,8 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
         try
         {
             (_members, EpochHistory epochs) = ReplicaState.Read(state, producers);
-            PartitionLog log = node.Storage.OpenLog(options.Group, StateMachine.LogOptionsOf(options.Config, options));
+            LogOptions logOptions = StateMachine.LogOptionsOf(options.StoredConfig ?? options.Config, options);
+            PartitionLog log = node.Storage.OpenLog(options.Group, logOptions);
             KafkaOffset appliedNext = _recovered?.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
             StateMachine machine = new(options, node, log, epochs, producers, ReplicaState.ReadParts(state), appliedNext);
             machine.ForgetAborted();
@@ -34,7 +35,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
 
     public RaftCore OpenCore(out HeldPayloads held)
     {
-        IReadOnlyList<LogEntry> entries = EntriesWithMembers();
+        IReadOnlyList<LogEntry> entries = _recovered?.Entries ?? [];
         HardState hardState = _recovered?.HardState ?? new HardState(Term.Zero, NodeId.None);
         Checkpoint? checkpoint = _recovered?.Checkpoint;
         RaftCore core = new(options.Raft, new RaftRestart
@@ -46,16 +47,11 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
             // A checkpoint has no voters if the replica knew none, and no entry has named any.
             Membership = _members is { Voters.IsEmpty: false } ? _members : new Membership(options.Voters),
             Entries = entries,
+            ReadMembership = ReadMembership,
             IsRecovering = options.RecoveringLife.HasValue,
             Life = options.RecoveringLife ?? 0,
         });
-        held = new HeldPayloads(core.FirstIndex.Previous);
-        foreach (LogEntry entry in entries)
-        {
-            held.Add(entry.Index, entry.Payload);
-            entry.Payload.Release();
-        }
-
+        held = new HeldPayloads(core.FirstIndex.Previous, onDisk: entries.Count);
         return core;
     }
 
@@ -63,26 +59,24 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
     public static bool IsDamage(Exception failure, ReplicaServices node) =>
         failure is (StorageException { IsConfirmedDamage: true } or InvalidDataException) && node.Storage.Failure is null;
 
-    /// <summary>The recovered entries. Those that change the membership have their payload.</summary>
-    private IReadOnlyList<LogEntry> EntriesWithMembers()
+    private Membership ReadMembership(LogIndex index)
     {
-        IReadOnlyList<LogEntry> found = _recovered?.Entries ?? [];
-        if (!found.Any(entry => entry.Kind == EntryKind.Membership)) return found;
-        return [.. found.Select(entry => entry.Kind == EntryKind.Membership
-            ? entry with { Payload = node.Storage.Wal.Read(options.Group, entry.Index) } : entry)];
+        BufferSlice payload = node.Storage.Wal.Read(options.Group, index);
+        try
+        {
+            return Membership.Read(payload.Span);
+        }
+        finally
+        {
+            payload.Release();
+        }
     }
 
     /// <summary>The last voters that this replica knows, committed or not.</summary>
     private ImmutableArray<NodeId> LastVoters()
     {
-        Membership? last = _members;
-        foreach (LogEntry entry in EntriesWithMembers())
-        {
-            if (entry.Kind != EntryKind.Membership) continue;
-            last = Membership.Read(entry.Payload.Span);
-            entry.Payload.Release();
-        }
-
+        LogEntry change = (_recovered?.Entries ?? []).LastOrDefault(entry => entry.Kind == EntryKind.Membership);
+        Membership? last = change.Kind == EntryKind.Membership ? ReadMembership(change.Index) : _members;
         return last?.Voters ?? options.Voters;
     }
 }

@@ -41,6 +41,7 @@ public sealed class NodeStorage : IDisposable
         _meters = new StorageMeters(options.Meters);
         Wal = new Wal(context, walFiles, _meters, recovery);
         ElectionTimeout = new ElectionTimeoutFile(disk, options.DataDirectory);
+        Scrub = new ScrubFile(disk, options.DataDirectory);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, context.Time, context.Ballast, _latch, () => _maintenance!.Wake());
@@ -142,6 +143,8 @@ public sealed class NodeStorage : IDisposable
     internal SetAsideFolder SetAside { get; }
 
     internal ElectionTimeoutFile ElectionTimeout { get; }
+
+    internal ScrubFile Scrub { get; }
 
     public NodeMeters Meters => _options.Meters;
 
@@ -249,6 +252,22 @@ public sealed class NodeStorage : IDisposable
                 throw new InvalidOperationException($"the log of partition {group} is open or deleted");
             files.Log = new PartitionLog(group, options, _context, _writeback, files);
             return files.Log;
+        }
+    }
+
+    /// <summary>Opens a log only for a reader. Afterwards, <see cref="OpenLog"/> may be called for the partition.</summary>
+    internal void ReadLog(PartitionId group, Action<PartitionLog> read)
+    {
+        PartitionLog log = OpenLog(group, LogOptions.Default);
+        try
+        {
+            read(log);
+        }
+        finally
+        {
+            GroupFiles files = FilesOf(group);
+            lock (files) files.Log = null;
+            log.Close();
         }
     }
 

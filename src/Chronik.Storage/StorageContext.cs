@@ -13,6 +13,8 @@ internal sealed class StorageContext(StorageOptions options, IDisk disk, BufferP
 
     public TimeProvider Time { get; } = time;
 
+    public OpenSegments OpenSegments { get; } = new(options);
+
     public FailureLatch Latch { get; } = new();
 
     public Ballast Ballast { get; } = new(disk, options.DataDirectory, options.BallastBytes);

@@ -270,9 +270,10 @@ internal sealed class StorageMaintenance(
         wal.Throttle.RecordCheckpoints(jobs.Count, time);
     }
 
-    private static void ReleaseSegments(LogCapture capture)
+    private void ReleaseSegments(LogCapture capture)
     {
         foreach (Segment segment in capture.Dirty.Concat(capture.Removed).Concat(capture.Sealed)) segment.Release();
+        context.OpenSegments.CloseSurplus();
     }
 }
 

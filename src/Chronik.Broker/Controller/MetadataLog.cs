@@ -49,6 +49,28 @@ internal static class MetadataLog
         return (image, found.Entries[^1].NextOffset);
     }
 
+    /// <summary>
+    /// The topics' settings in a node's own files, committed or not. The replay of the write-ahead log needs them, and does not wait for
+    /// the cluster. Call this before /partitions takes over the log.
+    /// </summary>
+    public static Dictionary<TopicId, TopicConfig> StoredConfigs(NodeStorage storage, BrokerSettings settings)
+    {
+        MetadataImage image = MetadataImage.Empty;
+        try
+        {
+            CopiedLog.ForEachBatch(storage, PartitionId.Metadata, skipsDamage: false, (in RecordBatchView batch) =>
+            {
+                foreach (RecordView record in batch.Records()) image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset);
+            });
+            return image.TopicsById.ToDictionary(
+                topic => topic.Key, topic => TopicConfigs.Parse(image, topic.Value, storage.Identity.NodeId, settings));
+        }
+        catch (Exception)
+        {
+            return []; // MetadataFollower and the replica will report the damage.
+        }
+    }
+
     /// <summary>A batch of records. The caller must release it.</summary>
     public static BufferSlice ToBatch(IReadOnlyList<MetadataRecord> records, long nowMs, BufferPool buffers)
     {

@@ -41,14 +41,16 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private readonly DeletionLog _deletions;
     private readonly ReplicaRemoval _removal;
     private readonly Dictionary<TopicId, TopicConfig> _configs = [];
+    private readonly Dictionary<TopicId, TopicConfig> _storedConfigs; // From before this node's start, until the present ones arrive.
     private readonly HashSet<PartitionId> _leaving = []; // Unassigned replicas whose actors have not ended yet.
     private readonly HashSet<PartitionId> _dropping = []; // Their files are being deleted.
 
     private Compactor? _compactor;
     private long _snapshotAt; // The last event that the latest snapshot covers.
 
-    public PartitionsActor(NodeContext node, LocalPartitions partitions)
+    public PartitionsActor(NodeContext node, LocalPartitions partitions, Dictionary<TopicId, TopicConfig> storedConfigs)
     {
+        _storedConfigs = storedConfigs;
         _node = node;
         _partitions = partitions;
         _damage = new DamagedReplicas(node, _replicas, partitions, _logger, this);
@@ -239,6 +241,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private void Configure(ConfigureTopic configure)
     {
         _configs[configure.Topic] = configure.Config;
+        _storedConfigs.Remove(configure.Topic);
         TellCompactor(configure.Config);
         Configure changed = new(configure.Config);
         foreach (IActorRef replica in _replicas.ActorsOf(configure.Topic)) replica.Tell(changed);
@@ -263,6 +266,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         ReplicaSpec spec = new(assigned.Name, assigned.Group, voters, ConfigOf(assigned), _partitions.Add)
         {
             IsRecovering = isLost,
+            StoredConfig = _storedConfigs.GetValueOrDefault(assigned.Group.Topic),
         };
         IActorRef replica = Context.ActorOf(new ReplicaProps(_node, spec), ActorNames.Of(assigned));
         Context.Watch(replica);

@@ -16,12 +16,13 @@ internal sealed class Applier(
     private bool _isRetryDue; // True when it is time to try again after a shortage.
 
     /// <summary>True if there are entries to apply, and no pause after a shortage.</summary>
-    public bool HasWork(RaftEffects effects) => machine.HasShortage ? _isRetryDue : effects.Committed.Count > 0;
+    public bool HasWork(RaftEffects effects) => machine.HasShortage ? _isRetryDue : effects.Committed.Count > 0 || effects.CommitsStored;
 
     public void Apply(RaftEffects effects)
     {
         bool hadShortage = machine.HasShortage;
-        List<LogEntry> committed = hadShortage ? group.Core.Unapplied() : effects.Committed;
+        IReadOnlyList<LogEntry> committed =
+            hadShortage || effects.CommitsStored ? group.Core.UnappliedTo(group.Core.CommitIndex) : effects.Committed;
         if (checkpoints.IsWritingSnapshot)
         {
             // The entries may be gone from the WAL, and the snapshot's state must still describe the log when it is installed.
@@ -48,6 +49,7 @@ internal sealed class Applier(
         }
 
         if (machine.HasShortage != hadShortage) outbox.ReplyAgain(); // Tells the leader whether this log can be written.
+        if (machine.Log.NeedsCheckpointToCloseFiles) checkpoints.Want();
         if (!machine.HasShortage) checkpoints.StartIfWanted();
     }
 

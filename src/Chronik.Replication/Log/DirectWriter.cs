@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Chronik.Model;
+using Chronik.Raft;
 using Chronik.Storage;
 
 namespace Chronik.Replication;
@@ -25,7 +26,9 @@ internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPay
         if (log.HasPlaced) return log.Place(entries);
 
         // The batches of earlier writes come first in the segment.
-        List<LogEntry> unapplied = group.Core.Unapplied(through: group.Core.LastIndex);
+        UnappliedEntries waiting = group.Core.UnappliedTo(group.Core.LastIndex);
+        if (waiting.Any(entry => entry is { Kind: EntryKind.Batch, Payload.Buffer: null })) return null; // They are only on disk.
+        List<LogEntry> unapplied = [.. waiting];
         return log.Place(CollectionsMarshal.AsSpan(unapplied), earlier: unapplied.Count - entries.Length);
     }
 }

@@ -3,19 +3,19 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>Holds a reference to the payload of every entry that is not applied yet, and releases each exactly once.</summary>
-internal sealed class HeldPayloads
+/// <param name="onDisk">How many entries a restart has found. They come first, and have no payload in memory.</param>
+internal sealed class HeldPayloads(LogIndex before, int onDisk)
 {
     private BufferSlice[] _ring = []; // Its length is a power of 2, so "& (Length - 1)" wraps an index around.
     private int _head;
     private int _count;
-    private LogIndex _before; // The entry before the first one held.
-
-    public HeldPayloads(LogIndex before) => _before = before;
+    private long _onDisk = onDisk;
+    private LogIndex _before = before; // The entry before the first one held.
 
     public long Bytes { get; private set; }
 
     /// <summary>The last entry held. If none is held, the entry before the next one.</summary>
-    public LogIndex Last => _before + _count;
+    public LogIndex Last => _before + _onDisk + _count;
 
     /// <summary>Retains the payload of the next entry.</summary>
     public void Add(LogIndex index, in BufferSlice payload)
@@ -30,6 +30,9 @@ internal sealed class HeldPayloads
     /// <summary>Releases entries up to an index, which may be after the last one.</summary>
     public void ReleaseThrough(LogIndex index)
     {
+        long withoutPayload = Math.Clamp(index - _before, 0, _onDisk);
+        _onDisk -= withoutPayload;
+        _before += withoutPayload;
         while (_count > 0 && _before < index)
         {
             ReleaseAt(_head);
@@ -47,6 +50,7 @@ internal sealed class HeldPayloads
     public void TruncateFrom(LogIndex index)
     {
         while (_count > 0 && Last >= index) ReleaseAt((_head + --_count) & (_ring.Length - 1));
+        _onDisk = Math.Clamp(index - _before.Next, 0, _onDisk);
     }
 
     private void ReleaseAt(int at)

@@ -66,7 +66,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
         return entries.Count == 0 || raft.Step(RaftInput.Propose(entries)) ? group.Core.NextOffset : null;
     }
 
-    private bool IsPending(EntryKind kind) => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == kind);
+    private bool IsPending(EntryKind kind) => group.Core.UnappliedTo(group.Core.LastIndex).Any(entry => entry.Kind == kind);
 
     /// <summary>Where the partition begins once a change is applied.</summary>
     private KafkaOffset StartAfter(RemoteLogChange change)

@@ -10,7 +10,7 @@ public static class CopiedLog
 {
     private const int ReadBytes = 1 << 20;
 
-    /// <summary>Passes every batch of a replica to a reader, in order. Call it once per group, because it opens the log.</summary>
+    /// <summary>Passes every batch of a replica to a reader, in order. The replica's log must not be open.</summary>
     public static void ForEachBatch(NodeStorage storage, PartitionId group, BatchReader reader) =>
         ForEachBatch(storage, group, skipsDamage: true, reader);
 
@@ -19,8 +19,7 @@ public static class CopiedLog
         if (!storage.Recovered.TryGetValue(group, out RecoveredGroup? found)) return;
         try
         {
-            PartitionLog log = storage.OpenLog(group, LogOptions.Default);
-            log.Walk(log.LogStartOffset, log.NextOffset, ReadBytes, reader);
+            storage.ReadLog(group, log => log.Walk(log.LogStartOffset, log.NextOffset, ReadBytes, reader));
         }
         catch (StorageException damage) when (damage.IsConfirmedDamage && skipsDamage)
         {

@@ -27,7 +27,9 @@ public sealed class LogScan : IDisposable
     }
 
     /// <summary>The first offset that is not checked yet.</summary>
-    internal KafkaOffset Next => _next;
+    internal KafkaOffset Next { get => _next; init => _next = value; }
+
+    internal KafkaOffset End { get; init; } = new(long.MaxValue);
 
     /// <summary>Checks the next piece. Returns the size of its batches in bytes, and 0 at the end of the log.</summary>
     /// <param name="bytes">Bytes to read. A larger batch is read as a whole.</param>
@@ -37,6 +39,7 @@ public sealed class LogScan : IDisposable
     /// <exception cref="IOException">A file cannot be opened or read for a reason that says nothing about its data.</exception>
     public int CheckNext(int bytes)
     {
+        if (_next >= End) return 0;
         while (_segment is null || _position == _segment.Bytes)
         {
             if (!MoveToNextSegment()) return 0;

@@ -26,6 +26,7 @@ public sealed class PartitionLog
     private readonly Writeback _writeback;
     private readonly Ballast _ballast;
     private readonly StorageOptions _storage;
+    private readonly OpenSegments _openSegments;
     private readonly RemovedSegments _removed;
     private readonly ReferencedFiles? _referenced; // Null if the WAL referred to no file at the start.
     private readonly long _openedAt; // A timestamp, because the time of day may be wrong at the start.
@@ -46,6 +47,7 @@ public sealed class PartitionLog
     {
         _ballast = context.Ballast;
         _storage = context.Options;
+        _openSegments = context.OpenSegments;
         _removed = new RemovedSegments(_storage.PlantedFault);
         if (found.Referenced.Count > 0 && _storage.PlantedFault != StorageFault.CutReferenced) _referenced = new(found.Referenced);
         Group = partitionId;
@@ -111,6 +113,9 @@ public sealed class PartitionLog
 
     /// <summary>The end of the log in the last checkpoint.</summary>
     internal long DurableTo => Volatile.Read(ref _durableTo);
+
+    /// <summary>True if files are scarce, and a full segment keeps its own open until they are synced. Only for the writer.</summary>
+    internal bool NeedsCheckpointToCloseFiles => _segments is [.., { Dirty: true }, _] && _disk.OpenFiles >= _storage.MaxOpenFiles() / 2;
 
     /// <summary>
     /// Opens the files for the next append. So a shortage of file handles shows before the node promises anything. Only the writer calls
@@ -290,6 +295,7 @@ public sealed class PartitionLog
         LogCapture capture = new(
             this, infos, dirty, fullIndexes, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged);
         _namesChanged = false;
+        MarkFull();
         return capture;
     }
 
@@ -303,6 +309,7 @@ public sealed class PartitionLog
         foreach (Segment segment in segments)
         {
             _writeback.Forget(segment);
+            segment.LeaveLog();
             segment.Release();
         }
 
@@ -327,6 +334,7 @@ public sealed class PartitionLog
         _segments = [.. segments[..from], replacement, .. segments[to..]];
         _namesChanged = true;
         Remove(segments.AsSpan(from, to - from));
+        if (!replacement.Dirty) replacement.MarkFull(_openSegments);
     }
 
     /// <summary>A checkpoint now holds the log up to this offset, with this cleaning state. Thread-safe.</summary>
@@ -338,6 +346,9 @@ public sealed class PartitionLog
 
     /// <summary>Starts a check of all segments. The caller disposes it.</summary>
     public LogScan Scan() => new(this, _pool);
+
+    /// <summary>Starts a check with the segment of an offset. It ends at the log's present end, however fast the log grows.</summary>
+    internal LogScan ScanFrom(KafkaOffset offset) => new(this, _pool) { Next = offset, End = NextOffset };
 
     internal bool Has(Segment segment) => Array.IndexOf(_segments, segment) >= 0;
 
@@ -475,6 +486,7 @@ public sealed class PartitionLog
         foreach (Segment segment in segments)
         {
             _writeback.Forget(segment);
+            segment.LeaveLog();
             _removed.Add(segment);
         }
     }
@@ -492,6 +504,12 @@ public sealed class PartitionLog
         IEnumerable<SegmentName> names = _segments.Select(segment => segment.Name).Concat(referenced.Select(file => file.Name));
         Compaction.Recover(stored?.Cleaning ?? CleaningState.None, names);
         foreach (ReferencedFile file in referenced) KeepReferenced(file);
+        MarkFull();
+    }
+
+    private void MarkFull()
+    {
+        foreach (Segment segment in _segments.SkipLast(1).Where(segment => !segment.Dirty)) segment.MarkFull(_openSegments);
     }
 
     /// <summary>Keeps the bytes of a file that the WAL refers to, for <see cref="AdoptPlaced"/>.</summary>

@@ -22,6 +22,7 @@ internal sealed class Segment
     private readonly string _path;
     private IDiskFile? _log;
     private IDiskFile? _indexFile;
+    private volatile OpenSegments? _openSegments; // Set while the segment is full, and in its log.
     private int _references = 1;
     private long _bytes;
     private long _placedTo;
@@ -189,6 +190,36 @@ internal sealed class Segment
         Volatile.Write(ref _references, 1);
     }
 
+    /// <summary>The writer no longer uses the files without a reference, so that other threads may close them.</summary>
+    public void MarkFull(OpenSegments open)
+    {
+        if (_openSegments is not null) return;
+        _openSegments = open;
+        if (_log is not null || _indexFile is not null) open.Add(this);
+    }
+
+    /// <summary>Call this before the log's reference is given away. Otherwise the last reader's reference could be taken for it.</summary>
+    public void LeaveLog()
+    {
+        lock (_openLock) _openSegments = null;
+    }
+
+    /// <summary>False if the files are in use. Those of a segment that has left its log are closed by the last release.</summary>
+    public bool TryCloseFull()
+    {
+        if (!_openLock.TryEnter()) return false;
+        try
+        {
+            if (_openSegments is null) return true;
+            CloseFiles();
+            return _log is null && _indexFile is null;
+        }
+        finally
+        {
+            _openLock.Exit();
+        }
+    }
+
     /// <returns>True if the segment has no references left: its files are closed, and no reader can acquire it.</returns>
     public bool Release()
     {
@@ -303,8 +334,10 @@ internal sealed class Segment
         lock (_openLock)
         {
             if (file is null) Volatile.Write(ref file, Open(path, DiskOpen.ReadWrite));
-            return file!;
         }
+
+        _openSegments?.Add(this); // The caller has a reference, so this file stays open.
+        return file!;
     }
 
     private IDiskFile Open(string path, DiskOpen mode)

@@ -5,7 +5,7 @@ namespace Chronik.Storage;
 /// <summary>One partition while the WAL is read: its checkpoint, and the records after it.</summary>
 internal sealed class RecoveringGroup
 {
-    private readonly List<LogEntry> _entries = [];
+    private readonly StoredEntries _entries = new();
     private readonly List<ReferencedFile> _references = []; // One for each entry that is a reference.
 
     public RecoveringGroup(PartitionId id, StoredCheckpoint? stored)
@@ -48,7 +48,7 @@ internal sealed class RecoveringGroup
     {
         if (index <= Index.Last.Next) Gap = null;
         Index.TruncateFrom(index);
-        while (_entries.Count > 0 && _entries[^1].Index >= index) _entries.RemoveAt(_entries.Count - 1);
+        _entries.TruncateFrom(index);
         while (_references.Count > 0 && _references[^1].Last >= index) _references.RemoveAt(_references.Count - 1);
     }
 

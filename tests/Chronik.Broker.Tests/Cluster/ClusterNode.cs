@@ -58,7 +58,7 @@ internal sealed class ClusterNode : IAsyncDisposable
             Metadata = Metadata,
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, Storage.Meters, options.Time, _system) : null,
         };
-        _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
+        _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local, new())));
         Backups = new PartitionBackups(Context, _local);
         ReplicaCalls calls = new(Context, Backups, new(Hub, new()));
         if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(Backups, calls, _system);

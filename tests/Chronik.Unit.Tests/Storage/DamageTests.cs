@@ -228,6 +228,18 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
+    public void A_scan_that_is_continued_skips_earlier_segments_and_ends_although_the_log_grows()
+    {
+        Fill(40);
+        long size = _log.SizeBytes;
+        using LogScan scan = _log.ScanFrom(new KafkaOffset(_log.Segments[1].BaseOffset));
+        long bytes = 0;
+        for (int done; (done = scan.CheckNext(1)) > 0; Assert.InRange(bytes += done, 1, size))
+            Make.AppendTo(_log, _pool, Make.Batch(_log.NextOffset.Value, 1));
+        Assert.Equal(size - _log.Segments[0].Bytes, bytes);
+    }
+
+    [Fact]
     public void A_scan_continues_at_the_new_start_of_a_shortened_log()
     {
         Fill(40);

@@ -60,6 +60,37 @@ public sealed class FileDiskTests : IDisposable
     }
 
     [Fact]
+    public async Task Readers_of_many_old_segments_keep_few_files_open_while_the_log_is_shortened()
+    {
+        const int Allowed = 32;
+        FileDisk disk = new();
+        using NodeStorage storage = Make.Open(disk, Make.Small(_directory) with { MaxOpenFiles = () => Allowed }, _pool);
+        int before = disk.OpenFiles;
+        PartitionLog log = storage.OpenLog(Make.GroupA, new LogOptions { SegmentBytes = 1 });
+        List<byte[]> batches = Make.Fill(log, _pool, 60);
+        Assert.True(log.NeedsCheckpointToCloseFiles);
+        Make.Checkpoint(storage, log, 1);
+        Assert.False(log.NeedsCheckpointToCloseFiles);
+        Assert.Equal(batches.SelectMany(batch => batch), Make.ReadAll(log, KafkaOffset.Zero));
+        Assert.InRange(disk.OpenFiles - before, 1, Allowed / 2);
+
+        // A reader holds the last reference to a deleted segment, while the others make many files close.
+        Segment[] segments = log.Segments;
+        using FileRecords held = log.Read(KafkaOffset.Zero, log.NextOffset, 1, atLeastOneBatch: true)!;
+        KafkaOffset start = new(segments[10].BaseOffset);
+        log.DeleteBefore(start);
+        Make.Checkpoint(storage, log, 2);
+        byte[] rest = [.. batches.Skip(10).SelectMany(batch => batch)];
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() =>
+        {
+            for (int i = 0; i < 10; i++) Assert.Equal(rest, Make.ReadAll(log, start));
+        })));
+        byte[] first = new byte[held.Length];
+        held.CopyTo(first);
+        Assert.Equal(batches[0], first);
+    }
+
+    [Fact]
     public async Task Segments_are_checkpointed_and_read_from_files()
     {
         byte[] batch = Make.Batch(0, 5);

@@ -14,12 +14,13 @@ namespace Chronik.Broker.Partitions;
 /// <code>
 ///   own timer - Continue >| scrubber |-- ReportDamage -> the replica whose log is damaged
 /// </code>
-/// After a restart it starts from the beginning. It shares the thread of the snapshots, so that no request waits for its reads. The bytes
-/// that it has read do not stay in the page cache, so the next pass reads the disk again.
+/// It saves how far it has come, and continues there after a restart. It shares the thread of the snapshots, so that no request waits for
+/// its reads. The bytes that it has read do not stay in the page cache, so the next pass reads the disk again.
 /// </remarks>
 internal sealed class ScrubberActor : UntypedActor, IWithTimers
 {
     private const int ChunkBytes = 256 << 10;
+    private const int SavesInInterval = 1_000;
 
     private readonly NodeContext _node;
     private readonly LocalPartitions _partitions;
@@ -28,7 +29,9 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     private readonly Queue<Partition> _unchecked = new();
     private Partition? _partition;
     private LogScan? _scan;
-    private long _beganAt;
+    private ScrubProgress? _resumed; // Where the node's last run has stopped; only during that pass.
+    private long _beganMs;
+    private long _savedAt;
 
     public ScrubberActor(NodeContext node, LocalPartitions partitions)
     {
@@ -42,7 +45,24 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
     public static Props Props(NodeContext node, LocalPartitions partitions) =>
         Akka.Actor.Props.Create(() => new ScrubberActor(node, partitions)).WithDispatcher(SnapshotActor.Dispatcher);
 
-    protected override void PreStart() => ContinueAfter(_node.Limits.ScrubInterval / 100); // A starting node has more urgent work.
+    /// <summary>The time until the next pass. The clock may have been set back.</summary>
+    private TimeSpan Rest
+    {
+        get
+        {
+            TimeSpan age = TimeSpan.FromMilliseconds(Math.Abs(_node.Replicas.NowMs - _beganMs));
+            return age < _node.Limits.ScrubInterval ? _node.Limits.ScrubInterval - age : TimeSpan.Zero;
+        }
+    }
+
+    protected override void PreStart()
+    {
+        ScrubProgress? saved = _node.Storage.Scrub.Read();
+        _beganMs = saved?.BeganMs ?? 0;
+        _resumed = saved is { Partition: not null } ? saved : null;
+        TimeSpan least = _node.Limits.ScrubInterval / 100; // A starting node has more urgent work.
+        ContinueAfter(_resumed is null && Rest > least ? Rest : least);
+    }
 
     protected override void PostStop() => _scan?.Dispose();
 
@@ -54,6 +74,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
             int bytes = CheckNextChunk(_partition);
             if (bytes > 0)
             {
+                if (_node.Time.GetElapsedTime(_savedAt) >= _node.Limits.ScrubInterval / SavesInInterval) Save();
                 // The chunk may overdraw the token bucket. Taking 0 bytes then tells how long the next chunk must wait.
                 _rate.TakeOrGetDelay(bytes);
                 ContinueAfter(_rate.TakeOrGetDelay(0));
@@ -65,8 +86,17 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
             _partition = null;
         }
 
-        TimeSpan rest = _node.Limits.ScrubInterval - _node.Time.GetElapsedTime(_beganAt);
-        ContinueAfter(rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
+        _resumed = null;
+        Save();
+        ContinueAfter(Rest);
+    }
+
+    private static (Guid Topic, int Number) OrderOf(PartitionId id) => (id.Topic.Value, id.Partition);
+
+    private void Save()
+    {
+        _savedAt = _node.Time.GetTimestamp();
+        _node.Storage.Scrub.Write(new ScrubProgress(_beganMs, _partition?.Id, _scan?.Next ?? KafkaOffset.Zero));
     }
 
     private void ContinueAfter(TimeSpan time)
@@ -77,9 +107,11 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
 
     private void BeginPass()
     {
-        _beganAt = _node.Time.GetTimestamp();
-        foreach (Partition partition in _partitions.All)
-            if (partition.Id != PartitionId.Metadata) _unchecked.Enqueue(partition); // Every start reads the metadata completely.
+        // Every start reads the metadata completely.
+        IEnumerable<Partition> logs = _partitions.All.Where(partition => partition.Id != PartitionId.Metadata);
+        if (_resumed?.Partition is { } first) logs = logs.Where(partition => OrderOf(partition.Id).CompareTo(OrderOf(first)) >= 0);
+        else _beganMs = _node.Replicas.NowMs;
+        foreach (Partition partition in logs.OrderBy(partition => OrderOf(partition.Id))) _unchecked.Enqueue(partition);
     }
 
     /// <summary>
@@ -91,7 +123,7 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
         if (partition.PublishedView is not { Failure: null, IsRecovering: false } view) return 0;
         try
         {
-            _scan ??= view.Log.Scan();
+            _scan ??= view.Log.ScanFrom(_resumed?.Partition == partition.Id ? _resumed.Offset : KafkaOffset.Zero);
             return _scan.CheckNext(ChunkBytes);
         }
         catch (StorageException damage) when (damage.IsDamage)

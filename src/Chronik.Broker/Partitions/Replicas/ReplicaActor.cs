@@ -59,6 +59,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers, IWatchedActor
         RaftOptions raft = node.Ticker.Options.Raft with { Self = node.Self, Seed = (ulong)Random.Shared.NextInt64() };
         ReplicaOptions options = new(spec.Name, spec.Group, [.. spec.Voters], spec.Config, raft)
         {
+            StoredConfig = spec.StoredConfig,
             // A random number tells this run of a recovering replica from all its earlier runs.
             RecoveringLife = spec.IsRecovering ? Random.Shared.NextInt64() : null,
         };
@@ -276,4 +277,7 @@ internal sealed record ReplicaSpec(
     /// True when this node may have lost votes or records that it confirmed. The replica then has no vote until the leader returns it.
     /// </summary>
     public bool IsRecovering { get; init; }
+
+    /// <inheritdoc cref="ReplicaOptions.StoredConfig"/>
+    public TopicConfig? StoredConfig { get; init; }
 }
