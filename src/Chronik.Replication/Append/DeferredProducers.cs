@@ -12,8 +12,8 @@ internal sealed class DeferredProducers
 
     public void Add(in ProducerBatch batch, long nowMs)
     {
-        if (_first.Count >= MaxProducers) _first.Clear();
         (long, short) producer = (batch.ProducerId, batch.Epoch);
+        if (_first.Count >= MaxProducers && !_first.ContainsKey(producer)) ForgetOlderHalf();
         if (!_first.TryGetValue(producer, out RefusedBatch known) || batch.FirstSequence <= known.Sequence)
             _first[producer] = new RefusedBatch(batch.FirstSequence, nowMs);
     }
@@ -25,5 +25,12 @@ internal sealed class DeferredProducers
         if (batch.FirstSequence > first.Sequence && nowMs - first.AtMs < ExpirationMs) return true;
         _first.Remove((batch.ProducerId, batch.Epoch));
         return false;
+    }
+
+    /// <summary>The later batches of the newest ones may still be on their way.</summary>
+    private void ForgetOlderHalf()
+    {
+        (long, short)[] older = [.. _first.OrderBy(refused => refused.Value.AtMs).Take(MaxProducers / 2).Select(refused => refused.Key)];
+        foreach ((long, short) producer in older) _first.Remove(producer);
     }
 }
