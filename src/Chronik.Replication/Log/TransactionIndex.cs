@@ -22,15 +22,15 @@ public readonly record struct OpenTransaction(short Epoch, KafkaOffset FirstOffs
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TransactionIndex
 {
-    public static readonly TransactionIndex Empty = new([], [], []);
+    public static readonly TransactionIndex Empty = new([], [], AbortedList.Empty);
 
     private readonly ImmutableDictionary<long, OpenTransaction> _open;
     private readonly ImmutableSortedSet<(long FirstOffset, long ProducerId)> _byOffset;
-    private readonly ImmutableList<AbortedTransaction> _aborted;
+    private readonly AbortedList _aborted;
 
     private TransactionIndex(
         ImmutableDictionary<long, OpenTransaction> open, ImmutableSortedSet<(long FirstOffset, long ProducerId)> byOffset,
-        ImmutableList<AbortedTransaction> aborted)
+        AbortedList aborted)
     {
         _open = open;
         _byOffset = byOffset;
@@ -105,7 +105,7 @@ public sealed class TransactionIndex
     {
         int gone = 0;
         while (gone < _aborted.Count && _aborted[gone].LastOffset < offset) gone++;
-        return gone == 0 ? this : new(_open, _byOffset, _aborted.RemoveRange(0, gone));
+        return gone == 0 ? this : new(_open, _byOffset, _aborted.WithoutFirst(gone));
     }
 
     /// <summary>Adds the aborted transactions that another index of the same entries knows.</summary>
@@ -126,7 +126,7 @@ public sealed class TransactionIndex
             if (aborted[i].FirstOffset < laterBegin) laterBegin = aborted[i].FirstOffset;
         }
 
-        return new(_open, _byOffset, [.. aborted]);
+        return new(_open, _byOffset, AbortedList.Of(aborted));
     }
 
     internal void WriteTo(BinaryWriter writer)
@@ -154,14 +154,10 @@ public sealed class TransactionIndex
         TransactionIndex index = Empty;
         for (int left = reader.ReadInt32(); left > 0; left--)
             index = index.Begin(reader.ReadInt64(), reader.ReadInt16(), new KafkaOffset(reader.ReadInt64()));
-        ImmutableList<AbortedTransaction>.Builder aborted = ImmutableList.CreateBuilder<AbortedTransaction>();
-        for (int left = reader.ReadInt32(); left > 0; left--)
-        {
-            aborted.Add(new AbortedTransaction(
-                reader.ReadInt64(), new KafkaOffset(reader.ReadInt64()), new KafkaOffset(reader.ReadInt64()),
-                new KafkaOffset(reader.ReadInt64())));
-        }
+        IEnumerable<AbortedTransaction> aborted = Enumerable.Range(0, Math.Max(0, reader.ReadInt32()))
+            .Select(_ => new AbortedTransaction(reader.ReadInt64(), ReadOffset(), ReadOffset(), ReadOffset()));
+        return new(index._open, index._byOffset, AbortedList.Of(aborted));
 
-        return new(index._open, index._byOffset, aborted.ToImmutable());
+        KafkaOffset ReadOffset() => new(reader.ReadInt64());
     }
 }
