@@ -313,7 +313,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     /// </summary>
     public override long? UnusedSinceMs(in CommittedOffset offset)
     {
-        if (ProtocolType is not null && IsEmpty) return StateSinceMs >= 0 ? StateSinceMs : offset.CommittedAtMs;
+        if (ProtocolType is not null && IsEmpty) return Math.Max(StateSinceMs, offset.CommittedAtMs);
         bool isStable = _state == GroupState.Stable && IsConsumerGroup && SubscribedTopics is not null;
         return ProtocolType is null || isStable ? offset.CommittedAtMs : null;
     }

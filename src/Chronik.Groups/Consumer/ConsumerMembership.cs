@@ -21,6 +21,8 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     public override string TypeName => "consumer";
 
+    protected override bool KnowsSubscriptions => _expressions.All(Image.Expressions.ContainsKey);
+
     public override bool IsSubscribedTo(string topic)
     {
         _subscribedTopics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)];

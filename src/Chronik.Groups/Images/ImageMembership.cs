@@ -62,6 +62,8 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         }
     }
 
+    protected virtual bool KnowsSubscriptions => true;
+
     /// <summary>Accepts older epochs, too: reading does no harm, and some clients skip records after an error.</summary>
     public override KafkaError AdmitFetch(string? memberId, int memberEpoch)
     {
@@ -72,7 +74,15 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     public override KafkaError AdmitOffsetDeletion() => KafkaError.None;
 
-    public override long? UnusedSinceMs(in CommittedOffset offset) => offset.CommittedAtMs;
+    /// <summary>
+    /// The last member's leaving causes an assignment, whose time is in the log. While members come or go, it is not known which topics
+    /// they read.
+    /// </summary>
+    public override long? UnusedSinceMs(in CommittedOffset offset)
+    {
+        if (_isWriting || !KnowsSubscriptions) return null;
+        return IsEmpty ? Math.Max(Image.AssignedAtMs, offset.CommittedAtMs) : offset.CommittedAtMs;
+    }
 
     public override IEnumerable<CoordinatorRecord> LiveRecords() => records.Changes(Id, GroupImage<TImage, TMember>.None, Image);
 

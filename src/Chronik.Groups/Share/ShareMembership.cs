@@ -15,6 +15,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     private const int LeaderAnswerTimeoutMs = 10 * RetryMs;
 
     private PartitionSet _unconfirmed = PartitionSet.Empty; // Partitions that their leaders confirmed only to an earlier coordinator.
+    private PartitionSet _full = PartitionSet.Empty; // Partitions whose leaders have refused the group, because they have too many.
     private bool _hasAdminRequest; // True while the leaders carry out an administrator's request.
 
     /// <summary>Why the group can take no member and no admin request now; null when it can.</summary>
@@ -99,6 +100,8 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     {
         if (input.Call is { } call && WhyBusy is { } reason)
             Table.Reply(call.Token, GroupResponses.Error(input.Request!, call.Version, KafkaError.CoordinatorLoadInProgress, reason));
+        else if (input.Call is { } refused && WhyFull(input) is { } full)
+            Table.Reply(refused.Token, GroupResponses.Error(input.Request!, refused.Version, KafkaError.GroupMaxSizeReached, full), full);
         else if (input.TimerKey.Kind == GroupTimerKind.Begin) InitializePartitions();
         else base.Take(input);
     }
@@ -106,6 +109,21 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     /// <summary>Records that the leaders of some partitions have initialized or deleted their state of the group.</summary>
     public void RecordShareState(PartitionSet initialized, PartitionSet deleted) =>
         Take(new GroupInput(Call: null, Request: null, TimerKey: default, new SharesChanged(initialized, deleted)));
+
+    /// <summary>Null unless the member wants a topic of which it cannot get all partitions. It would otherwise wait in silence.</summary>
+    private string? WhyFull(GroupInput input)
+    {
+        if (_full.Count == 0 || input.Request is not ShareGroupHeartbeatRequest { MemberEpoch: >= 0 } heartbeat) return null;
+        List<string> wanted = heartbeat.SubscribedTopicNames ?? Image.Members.GetValueOrDefault(input.MemberId)?.Topics.ToList() ?? [];
+        foreach (GrantedPartition partition in _full.Intersect(Image.Initializing))
+        {
+            if (Table.Topics!.FindTopic(partition.Id.Topic) is not { } topic || !wanted.Contains(topic.Name)) continue;
+            return $"{topic.Name}-{partition.Id.Partition} has {ShareLimits.GroupsOfPartition} share groups, its fixed limit. "
+                + "Delete those that nobody uses; 'chronik group list' shows them as Empty.";
+        }
+
+        return null;
+    }
 
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
     private void InitializePartitions()
@@ -132,12 +150,15 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     private void OnLeadersAnswered(PartitionSet requested, IReadOnlyList<ShareAnswer> answers)
     {
         if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
-        IEnumerable<GrantedPartition> succeeded = requested.Where((_, i) => answers[i].Error == KafkaError.None);
-        PartitionSet confirmed = PartitionSet.From(succeeded.Select(partition => partition.Id));
+        PartitionSet confirmed = AnsweredWith(KafkaError.None);
+        _full = AnsweredWith(KafkaError.GroupMaxSizeReached);
         if (confirmed.Count < requested.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
         _unconfirmed = _unconfirmed.Except(confirmed);
         PartitionSet initialized = confirmed.Intersect(Image.Initializing);
         if (initialized.Count > 0) RecordShareState(initialized, deleted: PartitionSet.Empty);
+
+        PartitionSet AnsweredWith(KafkaError error) =>
+            PartitionSet.From(requested.Where((_, i) => answers[i].Error == error).Select(partition => partition.Id));
     }
 
     protected override int SessionTimeoutOf(ShareGroupMember member) => Config.Share.SessionTimeoutMs;

@@ -7,6 +7,10 @@ namespace Chronik.Groups.Tests;
 public class RetentionTests
 {
     private const long Day = 86_400_000;
+    private const long Hour = 3_600_000;
+
+    private static readonly GroupLimits Hourly =
+        new() { OffsetsRetentionMs = Hour, OffsetsRetentionCheckMs = 5_000, InitialRebalanceDelayMs = 0 };
 
     [Fact]
     public void Offsets_without_members_expire_a_week_after_their_commit()
@@ -22,6 +26,57 @@ public class RetentionTests
         Assert.Equal(0, rig.Core.GroupCount);
         rig.Restart();
         Assert.Equal(0, rig.Core.GroupCount);
+    }
+
+    [Theory]
+    [InlineData("consumer")]
+    [InlineData("streams")]
+    public void Old_offsets_count_from_the_leaving_of_the_last_member_also_after_a_restart(string type)
+    {
+        GroupRig rig = new(Hourly);
+        rig.Commit(CommitOf(1));
+        StayAndLeave(rig, type);
+        rig.Pass(Hour / 2);
+        rig.Restart();
+        rig.Pass((Hour / 2) - 1);
+        Assert.Equal(1, rig.Fetch());
+        rig.Pass(Hourly.OffsetsRetentionCheckMs + 1);
+        Assert.Equal(-1, rig.Fetch());
+    }
+
+    [Fact]
+    public void Old_offsets_stay_while_the_topics_of_a_new_members_pattern_are_not_known()
+    {
+        GroupRig rig = new(Hourly);
+        rig.Commit(CommitOf(1));
+        StayAndLeave(rig, "consumer");
+        Assert.Equal(KafkaError.None, new ConsumerClient(rig, "next") { Topics = [], Expression = "ord.*" }.Beat());
+        rig.Pass(Hourly.OffsetsRetentionCheckMs);
+        Assert.Equal(1, rig.Fetch());
+    }
+
+    [Fact]
+    public void Old_offsets_stay_while_a_member_of_another_type_begins_to_join()
+    {
+        GroupRig rig = new(Hourly);
+        rig.Commit(CommitOf(1));
+        StayAndLeave(rig, "consumer");
+        Assert.Equal(KafkaError.MemberIdRequired, rig.Join(out _, JoinOf()));
+        rig.Pass(Hour / 2);
+        Assert.Equal(1, rig.Fetch());
+    }
+
+    [Fact]
+    public void An_offset_that_an_operator_sets_in_an_empty_group_gets_the_whole_retention()
+    {
+        GroupRig rig = new(Hourly);
+        (string[] ids, int generation) = rig.Stable(1);
+        rig.Commit(CommitOf(1, ids[0], generation));
+        rig.Get<LeaveGroupResponse>(LeaveOf((ids[0], null)), 5);
+        rig.Pass(Hour - 1);
+        rig.Commit(CommitOf(2));
+        rig.Pass(Hour - 1);
+        Assert.Equal(2, rig.Fetch());
     }
 
     [Fact]
@@ -111,5 +166,15 @@ public class RetentionTests
         rig.Pass(600_000);
         Assert.Equal(0, rig.Core.GroupCount);
         Assert.Equal(KafkaError.UnknownMemberId, rig.Join(out _, JoinOf(ids[0])));
+    }
+
+    /// <summary>A member reads the topic for longer than the retention, and commits nothing.</summary>
+    private static void StayAndLeave(GroupRig rig, string type)
+    {
+        ConsumerClient consumer = new(rig, "one");
+        StreamsClient streams = new(rig, "one", "process");
+        for (long end = rig.Now + (2 * Hour); rig.Now < end; rig.Pass(20_000))
+            Assert.Equal(KafkaError.None, type == "streams" ? streams.Beat() : consumer.Beat());
+        Assert.Equal(KafkaError.None, type == "streams" ? streams.Leave() : consumer.Leave());
     }
 }

@@ -24,6 +24,22 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void Members_hear_that_a_partition_has_too_many_groups_and_go_on_once_it_has_room()
+    {
+        Beat("one", 0, out ShareGroupHeartbeatResponse joined);
+        Answer(order => order.Partitions.Select((_, i) => new ShareAnswer(i == 2 ? KafkaError.GroupMaxSizeReached : KafkaError.None)));
+        Assert.Equal(KafkaError.GroupMaxSizeReached, Beat("one", joined.MemberEpoch, out ShareGroupHeartbeatResponse refused));
+        Assert.StartsWith("orders-2 has 1000 share groups", refused.ErrorMessage);
+        Assert.Equal(KafkaError.None, Beat("one", -1, out _));
+
+        _rig.Pass(1_000);
+        Answer();
+        Join("two");
+        _rig.Pass(1_000);
+        Assert.Equal([0, 1, 2, 3], Assignment("two"));
+    }
+
+    [Fact]
     public void A_further_member_gets_all_partitions_with_its_first_heartbeat()
     {
         Join("one");
