@@ -190,11 +190,11 @@ groups:
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
       - alert: ChronikMemoryAccountNearRefusal
-        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas"} / chronik_memory_limit_bytes > 0.7
+        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas|producers|offsets|transactions"} / chronik_memory_limit_bytes > 0.7
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: 'The account {{ $labels.account }} of {{ $labels.instance }} will soon refuse new keys, scheduled records or schemas'
+          summary: 'The account {{ $labels.account }} of {{ $labels.instance }} will soon refuse anything new'
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
       - alert: ChronikKeyIndexBlocked

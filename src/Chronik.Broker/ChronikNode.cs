@@ -192,6 +192,14 @@ public sealed class ChronikNode : IBrokerNode
 
     internal MemoryAccount ScheduleMemory => _parts.Node.Replicas.ScheduleMemory.Account;
 
+    internal MemoryAccount ProducerMemory => _parts.Node.Replicas.ProducerMemory;
+
+    internal MemoryAccount AbortMemory => _parts.Node.Replicas.AbortMemory;
+
+    internal MemoryAccount OffsetMemory => _parts.OffsetMemory;
+
+    internal MemoryAccount TransactionMemory => _parts.TransactionMemory;
+
     public Partition? Find(TopicPartition name) =>
         Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic) ? Find(topic.Id, name.Partition) : null;
 

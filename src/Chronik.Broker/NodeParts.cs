@@ -137,6 +137,8 @@ internal sealed class NodeParts : IDisposable
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
             () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time, options.Settings.SchemaMemory));
+        OffsetMemory = new MemoryAccount(options.Settings.OffsetMemory);
+        TransactionMemory = new MemoryAccount(options.Settings.TransactionMemory);
         Requests = new NodeRequests(identity.NodeId, rpc, Published);
         RestartSetup restarts = new(Node, Partitions, peers, Locator.InSyncOf, rpc.AskAsync);
         _sync = new SyncCheck(restarts);
@@ -157,6 +159,10 @@ internal sealed class NodeParts : IDisposable
     public RemoteReader? RemoteReader { get; }
 
     public BrokerSettings Settings { get; }
+
+    public MemoryAccount OffsetMemory { get; }
+
+    public MemoryAccount TransactionMemory { get; }
 
     public LocalPartitions Partitions { get; } = new();
 
@@ -218,7 +224,7 @@ internal sealed class NodeParts : IDisposable
         new CoordinatorsSetup(
             GroupCoordinators,
             partition => GroupCoordinatorActor.Props(
-                Node, partition, _topics, options.GroupLimits,
+                Node, partition, _topics, options.GroupLimits with { OffsetMemory = OffsetMemory },
                 group => GroupConfigs.Parse(Published.Image, group, Node.Self, Settings), Shares.SendAsync)),
         new CoordinatorsSetup(
             TransactionCoordinators,
@@ -259,6 +265,7 @@ internal sealed class NodeParts : IDisposable
     {
         TimeoutMaxMs = BrokerConfigs.IntValue(Published.Image, Node.Self, Settings, "transaction.max.timeout.ms"),
         IdExpirationMs = BrokerConfigs.IntValue(Published.Image, Node.Self, Settings, "transactional.id.expiration.ms"),
+        Memory = TransactionMemory,
     };
 
     private ClusterBootstrapSetup Bootstrap(ActorSystem system, ClusterOptions cluster) => new(

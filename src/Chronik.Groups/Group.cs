@@ -5,10 +5,14 @@ namespace Chronik.Groups;
 /// </summary>
 internal sealed class Group
 {
+    private readonly GroupTable _table;
+
     /// <summary>A new group is classic and empty. Groups that only have offsets stay so.</summary>
     public Group(string id, GroupTable table)
     {
+        _table = table;
         Id = id;
+        Offsets = new GroupOffsets(table);
         Membership = new ClassicMembership(this, table);
     }
 
@@ -22,7 +26,7 @@ internal sealed class Group
     /// <summary>The state's name, as clients see it.</summary>
     public string StateName => IsDead ? nameof(GroupState.Dead) : Membership.StateName;
 
-    public GroupOffsets Offsets { get; } = new();
+    public GroupOffsets Offsets { get; }
 
     /// <summary>Offsets that take effect when their transaction commits.</summary>
     public PendingOffsets PendingOffsets { get; } = new();
@@ -39,12 +43,16 @@ internal sealed class Group
     /// </summary>
     public bool AwaitsSweep { get; set; }
 
+    /// <summary>When the group's type last changed. The new membership does not know when the old one's last member has left.</summary>
+    public long TypeChangedAtMs { get; private set; }
+
     /// <summary>Changes the group's type. Offsets stay; members stay only if the caller gives them to the next membership.</summary>
     public T ChangeMembership<T>(T next)
         where T : Membership
     {
         // The first write of the new membership also deletes the records of the old one.
         next.PendingTombstones = Membership.IsUnused ? [] : [.. Membership.Tombstones()];
+        if (!Membership.IsUnused) TypeChangedAtMs = _table.Now;
         Membership.Unload();
         Membership = next;
         return next;

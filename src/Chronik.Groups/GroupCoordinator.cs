@@ -154,10 +154,11 @@ public sealed class GroupCoordinator : Coordinator
 
     public override long EstimateLiveBytes() => _log.EstimateLiveBytes();
 
-    /// <summary>Gives back this coordinator's part of <see cref="GroupLimits.Memory"/>. The last call.</summary>
+    /// <summary>Gives back this coordinator's part of the node's memory accounts. The last call.</summary>
     public void Abandon()
     {
         foreach (Group group in _table.Groups.Values) group.Membership.Unload();
+        _table.Memory.EndCounting();
     }
 
     protected override void FinishLoading() => _log.FinishLoading();

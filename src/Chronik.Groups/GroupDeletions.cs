@@ -53,15 +53,8 @@ internal sealed class GroupDeletions(GroupTable table)
         AppendTombstones(group, group.Offsets.Partitions(), group.Membership.Tombstones(), error =>
         {
             settled(error);
-            if (error == KafkaError.None)
-            {
-                table.OffsetCount -= group.Offsets.Count;
-                table.Groups.Remove(group.Id);
-            }
-            else
-            {
-                group.IsDead = false;
-            }
+            if (error == KafkaError.None) table.Remove(group);
+            else group.IsDead = false;
         });
     }
 
@@ -176,6 +169,7 @@ internal sealed class GroupDeletions(GroupTable table)
             foreach ((int partition, CommittedOffset offset) in offsets)
             {
                 if (group.Membership.UnusedSinceMs(offset) is not { } since) continue;
+                since = Math.Max(since, group.TypeChangedAtMs);
                 long expiresAt = offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : since + table.Limits.OffsetsRetentionMs;
                 TopicPartition key = new(topic, partition);
                 if (expiresAt <= nowMs && !group.Offsets.IsInFlight(key) && !group.PendingOffsets.Holds(key)) expired.Add(key);
@@ -223,7 +217,7 @@ internal sealed class GroupDeletions(GroupTable table)
                     foreach (TopicPartition partition in removedByThisWrite)
                     {
                         group.PendingOffsets.Remove(partition);
-                        if (group.Offsets.Remove(partition)) table.OffsetCount--;
+                        group.Offsets.Remove(partition);
                     }
                 }
 

@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Groups;
 
 /// <summary>
@@ -6,6 +8,8 @@ namespace Chronik.Groups;
 /// </summary>
 public sealed record GroupLimits
 {
+    internal const string OffsetMemoryKey = "chronik.limits.offset-memory";
+
     /// <summary>
     /// <c>group.min.session.timeout.ms</c>, default 6 s. Shorter sessions get INVALID_SESSION_TIMEOUT: a garbage collection would look like
     /// a dead member.
@@ -48,6 +52,12 @@ public sealed record GroupLimits
     /// COORDINATOR_NOT_AVAILABLE, which clients retry.
     /// </summary>
     public GroupMemory Memory { get; init; } = new();
+
+    /// <summary>
+    /// Memory for groups and their offsets, shared by coordinators. Near its limit new groups get COORDINATOR_NOT_AVAILABLE, and at the
+    /// limit further offsets do. Existing offsets can still change.
+    /// </summary>
+    internal MemoryAccount? OffsetMemory { get; init; }
 
     /// <summary>
     /// <c>groups.max-pending-members</c>, default 10,000 per group: members that got an id (KIP-394) and have not joined yet. Further ones

@@ -12,6 +12,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public const string TopicsAreUnknown = "The coordinator does not know the topics yet.";
 
+    private const int GroupBytes = 1_024; // Without members and offsets.
+
+    private readonly Dictionary<string, Group> _groups = [];
     private ShareLeaderRequests? _shares;
 
     public override GroupEffects Effects { get; } = new();
@@ -29,7 +32,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>Returns the current configs of a group by its id.</summary>
     public Func<string, GroupConfig> ConfigOf { get; set; } = _ => GroupConfig.Default;
 
-    public Dictionary<string, Group> Groups { get; } = [];
+    public IReadOnlyDictionary<string, Group> Groups => _groups;
+
+    public CoordinatorMemory Memory { get; } = new(limits.OffsetMemory, "groups and offsets", GroupLimits.OffsetMemoryKey);
 
     /// <summary>The topics of the cluster; null until the coordinator has received them.</summary>
     public ITopicCatalogue? Topics { get; set; }
@@ -81,22 +86,31 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>Returns null, with the reason, when there are too many groups.</summary>
     public Group? Create(string groupId, out string? refusal)
     {
-        refusal = null;
-        if (Groups.Count >= limits.GroupsMax)
-        {
-            refusal = $"the coordinator holds groups.max-groups = {limits.GroupsMax} groups";
-            return null;
-        }
+        refusal = Groups.Count >= limits.GroupsMax
+            ? $"the coordinator holds groups.max-groups = {limits.GroupsMax} groups"
+            : Memory.WhyNoNewcomer;
+        return refusal is null ? Add(groupId) : null;
+    }
 
+    /// <summary>Adds a group whatever the limits are.</summary>
+    public Group Add(string groupId)
+    {
         Group group = new(groupId, this);
-        Groups.Add(groupId, group);
+        _groups.Add(groupId, group);
+        Memory.Add(BytesOf(group));
         return group;
+    }
+
+    public void Remove(Group group)
+    {
+        group.Offsets.Clear();
+        if (_groups.Remove(group.Id)) Memory.Add(-BytesOf(group));
     }
 
     public void DropIfUnused(Group group)
     {
         if (group.AwaitsSweep) return;
-        if (group.IsUnused && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
+        if (group.IsUnused && Groups.TryGetValue(group.Id, out Group? current) && current == group) Remove(group);
     }
 
     /// <summary>Appends records about one group. <paramref name="settled"/> gets the error that a client is to see.</summary>
@@ -112,4 +126,6 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         }, transaction);
         group.LastWrite = LastWrite;
     }
+
+    private static long BytesOf(Group group) => GroupBytes + (sizeof(char) * group.Id.Length);
 }

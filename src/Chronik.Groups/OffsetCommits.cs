@@ -10,6 +10,9 @@ internal sealed class OffsetCommits(GroupTable table)
     /// <summary>Since this version, OffsetCommit has an error for unknown groups (KIP-848).</summary>
     private const short GroupIdNotFoundSince = 9;
 
+    /// <summary>Clients write numbers into the metadata of an offset. A full account does not stop them when these grow.</summary>
+    private const int MetadataSlackBytes = 128;
+
     public void CommitOffsets(GroupCall call, OffsetCommitRequest request)
     {
         object token = call.Token;
@@ -86,7 +89,7 @@ internal sealed class OffsetCommits(GroupTable table)
 
                 // Drops the partition's offsets in open transactions. This offset is later in the log, so it wins even if they commit.
                 group.PendingOffsets.Remove(partition);
-                if (group.Offsets.Put(partition, offset)) table.OffsetCount++;
+                group.Offsets.Put(partition, offset);
             }
 
             // The response was made for success; set the error in all partitions that were written.
@@ -108,8 +111,14 @@ internal sealed class OffsetCommits(GroupTable table)
             return KafkaError.OffsetMetadataTooLarge;
         }
 
-        if (table.OffsetCount + commitsBefore < table.Limits.OffsetsMax || group.Offsets.TryGet(partition, out _)) return KafkaError.None;
-        refusal = $"the coordinator holds groups.max-offsets = {table.Limits.OffsetsMax} offsets";
+        string? whyNot;
+        if (group.Offsets.TryGet(partition, out CommittedOffset known))
+            whyNot = table.Memory.WhyNoRoom(GroupOffsets.BytesOf(metadata) - GroupOffsets.BytesOf(known.Metadata) - MetadataSlackBytes);
+        else if (table.OffsetCount + commitsBefore >= table.Limits.OffsetsMax)
+            whyNot = $"the coordinator holds groups.max-offsets = {table.Limits.OffsetsMax} offsets";
+        else whyNot = table.Memory.WhyNoRoom(GroupOffsets.BytesOf(metadata) * (commitsBefore + 1));
+        if (whyNot is null) return KafkaError.None;
+        refusal = whyNot;
         return KafkaError.CoordinatorNotAvailable;
     }
 

@@ -92,12 +92,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     public void LoadPending(string groupId, TopicPartition partition, ReadOnlyMemory<byte>? value, CoordinatorTransaction transaction)
     {
         if (value is not { } bytes) return;
-        if (!table.Groups.TryGetValue(groupId, out Group? group))
-        {
-            group = new Group(groupId, table);
-            table.Groups.Add(groupId, group);
-        }
-
+        Group group = table.Groups.GetValueOrDefault(groupId) ?? table.Add(groupId);
         AddPendingOffset(group, transaction, partition, GroupRecords.ReadOffset(bytes));
     }
 
@@ -111,9 +106,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
                 continue;
             if (isCommit)
             {
-                foreach ((TopicPartition partition, CommittedOffset offset) in transaction.Offsets)
-                    if (group.Offsets.Put(partition, offset))
-                        table.OffsetCount++;
+                foreach ((TopicPartition partition, CommittedOffset offset) in transaction.Offsets) group.Offsets.Put(partition, offset);
             }
 
             table.DropIfUnused(group);

@@ -1,8 +1,12 @@
+using Chronik.Model;
+
 namespace Chronik.Replication;
 
 /// <summary>The limits of a node's partitions, each with its default and its effect.</summary>
 public sealed record PartitionLimits
 {
+    internal const string ProducerMemoryKey = "chronik.limits.producer-memory";
+
     /// <summary>
     /// Bytes of uncommitted appends per partition. Further appends are refused with NOT_ENOUGH_REPLICAS, which clients retry. Key:
     /// chronik.limits.partition-inflight-bytes.
@@ -18,7 +22,7 @@ public sealed record PartitionLimits
     /// <summary>
     /// Share groups that may read a partition, as each of them is part of its state. A further group gets GROUP_MAX_SIZE_REACHED. Fixed.
     /// </summary>
-    public int PartitionShareGroups { get; init; } = 1_000;
+    public int PartitionShareGroups { get; init; } = ShareLimits.GroupsOfPartition;
 
     /// <summary>
     /// How long a replica may be without the whole log before it is no longer in sync, whether its node is slow or dead. Key:
@@ -85,6 +89,9 @@ public sealed record PartitionLimits
 
     /// <summary>How often retention is applied (Kafka: log.retention.check.interval.ms). Key: chronik.retention-check-interval.</summary>
     public TimeSpan RetentionCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Bytes for the producers of all replicas of a node; 0: an eighth of the process's.</summary>
+    internal long ProducerMemory { get; init; }
 
     /// <summary>The largest batch that the broker delivers to another partition. Key: chronik.gateway.max-request-bytes.</summary>
     internal int DeliveryBytes { get; init; } = 100 << 20;

@@ -39,6 +39,12 @@ internal sealed record ReplicaServices(
 
     public ScheduleMemory ScheduleMemory { get; } = new(Limits.ScheduleMemory > 0 ? Limits.ScheduleMemory : HeapBytes / 8);
 
+    /// <summary>A leader refuses new producers when this is nearly full. Followers apply everything, so that all replicas agree.</summary>
+    public MemoryAccount ProducerMemory { get; } = new(Limits.ProducerMemory > 0 ? Limits.ProducerMemory : HeapBytes / 8);
+
+    /// <summary>Only for an alert. An abort cannot be refused, and to refuse other producers would free nothing.</summary>
+    public MemoryAccount AbortMemory { get; } = new(HeapBytes / 16);
+
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -95,6 +95,10 @@ internal sealed class NodeMetrics : IDisposable
             new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
             new("schedules", () => node.ScheduleMemory.Used, () => node.ScheduleMemory.Limit),
             new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
+            new("producers", () => node.ProducerMemory.Used, () => node.ProducerMemory.Limit),
+            new("aborts", () => node.AbortMemory.Used, () => node.AbortMemory.Limit),
+            new("offsets", () => node.OffsetMemory.Used, () => node.OffsetMemory.Limit),
+            new("transactions", () => node.TransactionMemory.Used, () => node.TransactionMemory.Limit),
         ]);
         _dispatcherDelay = _meter.CreateDurationHistogram(
             "chronik.dispatcher.delay", "Seconds that work waits for a thread of the actors' dispatcher, measured once a second.");
@@ -178,7 +182,8 @@ internal sealed class NodeMetrics : IDisposable
     {
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
-            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index, share-batches.");
+            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index, share-batches, "
+                + "producers, aborts, offsets, transactions.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

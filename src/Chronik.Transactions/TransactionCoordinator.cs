@@ -95,7 +95,11 @@ public sealed class TransactionCoordinator : Coordinator
     internal void ReleaseCommits(CommitHold hold) => Step(() => _gate.Release(hold));
 
     /// <summary>The last input. Ends any hold on commits, because the next coordinator will not enforce that hold.</summary>
-    internal void Stop() => _gate.Open();
+    internal void Stop()
+    {
+        _gate.Open();
+        _table.Memory.EndCounting();
+    }
 
     protected override void FinishLoading() => _log.FinishLoading();
 
@@ -124,15 +128,10 @@ public sealed class TransactionCoordinator : Coordinator
 
         if (!_table.Transactions.TryGetValue(id, out Transaction? transaction))
         {
-            bool isInit = call.Message is InitProducerIdRequest;
-            if (!isInit || _table.Transactions.Count >= _table.Limits.IdsMax)
-            {
-                _table.Refuse(call, isInit ? KafkaError.CoordinatorNotAvailable : KafkaError.InvalidProducerIdMapping);
-                return;
-            }
-
-            transaction = new Transaction(id);
-            _table.Transactions.Add(id, transaction);
+            if (call.Message is not InitProducerIdRequest) _table.Refuse(call, KafkaError.InvalidProducerIdMapping);
+            else if (_table.WhyNoNewId is { } reason) _table.Refuse(call, KafkaError.CoordinatorNotAvailable, reason);
+            else transaction = _table.Add(id);
+            if (transaction is null) return;
         }
 
         // Earlier requests for the same id come first.

@@ -1,9 +1,13 @@
+using Chronik.Model;
+
 namespace Chronik.Transactions;
 
 /// <summary>The limits of a coordinator. They never change while it runs.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionLimits
 {
+    internal const string MemoryKey = "chronik.limits.transaction-memory";
+
     /// <summary>
     /// <c>transaction.max.timeout.ms</c>, default 15 min. A longer timeout gets INVALID_TRANSACTION_TIMEOUT, because consumers of committed
     /// records may have to wait that long for a dead producer.
@@ -39,6 +43,9 @@ public sealed record TransactionLimits
 
     /// <summary>Partitions per transaction, default 100,000. A request that exceeds it gets INVALID_REQUEST.</summary>
     public int PartitionsMax { get; init; } = 100_000;
+
+    /// <summary>Memory for transactional ids, shared by coordinators. Near its limit, a new id gets COORDINATOR_NOT_AVAILABLE.</summary>
+    internal MemoryAccount? Memory { get; init; }
 
     internal TransactionFault PlantedFault { get; init; }
 }

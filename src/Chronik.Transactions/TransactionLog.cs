@@ -35,22 +35,18 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
         if (TransactionRecords.ReadKey(key) is not { } id) return;
         if (value is not { } bytes)
         {
-            table.Transactions.Remove(id);
+            table.Remove(id);
             return;
         }
 
-        if (!table.Transactions.TryGetValue(id, out Transaction? transaction))
-        {
-            transaction = new Transaction(id);
-            table.Transactions.Add(id, transaction);
-        }
-
+        Transaction transaction = table.Transactions.GetValueOrDefault(id) ?? table.Add(id);
         transaction.Image = TransactionRecords.ReadValue(bytes);
         transaction.DecisionOffset = offset.Value;
     }
 
     public void FinishLoading()
     {
+        table.Memory.BeginCounting();
         foreach (Transaction transaction in table.Transactions.Values.ToArray())
         {
             // A start in the future means that the previous coordinator's clock was ahead. The transaction would then time out late, and

@@ -10,15 +10,38 @@ namespace Chronik.Transactions;
 internal sealed class TransactionTable(TransactionLimits limits, Func<long> clock, Action<Transaction, TransactionCall> serve)
     : CoordinatorState(clock)
 {
+    private const int IdBytes = 512; // An estimate of the memory, without the text.
+
+    private readonly Dictionary<string, Transaction> _transactions = [];
     private readonly TimerQueue<Transaction> _timers = new();
 
     public TransactionLimits Limits => limits;
 
-    public Dictionary<string, Transaction> Transactions { get; } = [];
+    public IReadOnlyDictionary<string, Transaction> Transactions => _transactions;
+
+    public CoordinatorMemory Memory { get; } = new(limits.Memory, "transactional ids", TransactionLimits.MemoryKey);
+
+    /// <summary>Null while there is room for a new id.</summary>
+    public string? WhyNoNewId => _transactions.Count >= limits.IdsMax
+        ? $"the coordinator holds {limits.IdsMax} transactional ids, its fixed limit"
+        : Memory.WhyNoNewcomer;
 
     public override TransactionEffects Effects { get; } = new();
 
     public override long? NextDueMs => _timers.NextDueMs;
+
+    public Transaction Add(string id)
+    {
+        Transaction transaction = new(id);
+        _transactions.Add(id, transaction);
+        Memory.Add(BytesOf(id));
+        return transaction;
+    }
+
+    public void Remove(string id)
+    {
+        if (_transactions.Remove(id)) Memory.Add(-BytesOf(id));
+    }
 
     public void DeferCall(Transaction transaction, TransactionCall call)
     {
@@ -40,8 +63,7 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     {
         if (transaction is { Image: null, IsWriting: false, Waiting.Count: 0 })
         {
-            if (Transactions.TryGetValue(transaction.Id, out Transaction? known) && known == transaction)
-                Transactions.Remove(transaction.Id);
+            if (Transactions.TryGetValue(transaction.Id, out Transaction? known) && known == transaction) Remove(transaction.Id);
             _timers.Cancel(transaction);
             return;
         }
@@ -76,5 +98,9 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
 
     public void Reply(TransactionCall call, IResponseMessage response) => Reply(call.Token, response);
 
-    public void Refuse(TransactionCall call, KafkaError error) => Reply(call, TransactionResponses.Error(call.Message, error));
+    /// <param name="reason">For the log, if a limit is the cause.</param>
+    public void Refuse(TransactionCall call, KafkaError error, string? reason = null) =>
+        Reply(call.Token, TransactionResponses.Error(call.Message, error), reason);
+
+    private static long BytesOf(string id) => IdBytes + (sizeof(char) * id.Length);
 }

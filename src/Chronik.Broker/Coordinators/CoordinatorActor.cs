@@ -14,7 +14,10 @@ namespace Chronik.Broker.Coordinators;
 /// </remarks>
 internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 {
+    private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
+
     private readonly HashSet<PendingRequest> _waiting = [];
+    private long _refusalLoggedAt;
 
     protected CoordinatorActor(NodeContext node, Partition partition, long cutBytes)
     {
@@ -82,8 +85,22 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 
     protected virtual void CarryOut()
     {
-        foreach (CoordinatorReply reply in Core.Effects.Replies) Answer((PendingRequest)reply.Token, reply.Response);
+        foreach (CoordinatorReply reply in Core.Effects.Replies)
+        {
+            PendingRequest pending = (PendingRequest)reply.Token;
+            if (reply.Refusal is { } refusal) LogRefusal(pending.Request, refusal);
+            Answer(pending, reply.Response);
+        }
+
         foreach (CoordinatorWrite write in Core.Effects.Writes) Log.Write(write);
         Log.WakeAt(Core.Effects.WakeAtMs);
+    }
+
+    private void LogRefusal(ICoordinatorRequest request, string refusal)
+    {
+        if (NowMs - _refusalLoggedAt < RefusalLogInterval.TotalMilliseconds) return;
+        _refusalLoggedAt = NowMs;
+        string what = request is GroupRequest group ? $"{group.Request.ApiKey} of {group.Origin.ClientId}" : "a new transactional id";
+        Logger.Warning("{0} refused: {1}", what, refusal);
     }
 }

@@ -29,13 +29,11 @@ namespace Chronik.Broker.Coordinators;
 /// </remarks>
 internal sealed class GroupCoordinatorActor : CoordinatorActor
 {
-    private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MetadataRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly TopicSource _topics;
     private readonly ShareRequestSender _sendShareRequest;
     private readonly GroupCoordinator _core;
-    private long _refusalLoggedAt;
     private MetadataImage _metadata = MetadataImage.Empty;
     private bool _hasCurrentMetadata; // The metadata are not older than what the coordinator before this one knew.
 
@@ -149,21 +147,11 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     protected override void CarryOut()
     {
-        foreach (CoordinatorReply reply in _core.Effects.Replies)
-            if (reply.Refusal is not null)
-                LogRefusal((GroupRequest)((PendingRequest)reply.Token).Request, reply.Refusal);
         foreach (ShareOrder request in _core.Effects.Orders)
             _sendShareRequest(request, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(request.Id, answers));
         foreach (TopicSearch search in _core.Effects.Searches) Task.Run(search.Find).PipeTo(Self, failure: _ => search);
         foreach (ExpressionCheck check in _core.Effects.Checks) Task.Run(check.Run).PipeTo(Self, failure: _ => check);
         base.CarryOut();
-    }
-
-    private void LogRefusal(GroupRequest request, string refusal)
-    {
-        if (NowMs - _refusalLoggedAt < RefusalLogInterval.TotalMilliseconds) return;
-        _refusalLoggedAt = NowMs;
-        Logger.Warning("{0} of {1} refused: {2}", request.Request.ApiKey, request.Origin.ClientId, refusal);
     }
 }
 

@@ -1,4 +1,4 @@
-using Chronik.Replication;
+using Chronik.Model;
 
 namespace Chronik.Gateway.Queues;
 

@@ -33,5 +33,11 @@ public sealed class BrokerSettings
     /// <summary>Bytes for the registry's schemas and settings. 0 stands for a twelfth of the available memory.</summary>
     internal long SchemaMemory { get => field > 0 ? field : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 12; init; }
 
+    /// <summary>Bytes for the groups and offsets that this node coordinates. 0 stands for an eighth of the available memory.</summary>
+    internal long OffsetMemory { get => field > 0 ? field : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8; init; }
+
+    /// <summary>Bytes for the transactional ids that this node coordinates. 0 stands for a sixteenth of the available memory.</summary>
+    internal long TransactionMemory { get => field > 0 ? field : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16; init; }
+
     public string? Find(string key) => _configs.GetValueOrDefault(key);
 }

@@ -46,7 +46,7 @@ internal sealed class AppendValidator(
     {
         RecordBatchView batch = new(request.Batch.Span);
         ProducerBatch producer = machine.ProducerOf(batch);
-        if (FindRefusal(request, proposal) is { } refusal)
+        if ((FindRefusal(request, proposal) ?? RefuseNewcomer(request, producer)) is { } refusal)
         {
             if (refusal.Error != KafkaError.NotLeaderOrFollower && IsNewProducer(producer)) _deferred.Add(producer, group.Node.NowMs);
             Refuse(request, refusal.Error, refusal.Message);
@@ -181,6 +181,16 @@ internal sealed class AppendValidator(
         if (group.Node.Storage.Wal.Throttle.IsAtBound && !group.IsMetadata)
             return (KafkaError.NotEnoughReplicas, group.Node.Storage.Wal.Throttle.Reason);
         return null;
+    }
+
+    /// <summary>To forget other producers instead would let their retries write twice. The brokers' own writes always go on.</summary>
+    private (KafkaError Error, string Message)? RefuseNewcomer(BatchAppend request, in ProducerBatch producer)
+    {
+        MemoryAccount memory = group.Node.ProducerMemory;
+        if (producer.IsMarker || request.IsDelivery || !IsNewProducer(producer) || memory.Admits(group.Name.Topic, 0)) return null;
+        return (KafkaError.NotEnoughReplicas,
+            $"the node's producers use {memory.Describe(PartitionLimits.ProducerMemoryKey)}, "
+            + $"and new ones are refused from {MemoryAccount.NewPercent} %");
     }
 
     /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, deliveries and cancellations.</summary>

@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Replication;
 
 /// <summary>The memory of all key indexes of a node. Thread-safe.</summary>

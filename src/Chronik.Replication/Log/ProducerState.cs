@@ -14,8 +14,12 @@ internal enum ProducerBatchKind : byte
 /// <summary>One producer of a partition: its latest batches and markers, oldest first. The applied ones come before the others.</summary>
 internal sealed class ProducerState
 {
-    private readonly List<Batch> _batches = new(ProducerStates.Window);
+    private const int OwnBytes = 128; // With its place in the partition's dictionary.
+
+    private RecentBatches _batches;
     private int _appliedCount;
+
+    public int Bytes => OwnBytes + _batches.Bytes;
 
     public short Epoch => _batches[^1].Epoch;
 
@@ -39,7 +43,7 @@ internal sealed class ProducerState
     /// <summary>True if it has an open transaction, applied or only appended.</summary>
     public bool IsOpen => _batches[^1].Kind == ProducerBatchKind.Transactional;
 
-    public bool HasTransactions => CoordinatorEpoch >= 0 || _batches.Exists(batch => batch.Kind != ProducerBatchKind.Records);
+    public bool HasTransactions => CoordinatorEpoch >= 0 || _batches.Exists(from: 0, batch => batch.Kind != ProducerBatchKind.Records);
 
     /// <summary>The offset of its last marker; unknown if a batch follows.</summary>
     public KafkaOffset LastMarker =>
@@ -71,7 +75,8 @@ internal sealed class ProducerState
         // A marker has no sequence. Later records continue the sequence before the marker, or start at 0 in a new epoch.
         bool keepsSequence = batch.IsMarker && _batches.Count > 0 && _batches[^1].Epoch == batch.Epoch;
         int last = keepsSequence ? _batches[^1].LastSequence : batch.LastSequence;
-        _batches.Add(new Batch(batch.Kind, batch.Epoch, batch.FirstSequence, last, baseOffset, nextOffset, batch.TimestampMs));
+        uint offsets = (uint)(nextOffset - baseOffset);
+        _batches.Add(new RecentBatch(batch.Kind, batch.Epoch, batch.FirstSequence, last, baseOffset, offsets, batch.TimestampMs));
     }
 
     public void Apply(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
@@ -102,7 +107,7 @@ internal sealed class ProducerState
             _batches[count] = _batches[marker];
         }
 
-        _batches.RemoveRange(0, count);
+        _batches.RemoveFirst(count);
         _appliedCount -= count;
     }
 
@@ -118,9 +123,9 @@ internal sealed class ProducerState
     {
         int kept = _appliedCount;
         while (kept < _batches.Count && _batches[kept].BaseOffset < from) kept++;
-        bool dropsMarker = _batches.FindIndex(kept, batch => batch.IsMarker) >= 0;
+        bool dropsMarker = _batches.Exists(from: kept, batch => batch.IsMarker);
         if (dropsMarker) Decision--; // The coordinator's retry of the dropped marker must not count as a duplicate.
-        _batches.RemoveRange(kept, _batches.Count - kept);
+        _batches.KeepFirst(kept);
         return kept > 0;
     }
 
@@ -128,7 +133,7 @@ internal sealed class ProducerState
     {
         for (int i = _batches.Count - 1; i >= Math.Max(0, _batches.Count - ProducerStates.Window); i--)
         {
-            Batch batch = _batches[i];
+            RecentBatch batch = _batches[i];
             if (batch.FirstSequence != firstSequence || batch.Epoch != Epoch) continue;
             if (lastSequence is not null && batch.LastSequence != lastSequence) continue;
             original = new OriginalBatch(batch.BaseOffset, batch.TimestampMs);
@@ -147,7 +152,7 @@ internal sealed class ProducerState
         writer.Write((byte)_appliedCount);
         for (int i = 0; i < _appliedCount; i++)
         {
-            Batch batch = _batches[i];
+            RecentBatch batch = _batches[i];
             if (hasTransactions) writer.Write((byte)batch.Kind);
             writer.Write(batch.FirstSequence);
             writer.Write(batch.LastSequence);
@@ -164,25 +169,15 @@ internal sealed class ProducerState
         if (hasTransactions) producer.CoordinatorEpoch = reader.ReadInt32();
         for (int left = reader.ReadByte(); left > 0; left--)
         {
-            Batch batch = new(
-                hasTransactions ? (ProducerBatchKind)reader.ReadByte() : ProducerBatchKind.Records,
-                epoch,
-                reader.ReadInt32(),
-                reader.ReadInt32(),
-                new KafkaOffset(reader.ReadInt64()),
-                new KafkaOffset(reader.ReadInt64()),
-                reader.ReadInt64());
-            producer._batches.Add(batch);
+            ProducerBatchKind kind = hasTransactions ? (ProducerBatchKind)reader.ReadByte() : ProducerBatchKind.Records;
+            int firstSequence = reader.ReadInt32();
+            int lastSequence = reader.ReadInt32();
+            KafkaOffset baseOffset = new(reader.ReadInt64());
+            uint offsets = (uint)(reader.ReadInt64() - baseOffset.Value);
+            producer._batches.Add(new RecentBatch(kind, epoch, firstSequence, lastSequence, baseOffset, offsets, reader.ReadInt64()));
         }
 
         producer._appliedCount = producer._batches.Count;
         return producer;
-    }
-
-    private readonly record struct Batch(
-        ProducerBatchKind Kind, short Epoch, int FirstSequence, int LastSequence, KafkaOffset BaseOffset, KafkaOffset NextOffset,
-        long TimestampMs)
-    {
-        public bool IsMarker => Kind is ProducerBatchKind.Abort or ProducerBatchKind.Commit;
     }
 }

@@ -58,9 +58,15 @@ internal sealed class ProducerStates(int maxProducers)
     /// <summary>Batches remembered per producer: as many as Kafka allows in flight.</summary>
     public const int Window = 5;
 
+    private const int KeptCapacity = 256;
+
     private readonly Dictionary<long, ProducerState> _producers = [];
+    private int _forgottenEarly;
 
     public int Count => _producers.Count;
+
+    /// <summary>An estimate of the producers' memory.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The transactions of all applied batches.</summary>
     public TransactionIndex Transactions { get; private set; } = TransactionIndex.Empty;
@@ -125,14 +131,16 @@ internal sealed class ProducerStates(int maxProducers)
     public void Record(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset, long decision = -1)
     {
         ProducerState producer = GetOrAdd(batch.ProducerId);
+        Bytes -= producer.Bytes;
         producer.Append(batch, baseOffset, nextOffset);
+        Bytes += producer.Bytes;
         if (decision >= 0) producer.Decision = decision;
     }
 
     /// <summary>Called when a batch is applied, whether or not it was recorded before.</summary>
     public void Apply(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
-        GetOrAdd(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
+        ApplyToProducer(batch, baseOffset, nextOffset);
         if (batch.Kind == ProducerBatchKind.Records) return;
         Transactions = batch.IsMarker
             ? Transactions.End(batch.ProducerId, baseOffset, batch.Kind == ProducerBatchKind.Commit)
@@ -143,7 +151,7 @@ internal sealed class ProducerStates(int maxProducers)
     public void ApplyDeleted(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
         if (_producers.TryGetValue(batch.ProducerId, out ProducerState? known) && known.HasAppliedUpTo(nextOffset)) return;
-        GetOrAdd(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
+        ApplyToProducer(batch, baseOffset, nextOffset);
         // No records are left for readers to wait for or to skip, so no transaction begins, and none counts as aborted.
         if (batch.IsMarker) Transactions = Transactions.End(batch.ProducerId, baseOffset, isCommit: true);
     }
@@ -158,12 +166,13 @@ internal sealed class ProducerStates(int maxProducers)
     {
         foreach ((long id, ProducerState producer) in _producers)
             if (!producer.RollBack(from))
-                _producers.Remove(id);
+                Remove(id);
     }
 
     public void Clear()
     {
         _producers.Clear();
+        Bytes = 0;
         Transactions = TransactionIndex.Empty;
     }
 
@@ -174,8 +183,12 @@ internal sealed class ProducerStates(int maxProducers)
     {
         foreach ((long id, ProducerState producer) in _producers)
             if (producer.LastTimestampMs < beforeMs && !IsOpen(id, producer))
-                _producers.Remove(id);
+                Remove(id);
+        if (_producers.Capacity > Math.Max(KeptCapacity, 4 * _producers.Count)) _producers.TrimExcess();
     }
+
+    /// <summary>How many producers the partition's limit has removed since the last call.</summary>
+    public int TakeForgottenEarly() => Interlocked.Exchange(ref _forgottenEarly, 0);
 
     public IReadOnlyList<ProducerSummary> Summaries() =>
     [
@@ -203,7 +216,8 @@ internal sealed class ProducerStates(int maxProducers)
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
             long id = reader.ReadInt64();
-            _producers[id] = ProducerState.ReadFrom(reader, hasTransactions);
+            Remove(id);
+            Add(id, ProducerState.ReadFrom(reader, hasTransactions));
         }
 
         if (hasTransactions) Transactions = TransactionIndex.ReadFrom(reader);
@@ -213,9 +227,27 @@ internal sealed class ProducerStates(int maxProducers)
     {
         if (_producers.TryGetValue(id, out ProducerState? producer)) return producer;
         if (_producers.Count >= maxProducers) ForgetOldest();
-        producer = new ProducerState();
+        return Add(id, new ProducerState());
+    }
+
+    private ProducerState Add(long id, ProducerState producer)
+    {
         _producers.Add(id, producer);
+        Bytes += producer.Bytes;
         return producer;
+    }
+
+    private void Remove(long id)
+    {
+        if (_producers.Remove(id, out ProducerState? removed)) Bytes -= removed.Bytes;
+    }
+
+    private void ApplyToProducer(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
+    {
+        ProducerState producer = GetOrAdd(batch.ProducerId);
+        Bytes -= producer.Bytes;
+        producer.Apply(batch, baseOffset, nextOffset);
+        Bytes += producer.Bytes;
     }
 
     /// <summary>Forgets the producers that have been idle longest, to make room for a tenth more.</summary>
@@ -226,7 +258,8 @@ internal sealed class ProducerStates(int maxProducers)
         [
             .. _producers.Where(p => !IsOpen(p.Key, p.Value)).OrderBy(p => p.Value.LastTimestampMs).Take(excess).Select(p => p.Key),
         ];
-        foreach (long id in oldest) _producers.Remove(id);
+        foreach (long id in oldest) Remove(id);
+        _forgottenEarly += oldest.Count;
     }
 
     /// <summary>True if an applied or appended batch has opened a transaction that has not ended.</summary>

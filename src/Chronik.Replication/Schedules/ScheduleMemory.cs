@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Replication;
 
 /// <summary>The memory for the waiting records of all schedules that a node leads. Thread-safe.</summary>

@@ -107,6 +107,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             {
                 PartitionInflightBytes = Size("chronik.limits.partition-inflight-bytes", MiB),
                 PartitionProducers = Int("chronik.limits.partition-producers", 1, int.MaxValue),
+                ProducerMemory = Size(PartitionLimits.ProducerMemoryKey, 0),
                 ScheduleMemory = Size(ScheduleMemory.Key, 0),
                 KeyIndexMemory = Size(KeyMemory.Key, 0),
                 ReadIndexTimeout = Duration("chronik.follower-read.read-index-timeout"),
@@ -348,6 +349,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         HasObjectStore = hasObjectStore,
         HasRegistry = HasRegistry,
         SchemaMemory = Size(Schemas.SchemaMemory.Key, 0),
+        OffsetMemory = Size(GroupLimits.OffsetMemoryKey, 0),
+        TransactionMemory = Size(Transactions.TransactionLimits.MemoryKey, 0),
         MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),
     };
 

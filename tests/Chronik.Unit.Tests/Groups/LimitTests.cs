@@ -20,6 +20,43 @@ public class LimitTests
     }
 
     [Fact]
+    public void Near_the_limit_of_the_memory_new_groups_are_refused_and_at_the_limit_further_offsets()
+    {
+        MemoryAccount memory = new(100_000);
+        GroupRig rig = new(NoDelay with { OffsetMemory = memory });
+        rig.Commit(CommitOf(1));
+        int groups = 0;
+        while (rig.Commit(CommitOf(1, group: $"job {groups}")) == KafkaError.None) Assert.InRange(++groups, 0, 100);
+        Assert.InRange(memory.Used, 80_000, 82_000);
+        Assert.Contains("of 100000 bytes (chronik.limits.offset-memory)", rig.Refusal(rig.Ask(JoinOf(group: "new"), JoinV)));
+
+        int partitions = 1;
+        while (rig.Commit(CommitOf(1, partition: partitions)) == KafkaError.None) Assert.InRange(++partitions, 0, 1_000);
+        Assert.InRange(memory.Used, 99_000, 100_000);
+        Assert.Equal(KafkaError.None, rig.Commit(CommitOf(2, metadata: "a short text")));
+        Assert.Equal(KafkaError.CoordinatorNotAvailable, rig.Commit(CommitOf(3, metadata: new string('x', 4_000))));
+    }
+
+    [Fact]
+    public void Offsets_beyond_the_limit_are_loaded_and_give_their_memory_back_when_they_expire()
+    {
+        MemoryAccount large = new(1 << 20);
+        GroupRig rig = new(NoDelay with { OffsetMemory = large });
+        for (int i = 0; i < 20; i++) rig.Commit(CommitOf(i, group: $"job {i}", metadata: "text"));
+        long used = large.Used;
+        rig.Core.Abandon();
+        Assert.Equal(0, large.Used);
+
+        MemoryAccount small = new(1_000);
+        rig.Limits = NoDelay with { OffsetMemory = small };
+        rig.Restart();
+        Assert.Equal((used, 19), (small.Used, rig.Fetch("job 19")));
+        Assert.Equal(KafkaError.None, rig.Commit(CommitOf(20, group: "job 19")));
+        rig.Pass(rig.Limits.OffsetsRetentionMs + rig.Limits.OffsetsRetentionCheckMs);
+        Assert.Equal((0, 0), (small.Used, rig.Core.OffsetCount));
+    }
+
+    [Fact]
     public void The_number_of_unused_member_ids_is_limited()
     {
         GroupRig rig = new(NoDelay with { PendingMembersMax = 1 });

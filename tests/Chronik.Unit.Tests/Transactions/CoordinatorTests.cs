@@ -148,6 +148,47 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void A_producer_whose_transaction_times_out_in_its_last_epoch_aborts_and_goes_on_with_a_new_id()
+    {
+        long id = _rig.Init(timeoutMs: 1000).ProducerId;
+        short epoch = 0;
+        while (epoch < short.MaxValue - 1) epoch = _rig.End(id, epoch, commits: false, version: 5).ProducerEpoch;
+        _rig.Add(id, epoch, version: 5);
+        _rig.HoldsMarkers = true;
+        _rig.Pass(1000);
+        Assert.Equal(KafkaError.ProducerFenced, (KafkaError)_rig.End(id, epoch, commits: true, version: 5).ErrorCode);
+
+        int abort = _rig.AskEnd(id, epoch, commits: false, version: 5);
+        _rig.AnswerAll();
+
+        EndTxnResponse ended = _rig.Reply<EndTxnResponse>(abort);
+        Assert.Equal((0, 0), (ended.ErrorCode, ended.ProducerEpoch));
+        Assert.NotEqual(id, ended.ProducerId);
+        _rig.Restart();
+        Assert.Equal(ended.ProducerId, _rig.End(id, epoch, commits: false, version: 5).ProducerId); // The answer was lost.
+        Assert.Equal(KafkaError.None, _rig.Add(ended.ProducerId, 0, version: 5));
+    }
+
+    [Fact]
+    public void While_the_memory_is_full_known_ids_are_loaded_and_work_and_a_new_one_waits_for_their_expiry()
+    {
+        _rig.Init();
+        MemoryAccount memory = new(100);
+        _rig.Limits = new TransactionLimits { Memory = memory };
+        _rig.Restart();
+        InitProducerIdRequest other = new() { TransactionalId = "other", TransactionTimeoutMs = 1000 };
+
+        Assert.Equal((short)KafkaError.CoordinatorNotAvailable, _rig.Reply<InitProducerIdResponse>(_rig.Ask(other, 4)).ErrorCode);
+        Assert.Contains("of 100 bytes (chronik.limits.transaction-memory)", Assert.Single(_rig.Core.Effects.Replies).Refusal);
+        Assert.Equal(1, _rig.Init().ProducerEpoch);
+
+        _rig.Pass(_rig.Limits.IdExpirationMs + 1);
+        Assert.Equal(0, _rig.Reply<InitProducerIdResponse>(_rig.Ask(other, 4)).ErrorCode);
+        _rig.Core.Stop();
+        Assert.Equal(0, memory.Used);
+    }
+
+    [Fact]
     public void Epochs_rise_once_despite_refused_writes()
     {
         InitProducerIdResponse producer = _rig.Init(timeoutMs: 1000);

@@ -11,14 +11,15 @@ internal sealed class TransactionRig
 {
     public const string Id = "t";
 
-    private static readonly TransactionLimits Limits = new();
-
     private readonly Dictionary<int, IResponseMessage> _replies = [];
     private readonly List<CoordinatorWrite> _held = [];
     private int _token;
     private long _nextProducerId = 1000;
 
     public TransactionRig() => Restart();
+
+    /// <summary>Takes effect at the next restart.</summary>
+    public TransactionLimits Limits { get; set; } = new();
 
     public TransactionCoordinator Core { get; private set; } = null!;
 

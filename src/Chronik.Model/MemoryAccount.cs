@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Chronik.Replication;
+namespace Chronik.Model;
 
 /// <summary>Counts the memory that topics make a node keep for one purpose. Thread-safe.</summary>
 /// <remarks>The last part of the limit is kept for small topics, so that the topic that fills the account does not stop them.</remarks>
@@ -37,6 +37,10 @@ internal sealed class MemoryAccount(long limit)
         long total = Used + Volatile.Read(ref _reserved) + bytes;
         return total < Percent(percent) || (total < Percent(SmallTopicsPercent) && UsedBy(topic) + bytes < Percent(SmallPercent));
     }
+
+    /// <summary>For a refusal's message.</summary>
+    /// <param name="key">The setting of the limit.</param>
+    public string Describe(string key) => $"{Used} of {limit} bytes ({key})";
 
     /// <summary>Promises memory to accepted records, or takes that back. It counts only for <see cref="Admits"/>.</summary>
     public void Reserve(long bytes) => Interlocked.Add(ref _reserved, bytes);
