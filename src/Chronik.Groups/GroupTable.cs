@@ -92,7 +92,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         return refusal is null ? Add(groupId) : null;
     }
 
-    /// <summary>Adds a group whatever the limits are.</summary>
+    /// <summary>Checks no limit, because a group from the log must be loaded.</summary>
     public Group Add(string groupId)
     {
         Group group = new(groupId, this);
