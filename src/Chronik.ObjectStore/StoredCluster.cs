@@ -87,7 +87,8 @@ public sealed record StoredOwner
     /// The plans of the owners before a number, the newest first. They end at an owner object that is damaged or archived. Old plans
     /// only improve the choice of ranges, so that must not stop a restore.
     /// </summary>
-    internal static IEnumerable<(int Owner, RestorePlan Plan)> ReadPlansBefore(IObjectStore store, int owner, CancellationToken cancellation)
+    internal static IEnumerable<(int Owner, RestorePlan Plan)> ReadPlansBefore(
+        IObjectStore store, int owner, CancellationToken cancellation)
     {
         // The store's first owner has no plan.
         for (int number = owner - 1; number > 1; number--)
