@@ -148,7 +148,8 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
         HashSet<int> got = []; // When a partition moves to the second shop, the records since the last commit come again.
         while (got.Count < 20)
         {
-            Shop next = await await Task.WhenAny(first.PeekAsync(), second.PeekAsync());
+            // The shop that has stopped may have taken and committed the first order.
+            Shop next = await await Task.WhenAny(first.PeekAsync(), second.PeekAsync(), shops[1].PeekAsync());
             got.Add(Assert.IsType<Received<Order>>(await next.NextAsync()).Value!.Count);
         }
 
