@@ -20,6 +20,8 @@ internal enum ReplicaTask
     RenewLease, // A request has found the leader asleep without a lease.
     IndexKeys,
     IndexHeader,
+    SaveKeys,
+    SaveHeader,
     DeliverRecords,
     CheckConfigured, // A leader has waited long enough for its topic's settings.
 }

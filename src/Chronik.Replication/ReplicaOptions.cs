@@ -33,6 +33,8 @@ internal sealed record ReplicaServices(
     /// <summary>The hash decides how much memory an index needs, so the simulator takes its secret from the seed.</summary>
     public Func<KeyHash> NewKeyHash { get; init; } = KeyHash.New;
 
+    public IndexSaving IndexSaving { get; init; } = IndexSaving.Default;
+
     public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : HeapBytes / 4);
 
     public RecordPositions.Budget PositionMemory { get; } = new(HeapBytes / 32);

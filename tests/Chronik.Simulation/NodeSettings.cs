@@ -66,6 +66,7 @@ internal static class NodeSettings
             Snapshots = context.Snapshots,
             SnapshotChunkBytes = parameters.ChunkBytes,
             ScanBytes = 256,
+            IndexSaving = new IndexSaving(Bytes: 200, Delay: TimeSpan.FromMilliseconds(500)),
             Targets = new NodeDeliveryTargets(context),
             NewKeyHash = () => new KeyHash(parameters.Seed, (ulong)node.Id),
         };

@@ -1,10 +1,19 @@
 using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
 
 namespace Chronik.Replication;
 
 /// <summary>Stands for a key: its hash of 128 bits, with a secret that clients cannot know.</summary>
 internal readonly record struct KeyId(ulong Low, ulong High)
 {
+    public static KeyId Load(BlockReader file) => new((ulong)file.Read(), (ulong)file.Read());
+
+    public void Save(BlockWriter file)
+    {
+        file.Write((long)Low);
+        file.Write((long)High);
+    }
+
     public override int GetHashCode() => (int)Low;
 }
 
@@ -21,12 +30,26 @@ internal readonly record struct IndexedRecord(long Bits)
         new((record.Offset.Value << 2) | (record.IsValueNull ? 2L : 0L) | (hasVersion ? 1L : 0L));
 }
 
+/// <summary>A deletion mark: a record that erases its key's versions up to <paramref name="To"/>.</summary>
+internal readonly record struct MarkEntry(IndexedRecord Record, long To) : ITableEntry<MarkEntry>
+{
+    public long ArrayBytes => 0;
+
+    public static MarkEntry Load(BlockReader file) => new(new IndexedRecord(file.Read()), file.Read());
+
+    public void Save(BlockWriter file)
+    {
+        file.Write(Record.Bits);
+        file.Write(To);
+    }
+}
+
 /// <summary>The records of one key, oldest first. A key with one record, which is the usual kind, needs no array.</summary>
 /// <remarks>
 /// A key's versions are consecutive numbers, so only the last one is stored. The others are found by counting backwards.
 /// <see cref="VersionJumps"/> has the exceptions.
 /// </remarks>
-internal struct KeyEntry(IndexedRecord first, long version)
+internal struct KeyEntry(IndexedRecord first, long version) : ITableEntry<KeyEntry>
 {
     private const int ArrayOverhead = 24;
 
@@ -54,6 +77,25 @@ internal struct KeyEntry(IndexedRecord first, long version)
             if (index == StoredCount) return new IndexedRecord(~_versionOrTombstone);
             return _records is null ? new IndexedRecord(_countOrOnlyRecord) : _records[index];
         }
+    }
+
+    public static KeyEntry Load(BlockReader file)
+    {
+        KeyEntry entry = new() { _versionOrTombstone = file.Read(), _countOrOnlyRecord = file.Read() };
+        if (entry._countOrOnlyRecord >= 0) return entry;
+        entry._countOrOnlyRecord = -entry._countOrOnlyRecord;
+        entry._records = new IndexedRecord[entry._countOrOnlyRecord];
+        for (int i = 0; i < entry._records.Length; i++) entry._records[i] = new IndexedRecord(file.Read());
+        return entry;
+    }
+
+    /// <summary>The bits of a record are never negative, so a negative number in their place can be the count of an array.</summary>
+    public readonly void Save(BlockWriter file)
+    {
+        file.Write(_versionOrTombstone);
+        file.Write(_records is null ? _countOrOnlyRecord : -_countOrOnlyRecord);
+        if (_records is null) return;
+        foreach (IndexedRecord record in _records.AsSpan(0, StoredCount)) file.Write(record.Bits);
     }
 
     public void Add(IndexedRecord record, long version)

@@ -22,16 +22,23 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private const int TableEntryBytes = 52; // An entry of a table, with its bucket.
 
     private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
-    private readonly Dictionary<KeyId, Mark>?[] _marks = new Dictionary<KeyId, Mark>?[Tables]; // The newest one of each key.
+    private readonly Dictionary<KeyId, MarkEntry>?[] _marks = new Dictionary<KeyId, MarkEntry>?[Tables]; // The newest one of each key.
     private readonly Lock _lock = new();
     private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
     private HashSet<KeyId>? _keysToErase; // The keys with a mark in the batch that is being added.
-    private int _generation; // Counts the calls of Clear.
+    private KafkaOffset[]? _loadedTo; // Where each table ended when it was saved; null once End has passed them all.
     private volatile bool _isEvicted;
 
     public string Topic => topic;
 
     public string? Header => header;
+
+    public bool HasVersions => hasVersions;
+
+    public KeyHash Hash => hash;
+
+    /// <summary>Counts the calls of <see cref="Clear"/>.</summary>
+    public int Generation { get; private set; }
 
     /// <summary>Null if reads take whole batches.</summary>
     public RecordPositions? Positions { get; init; }
@@ -68,7 +75,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     public KeyState? StateOf(KeyId key, KafkaOffset logStart)
     {
         long? version = EntryOf(key)?.VersionFrom(logStart.Value);
-        Mark? mark = MarkOf(key, logStart);
+        MarkEntry? mark = MarkOf(key, logStart);
         if (version is null && mark is null) return null;
         return new KeyState(Math.Max(version ?? 0, mark?.To ?? 0), mark?.To ?? 0);
     }
@@ -80,7 +87,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         KeyId key = IdOf(query.Key.Span);
         lock (_lock)
         {
-            if (_addedTo > End) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
+            if (_addedTo > End || _loadedTo is not null) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
             KeyState state = StateOf(key, logStart) ?? default;
             KeyLookup found = new(End, state.Version, [], HasMore: false, state.DeletedTo);
             if (query.Kind == KeyQueryKind.State && state.Version > 0) return found;
@@ -116,7 +123,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
                 _addedTo = record.Offset + 1;
             }
 
-            End = batch.NextOffset;
+            MoveEnd(batch.NextOffset);
             return bytes + EraseMarked();
         }
     }
@@ -124,7 +131,31 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     /// <summary>Passes records that readers never get.</summary>
     public void SkipTo(KafkaOffset offset)
     {
-        lock (_lock) End = offset;
+        lock (_lock) MoveEnd(offset);
+    }
+
+    /// <summary>Writes a table with the marks and jumps of its keys. Only for the replica's thread.</summary>
+    public void SaveTable(int number, BlockWriter file)
+    {
+        KeyTables.Save(_tables[number], file);
+        KeyTables.Save(_marks[number], file);
+        Jumps.Save(key => key.High % Tables == (ulong)number, file);
+    }
+
+    /// <summary>Call it for each table in turn. After the last one, the index continues where the first one ends.</summary>
+    public void LoadTable(int number, KafkaOffset end, BlockReader file)
+    {
+        Dictionary<KeyId, KeyEntry>? table = KeyTables.Load<KeyEntry>(file, out long arrayBytes);
+        Dictionary<KeyId, MarkEntry>? marks = KeyTables.Load<MarkEntry>(file, out _);
+        lock (_lock)
+        {
+            (_tables[number], _marks[number]) = (table, marks);
+            AccountBytes(arrayBytes + ((long)TableEntryBytes * ((table?.Capacity ?? 0) + (marks?.Capacity ?? 0))));
+            Jumps.Load(file);
+            _loadedTo ??= new KafkaOffset[Tables];
+            _loadedTo[number] = end;
+            if (number == Tables - 1) MoveEnd(_loadedTo[0]);
+        }
     }
 
     /// <summary>Frees the memory of the records in one table that retention or compaction has removed. Returns its capacity.</summary>
@@ -177,16 +208,26 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             Array.Clear(_marks);
             Jumps.Clear();
             Positions?.Clear();
-            _generation++;
+            Generation++;
+            _loadedTo = null;
             _addedTo = KafkaOffset.Zero;
             End = KafkaOffset.Zero;
             AccountBytes(-Bytes);
         }
     }
 
-    private Mark? MarkOf(KeyId key, KafkaOffset logStart)
+    private void MoveEnd(KafkaOffset end)
     {
-        if (_marks[key.High % Tables] is not { } marks || !marks.TryGetValue(key, out Mark mark)) return null;
+        End = end;
+        if (end >= _loadedTo?[^1]) _loadedTo = null;
+    }
+
+    /// <summary>True if the key's table had this record already when it was saved.</summary>
+    private bool WasLoaded(KeyId key, in RecordView record) => record.Offset < _loadedTo?[key.High % Tables];
+
+    private MarkEntry? MarkOf(KeyId key, KafkaOffset logStart)
+    {
+        if (_marks[key.High % Tables] is not { } marks || !marks.TryGetValue(key, out MarkEntry mark)) return null;
         return mark.Record.Offset >= logStart.Value ? mark : null;
     }
 
@@ -202,14 +243,14 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         lock (_lock)
         {
             end = End;
-            generation = _generation;
+            generation = Generation;
         }
 
         for (int number = 0; number < Tables; number++)
         {
             lock (_lock)
             {
-                if (generation != _generation) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
+                if (generation != Generation) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
                 foreach ((KeyId key, KeyEntry entry) in _tables[number] ?? [])
                 {
                     if (entry[^1].IsTombstone || entry[^1].Offset < logStart.Value) continue;
@@ -217,7 +258,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
                     if (MarkOf(key, logStart) is null) Offer(isCompacted ? entry[^1] : entry[first]);
                 }
 
-                foreach ((_, Mark mark) in _marks[number] ?? []) Offer(mark.Record);
+                foreach ((_, MarkEntry mark) in _marks[number] ?? []) Offer(mark.Record);
             }
         }
 
@@ -238,7 +279,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         lock (_lock)
         {
             int capacity = marks.Capacity;
-            foreach ((KeyId key, Mark mark) in marks)
+            foreach ((KeyId key, MarkEntry mark) in marks)
                 if (mark.Record.Offset < logStart.Value) marks.Remove(key);
             if (marks.Count < capacity / 2) marks.TrimExcess();
             AccountBytes((long)TableEntryBytes * (marks.Capacity - capacity));
@@ -247,10 +288,11 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
 
     private void AddMark(KeyId key, in RecordView record, long to)
     {
+        if (WasLoaded(key, record)) return;
         // A mark can only be lower than the last one if the key has begun again between them.
         if (MarkOf(key, KafkaOffset.Zero) is { } last && to < last.To && EntryOf(key) is { } entry)
             Replace(key, entry, entry.After(entry.Count, last.Record.Offset));
-        TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(record, hasVersion: false), to);
+        TableFor(key, _marks)[key] = new MarkEntry(IndexedRecord.Of(record, hasVersion: false), to);
         _keysToErase ??= [];
         _keysToErase.Add(key);
     }
@@ -306,6 +348,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
 
     private void Add(KeyId key, in RecordView record, long version)
     {
+        if (WasLoaded(key, record)) return;
         // A mark ends when the versions begin again. A restored log may show that only by a version that the mark has already passed.
         if (record.IsValueNull || (version > 0 && version <= MarkOf(key, KafkaOffset.Zero)?.To))
         {
@@ -329,7 +372,4 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         if (hasVersions) memory.AddForVersions(topic, bytes);
         else memory.Resize(this, Bytes);
     }
-
-    /// <summary>A deletion mark: a record that erases its key's versions up to <paramref name="To"/>.</summary>
-    private readonly record struct Mark(IndexedRecord Record, long To);
 }

@@ -5,13 +5,14 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// Lets the <see cref="KeyIndex"/> follow the log up to the last stable offset. It always reads the log, so a commit, a restart and a
-/// snapshot take the same way. Each step is short, and other inputs of the replica get their turn between two steps.
+/// Lets the <see cref="KeyIndex"/> follow the log up to the last stable offset. It reads the log, so a commit, a snapshot, and a start
+/// after its saved file take the same way. Each step is short, and other inputs of the replica get their turn between two steps.
 /// </summary>
 /// <remarks>To sweep one of the index's hash tables is to drop the records that retention or compaction has removed from the log.</remarks>
 /// <param name="task">Says which of the replica's two indexes this is: that of the keys, or that of a header's values.</param>
 internal sealed class KeyIndexer(
-    GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox, ReplicaTask task)
+    GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox, Checkpoints checkpoints,
+    ReplicaTask task)
 {
     private const int SweptCapacityMax = 50_000; // In one step.
 
@@ -19,8 +20,9 @@ internal sealed class KeyIndexer(
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromMinutes(1); // Each attempt may read the whole log.
 
     private RemovalOffsets _swept;
-    private KafkaOffset _seenTombstonesTo;
-    private KafkaOffset _seenCleanedTo;
+    private CleanedOffsets _seen;
+    private IndexLoader? _loader;
+    private IndexSaver? _saver;
     private int _tablesToSweep;
     private IndexEviction _eviction = new(group);
     private TimeSpan _retryPause = Pause;
@@ -44,6 +46,8 @@ internal sealed class KeyIndexer(
 
     private string Subject => $"{group.Name}: the {(IsForHeader ? "header" : "key")} index";
 
+    private string FileName => IsForHeader ? "header" : "keys";
+
     private KeyIndex? Index
     {
         get => IsForHeader ? machine.HeaderValues : machine.Keys;
@@ -62,11 +66,8 @@ internal sealed class KeyIndexer(
         string? header = IsForHeader ? group.Config.IndexedHeader : null;
         bool isWanted = IsForHeader ? header is not null : group.Config.KeyIndex != KeyIndexMode.Off;
         if (!isWanted || Index?.Header != header) End();
-        if (!isWanted) return;
-        Index ??= new KeyIndex(group.Name.Topic, HasVersions, group.Node.KeyMemory, group.Node.NewKeyHash(), RunSoon, header)
-        {
-            Positions = HasVersions ? new RecordPositions(group.Node.PositionMemory) : null,
-        };
+        if (isWanted && Index is null) Begin(header);
+        if (!isWanted && group.HasCurrentConfig) machine.Log.SavedIndexes?.Delete(FileName);
     }
 
     public void End()
@@ -75,7 +76,8 @@ internal sealed class KeyIndexer(
         Report(index, problem: null);
         index.Positions?.Close();
         index.Clear();
-        Index = null;
+        _saver!.DeleteDraft();
+        (Index, _loader, _saver) = (null, null, null);
         _eviction = new IndexEviction(group);
     }
 
@@ -88,6 +90,12 @@ internal sealed class KeyIndexer(
         if (Index is { IsFitToLead: false }) transfer.TransferAway();
     }
 
+    public void SaveDue()
+    {
+        _saver?.TaskDue();
+        Advance();
+    }
+
     /// <summary>Called after each change of the log.</summary>
     public void Advance()
     {
@@ -97,26 +105,41 @@ internal sealed class KeyIndexer(
         string? problem = _eviction.ReadmitOrExplain(index);
         ClearOrSkipDeleted(index);
         problem ??= MissingRecords();
-        if (problem is null && index.End < stable) problem = Read(index);
+        if (_loader!.IsLoading(index)) _loader.Step(index);
+        else if (problem is null && index.End < stable) problem = Read(index);
         Report(index, problem);
-        if (index.End >= stable && problem is null) _eviction.IndexCompleted();
-        if (HasVersions) UpdateFitnessToLead(index, stable);
-        Sweep(index);
-        _isScheduled = problem is not null || index.End < stable || _tablesToSweep > 0;
-        if (_isScheduled) group.Effects.Schedule(task, problem is null || _tablesToSweep > 0 ? TimeSpan.Zero : _retryPause);
+        bool isLoading = _loader.IsLoading(index);
+        bool isComplete = index.End >= stable && problem is null && !isLoading;
+        if (isComplete) _eviction.IndexCompleted();
+        if (HasVersions) UpdateFitnessToLead(index, isComplete);
+        if (!isLoading) Sweep(index);
+        _saver!.Observe(isComplete);
+        _isScheduled = !isComplete || _tablesToSweep > 0;
+        if (_isScheduled) group.Effects.Schedule(task, problem is null || isLoading || _tablesToSweep > 0 ? TimeSpan.Zero : _retryPause);
+    }
+
+    private void Begin(string? header)
+    {
+        _loader = new IndexLoader(group, machine, FileName);
+        KeyHash hash = _loader.Begin(HasVersions, header) ?? group.Node.NewKeyHash();
+        Index = new KeyIndex(group.Name.Topic, HasVersions, group.Node.KeyMemory, hash, RunSoon, header)
+        {
+            Positions = HasVersions ? new RecordPositions(group.Node.PositionMemory) : null,
+        };
+        _saver = new IndexSaver(group, machine, checkpoints, Index, FileName);
+        (_seen, _swept) = (CleanedOffsets.Of(machine.Log), default);
     }
 
     private void ClearOrSkipDeleted(KeyIndex index)
     {
         // Compaction may have removed an unread tombstone of a key in the index. Only reading from the start forgets that key.
-        KafkaOffset tombstonesTo = machine.Log.Cleaning.TombstonesTo;
-        if (tombstonesTo != _seenTombstonesTo && index.End < tombstonesTo && !group.Has(ReplicaFault.KeepStaleKeys)) index.Clear();
-        _seenTombstonesTo = tombstonesTo;
+        CleanedOffsets now = CleanedOffsets.Of(machine.Log);
+        if (now.TombstonesTo != _seen.TombstonesTo && index.End < now.TombstonesTo && !group.Has(ReplicaFault.KeepStaleKeys)) index.Clear();
 
         // A header's index does not know the keys, so it cannot tell which of its records a compaction pass has erased.
-        if (IsForHeader && machine.Log.Cleaning.CleanedTo != _seenCleanedTo) index.Clear();
-        _seenCleanedTo = machine.Log.Cleaning.CleanedTo;
-        if (index.End < machine.Log.LogStartOffset) index.SkipTo(machine.Log.LogStartOffset);
+        if (IsForHeader && now.CleanedTo != _seen.CleanedTo) index.Clear();
+        _seen = now;
+        if (index.End < machine.Log.LogStartOffset && !_loader!.IsLoading(index)) index.SkipTo(machine.Log.LogStartOffset);
     }
 
     private string? MissingRecords() => machine.LogStartOffset < machine.Log.LogStartOffset
@@ -140,9 +163,9 @@ internal sealed class KeyIndexer(
     }
 
     /// <summary>The leader transfers its leadership only to replicas whose index could judge versions soon.</summary>
-    private void UpdateFitnessToLead(KeyIndex index, KafkaOffset stable)
+    private void UpdateFitnessToLead(KeyIndex index, bool isComplete)
     {
-        _wasComplete = index.Problem is null && (index.End >= stable || _wasComplete);
+        _wasComplete = index.Problem is null && (isComplete || _wasComplete);
         if (index.IsFitToLead == _wasComplete) return;
         index.IsFitToLead = _wasComplete;
         outbox.ReplyAgain();
@@ -181,6 +204,7 @@ internal sealed class KeyIndexer(
         else index.SkipTo(batch.NextOffset);
         index.Positions?.Add(machine.Log, batch);
         _isStopped = index.End < batch.NextOffset;
+        _saver!.Count(Math.Max(bytes, batch.Size));
         return bytes;
     }
 

@@ -1,14 +1,17 @@
 namespace Chronik.Replication;
 
 /// <summary>A replica's two indexes. That of a header is separate, so that it can be added, evicted and rebuilt during writes.</summary>
-internal sealed class KeyIndexers(GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox)
+internal sealed class KeyIndexers(
+    GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox, Checkpoints checkpoints)
 {
-    private readonly KeyIndexer _keys = new(group, machine, damage, transfer, outbox, ReplicaTask.IndexKeys);
+    private readonly KeyIndexer _keys = new(group, machine, damage, transfer, outbox, checkpoints, ReplicaTask.IndexKeys);
     private KeyIndexer? _header; // Few partitions ever need one.
 
     public void Configure()
     {
-        if (group.Config.IndexedHeader is not null) _header ??= new(group, machine, damage, transfer, outbox, ReplicaTask.IndexHeader);
+        // An indexer also deletes the file of an index that is no longer wanted.
+        if (group.Config.IndexedHeader is not null || machine.Log.SavedIndexes is not null)
+            _header ??= new(group, machine, damage, transfer, outbox, checkpoints, ReplicaTask.IndexHeader);
         _keys.Configure();
         _header?.Configure();
     }
@@ -21,8 +24,9 @@ internal sealed class KeyIndexers(GroupContext group, StateMachine machine, Dama
 
     public void TaskDue(ReplicaTask task)
     {
-        if (task == ReplicaTask.IndexKeys) _keys.TaskDue();
-        else _header?.TaskDue();
+        KeyIndexer? indexer = task is ReplicaTask.IndexKeys or ReplicaTask.SaveKeys ? _keys : _header;
+        if (task is ReplicaTask.SaveKeys or ReplicaTask.SaveHeader) indexer?.SaveDue();
+        else indexer?.TaskDue();
         _header?.Advance();
     }
 

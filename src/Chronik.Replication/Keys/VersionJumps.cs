@@ -1,3 +1,5 @@
+using Chronik.Storage;
+
 namespace Chronik.Replication;
 
 /// <summary>
@@ -43,6 +45,34 @@ internal sealed class VersionJumps(Action<long> accountBytes)
         int gone = 0;
         while (gone < jumps.Length && (kept is not { } entry || jumps[gone].Offset <= entry[0].Offset)) gone++;
         if (gone > 0) Set(key, jumps[gone..]);
+    }
+
+    public void Save(Func<KeyId, bool> isWanted, BlockWriter file)
+    {
+        foreach ((KeyId key, Jump[] jumps) in _jumps.Where(pair => isWanted(pair.Key)))
+        {
+            file.Write(jumps.Length);
+            key.Save(file);
+            foreach ((long offset, long from, long to) in jumps)
+            {
+                file.Write(offset);
+                file.Write(from);
+                file.Write(to);
+            }
+        }
+
+        file.Write(0);
+    }
+
+    public void Load(BlockReader file)
+    {
+        while (file.Read() is > 0 and long count)
+        {
+            KeyId key = KeyId.Load(file);
+            Jump[] jumps = new Jump[count];
+            for (int i = 0; i < jumps.Length; i++) jumps[i] = new Jump(file.Read(), file.Read(), file.Read());
+            Set(key, jumps);
+        }
     }
 
     /// <summary>The caller accounts for the freed memory.</summary>

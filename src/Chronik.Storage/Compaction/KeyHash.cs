@@ -9,6 +9,10 @@ namespace Chronik.Storage;
 /// </summary>
 internal readonly struct KeyHash(ulong key0, ulong key1)
 {
+    public ulong Key0 => key0;
+
+    public ulong Key1 => key1;
+
     public static KeyHash New()
     {
         Span<byte> key = stackalloc byte[16];

@@ -32,6 +32,7 @@ public sealed class PartitionLog
     private readonly long _openedAt; // A timestamp, because the time of day may be wrong at the start.
     private string? _directory;
     private PlacedBatches? _placed;
+    private SavedIndexFiles? _savedIndexes;
     private long _durableTo;
     private volatile Segment[] _segments = [];
     private volatile LogOptions _options;
@@ -102,6 +103,9 @@ public sealed class PartitionLog
     internal bool IsClosed => _closed;
 
     internal RemovedSegments Removed => _removed;
+
+    /// <summary>Null for most logs, which have none.</summary>
+    internal SavedIndexFiles? SavedIndexes => _savedIndexes;
 
     internal StorageFault PlantedFault => _storage.PlantedFault;
 
@@ -350,6 +354,8 @@ public sealed class PartitionLog
     /// <summary>Starts a check with the segment of an offset. It ends at the log's present end, however fast the log grows.</summary>
     internal LogScan ScanFrom(KafkaOffset offset) => new(this, _pool) { Next = offset, End = NextOffset };
 
+    internal SavedIndexFiles GetOrCreateSavedIndexes() => _savedIndexes ??= new SavedIndexFiles(_disk, Directory, []);
+
     internal bool Has(Segment segment) => Array.IndexOf(_segments, segment) >= 0;
 
     /// <summary>The offset after the last record of a segment.</summary>
@@ -496,7 +502,8 @@ public sealed class PartitionLog
         _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
         _next = _durableTo;
         IReadOnlyList<ReferencedFile> referenced = _referenced?.All ?? [];
-        _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, new(_disk, _options.IndexIntervalBytes, PlantedFault));
+        IndexRecovery indexes = new(_disk, _options.IndexIntervalBytes, PlantedFault);
+        _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, indexes, out _savedIndexes);
         foreach (Segment segment in _segments) segment.LogFailures = FailedReads;
         _directoryMade = _segments.Length > 0;
         long firstOffset = _segments is [var first, ..] ? first.BaseOffset : _next;

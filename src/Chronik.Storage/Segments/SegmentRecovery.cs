@@ -4,9 +4,11 @@ namespace Chronik.Storage;
 internal static class SegmentRecovery
 {
     /// <param name="stored">Null if the log has no checkpoint.</param>
+    /// <param name="savedIndexes">The files of saved key indexes, which stay; null if there are none.</param>
     /// <exception cref="StorageException">A segment is missing, or does not end where the checkpoint or the WAL says.</exception>
     public static Segment[] Open(
-        IDisk disk, string directory, StoredCheckpoint? stored, IReadOnlyList<ReferencedFile> referenced, IndexRecovery indexes)
+        IDisk disk, string directory, StoredCheckpoint? stored, IReadOnlyList<ReferencedFile> referenced, IndexRecovery indexes,
+        out SavedIndexFiles? savedIndexes)
     {
         Dictionary<string, long> lengths = disk.List(directory).ToDictionary(e => e.Name, e => e.Length);
         foreach (ReferencedFile file in referenced) RequireLength(file.Name.LogFile, file.End, "the WAL");
@@ -23,6 +25,9 @@ internal static class SegmentRecovery
         }
 
         if (segments.Length > 0) CheckEnd(segments[^1], stored!.Checkpoint.LogEndOffset.Value);
+        HashSet<string> saved = [.. lengths.Keys.Where(name => stored is not null && SavedIndexFiles.IsSavedIndex(name))];
+        savedIndexes = saved.Count > 0 ? new SavedIndexFiles(disk, directory, saved) : null;
+        filesToKeep.UnionWith(saved);
         foreach (string name in lengths.Keys.Where(name => !filesToKeep.Contains(name))) disk.Delete(Path.Combine(directory, name));
         return segments;
 

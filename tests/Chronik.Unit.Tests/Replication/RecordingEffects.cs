@@ -16,13 +16,21 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
 
     public List<ReplicaTask> Tasks { get; } = [];
 
+    public List<string> Lines { get; } = [];
+
     public Queue<Delivery> Moves { get; } = [];
 
     public Action<PartitionView>? Published { get; set; }
 
+    public Action<Checkpoint>? CheckpointBegun { get; set; }
+
     public void Write(WalWrite write) => Writes.Add(write);
 
-    public void Checkpoint(Checkpoint checkpoint) => Checkpoints.Add(checkpoint);
+    public void Checkpoint(Checkpoint checkpoint)
+    {
+        Checkpoints.Add(checkpoint);
+        CheckpointBegun?.Invoke(checkpoint);
+    }
 
     public void Publish(PartitionView view) => Published?.Invoke(view);
 
@@ -68,9 +76,7 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
-    public void Log(string line)
-    {
-    }
+    public void Log(string line) => Lines.Add(line);
 
     public void Tell(ISnapshotInput input)
     {
