@@ -190,7 +190,7 @@ groups:
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
       - alert: ChronikMemoryAccountNearRefusal
-        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas|producers|offsets|transactions"} / chronik_memory_limit_bytes > 0.7
+        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas|producers|shares|offsets|transactions"} / chronik_memory_limit_bytes > 0.7
         for: 1m
         labels: {severity: ticket}
         annotations:

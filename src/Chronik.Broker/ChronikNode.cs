@@ -194,6 +194,8 @@ public sealed class ChronikNode : IBrokerNode
 
     internal MemoryAccount ProducerMemory => _parts.Node.Replicas.ProducerMemory;
 
+    internal MemoryAccount ShareMemory => _parts.Node.Replicas.ShareMemory;
+
     internal MemoryAccount AbortMemory => _parts.Node.Replicas.AbortMemory;
 
     internal MemoryAccount OffsetMemory => _parts.OffsetMemory;

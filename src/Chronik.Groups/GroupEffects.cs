@@ -10,7 +10,11 @@ namespace Chronik.Groups;
 /// <param name="Id">Comes back with the answers.</param>
 /// <param name="Partitions">At least one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShareOrder(long Id, string GroupId, ShareOrderKind Kind, IReadOnlyList<SharePlace> Partitions);
+public sealed record ShareOrder(long Id, string GroupId, ShareOrderKind Kind, IReadOnlyList<SharePlace> Partitions)
+{
+    /// <summary>True if the group reads no partition yet.</summary>
+    internal bool IsNewGroup { get; init; }
+}
 
 /// <summary>A partition, and where a share group is to begin there.</summary>
 /// <param name="Offset">The offset of the first record to read; -1 to use <c>SinceMs</c> instead.</param>

@@ -93,6 +93,9 @@ public sealed record PartitionLimits
     /// <summary>Bytes for the producers of all replicas of a node; 0: an eighth of the process's.</summary>
     internal long ProducerMemory { get; init; }
 
+    /// <summary>Bytes for the share groups of all replicas of a node; 0: a sixteenth of the process's.</summary>
+    internal long ShareMemory { get; init; }
+
     /// <summary>The largest batch that the broker delivers to another partition. Key: chronik.gateway.max-request-bytes.</summary>
     internal int DeliveryBytes { get; init; } = 100 << 20;
 }

@@ -44,6 +44,9 @@ internal sealed record ReplicaServices(
     /// <summary>A leader refuses new producers when this is nearly full. Followers apply everything, so that all replicas agree.</summary>
     public MemoryAccount ProducerMemory { get; } = new(Limits.ProducerMemory > 0 ? Limits.ProducerMemory : HeapBytes / 8);
 
+    /// <summary>A leader refuses new share groups when this is nearly full.</summary>
+    public MemoryAccount ShareMemory { get; } = new(Limits.ShareMemory > 0 ? Limits.ShareMemory : HeapBytes / 16);
+
     /// <summary>Only for an alert. An abort cannot be refused, and to refuse other producers would free nothing.</summary>
     public MemoryAccount AbortMemory { get; } = new(HeapBytes / 16);
 

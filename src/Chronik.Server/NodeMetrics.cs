@@ -97,6 +97,7 @@ internal sealed class NodeMetrics : IDisposable
             new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
             new("producers", () => node.ProducerMemory.Used, () => node.ProducerMemory.Limit),
             new("aborts", () => node.AbortMemory.Used, () => node.AbortMemory.Limit),
+            new("shares", () => node.ShareMemory.Used, () => node.ShareMemory.Limit),
             new("offsets", () => node.OffsetMemory.Used, () => node.OffsetMemory.Limit),
             new("transactions", () => node.TransactionMemory.Used, () => node.TransactionMemory.Limit),
         ]);
@@ -183,7 +184,7 @@ internal sealed class NodeMetrics : IDisposable
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
             "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index, share-batches, "
-                + "producers, aborts, offsets, transactions.");
+                + "producers, aborts, shares, offsets, transactions.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

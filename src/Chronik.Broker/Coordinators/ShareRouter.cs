@@ -15,8 +15,9 @@ namespace Chronik.Broker.Coordinators;
 /// <see cref="ShareStateResponse"/>.
 /// </summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
-internal sealed record ShareStateRequest(string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<ShareStatePartition> Partitions)
-    : IRpcMessage;
+/// <param name="IsNewGroup">Older versions neither send nor read it.</param>
+internal sealed record ShareStateRequest(
+    string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<ShareStatePartition> Partitions, bool IsNewGroup = false) : IRpcMessage;
 
 /// <summary>A partition in a request. The other fields are those of a <see cref="SharePlace"/>.</summary>
 internal sealed record ShareStatePartition(Guid Topic, int Partition, long Offset, long SinceMs);
@@ -55,7 +56,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         {
             int[] indexes = [.. leader];
             IReadOnlyList<ShareStatePartition> requested = [.. indexes.Select(i => ToMessage(request.Partitions[i]))];
-            ShareStateRequest message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested);
+            ShareStateRequest message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested, request.IsNewGroup);
             ShareStateResponse? answer = leader.Key == node.Self
                 ? await ApplyHereAsync(message).ConfigureAwait(false)
                 : await rpc.AskAsync(leader.Key, message).ConfigureAwait(false) as ShareStateResponse;
@@ -87,8 +88,8 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
             KafkaOffset wantedStart = await StartOfAsync(target, partition).ConfigureAwait(false);
-            partition.Share(
-                new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), wantedStart, answer.SetResult));
+            CoordinatorOrder order = new(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), wantedStart, answer.SetResult);
+            partition.Share(order with { IsNewGroup = request.IsNewGroup });
             error = await answer.Task.ConfigureAwait(false);
         }
 

@@ -20,7 +20,8 @@ internal sealed class ShareLeaderRequests(GroupTable table)
 
         _lastId++;
         _waiting.Add(_lastId, answered);
-        table.Effects.Orders.Add(new ShareOrder(_lastId, groupId, kind, partitions));
+        bool isNew = !table.TryFind(groupId, out ShareMembership? known) || known.Image.Initialized.Count == 0;
+        table.Effects.Orders.Add(new ShareOrder(_lastId, groupId, kind, partitions) { IsNewGroup = isNew });
     }
 
     public void OnAnswered(long id, IReadOnlyList<ShareAnswer> answers)

@@ -16,6 +16,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     private PartitionSet _unconfirmed = PartitionSet.Empty; // Partitions that their leaders confirmed only to an earlier coordinator.
     private PartitionSet _full = PartitionSet.Empty; // Partitions whose leaders have refused the group, because they have too many.
+    private PartitionSet _withoutMemory = PartitionSet.Empty; // Likewise, because the group is new and their nodes lack memory.
     private bool _hasAdminRequest; // True while the leaders carry out an administrator's request.
 
     /// <summary>Why the group can take no member and no admin request now; null when it can.</summary>
@@ -113,16 +114,25 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     /// <summary>Null unless the member wants a topic of which it cannot get all partitions. It would otherwise wait in silence.</summary>
     private string? WhyFull(GroupInput input)
     {
-        if (_full.Count == 0 || input.Request is not ShareGroupHeartbeatRequest { MemberEpoch: >= 0 } heartbeat) return null;
+        if (input.Request is not ShareGroupHeartbeatRequest { MemberEpoch: >= 0 } heartbeat) return null;
+        if (_full.Count == 0 && _withoutMemory.Count == 0) return null;
         List<string> wanted = heartbeat.SubscribedTopicNames ?? Image.Members.GetValueOrDefault(input.MemberId)?.Topics.ToList() ?? [];
-        foreach (GrantedPartition partition in _full.Intersect(Image.Initializing))
-        {
-            if (Table.Topics!.FindTopic(partition.Id.Topic) is not { } topic || !wanted.Contains(topic.Name)) continue;
-            return $"{topic.Name}-{partition.Id.Partition} has {ShareLimits.GroupsOfPartition} share groups, its fixed limit. "
-                + "Delete those that nobody uses; 'chronik group list' shows them as Empty.";
-        }
+        const string Advice = "Delete those that nobody uses; 'chronik group list' shows them as Empty.";
+        if (FirstWanted(_full) is { } full) return $"{full} has {ShareLimits.GroupsOfPartition} share groups, its fixed limit. {Advice}";
+        if (FirstWanted(_withoutMemory) is not { } refusing) return null;
+        return $"Share groups use {MemoryAccount.NewPercent} % of {ShareLimits.MemoryKey} on the leader of {refusing}, "
+            + $"whose log has the size. {Advice}";
 
-        return null;
+        string? FirstWanted(PartitionSet refused)
+        {
+            foreach (GrantedPartition partition in refused.Intersect(Image.Initializing))
+            {
+                if (Table.Topics!.FindTopic(partition.Id.Topic) is { } topic && wanted.Contains(topic.Name))
+                    return $"{topic.Name}-{partition.Id.Partition}";
+            }
+
+            return null;
+        }
     }
 
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
@@ -152,6 +162,8 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
         PartitionSet confirmed = AnsweredWith(KafkaError.None);
         _full = AnsweredWith(KafkaError.GroupMaxSizeReached);
+        // Once a leader has taken the group, it is no longer new, so the others will take it, too.
+        _withoutMemory = confirmed.Count == 0 ? AnsweredWith(KafkaError.PolicyViolation) : PartitionSet.Empty;
         if (confirmed.Count < requested.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
         _unconfirmed = _unconfirmed.Except(confirmed);
         PartitionSet initialized = confirmed.Intersect(Image.Initializing);

@@ -40,7 +40,7 @@ internal sealed class AppendQueue(
             _gathered.Dequeue(); // Only now: if validation throws, the request is still queued and gets an answer.
         }
 
-        machine.CountProducers();
+        machine.UpdateAccounts();
         if (_proposal.Entries.Count == 0) return;
         group.Node.Meters.Proposed(_proposal.Entries.Count);
         bool accepted = raft.Step(RaftInput.Propose(_proposal.Entries));

@@ -54,7 +54,7 @@ internal sealed class LeadershipChanges(
         bool wasServing = leadership.IsServing;
         leadership.End();
         machine.Producers.RollBack();
-        machine.CountProducers();
+        machine.UpdateAccounts();
         statistics.StopLeading();
         sending.Stop();
         membershipChange.End();

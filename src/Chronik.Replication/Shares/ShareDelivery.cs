@@ -16,7 +16,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private readonly ShareProposals _proposals = new(group, machine, leadership, raft);
     private Term? _term; // Set while this replica delivers.
     private bool _isLeaving; // A leader that hands over gives no new locks, because they might not reach the log.
-    private bool _hasLoggedLimit;
+    private KafkaError _loggedRefusal;
     private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
 
@@ -275,13 +275,26 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
         if (request.Kind == ShareOrderKind.Reset && known is { Locks.IsAnyHeld: true }) return KafkaError.NonEmptyGroup;
+        return known is not null || request.Kind == ShareOrderKind.Delete ? KafkaError.None : AdmitOrRefuse(request);
+    }
+
+    private KafkaError AdmitOrRefuse(CoordinatorOrder request)
+    {
         int maxGroups = group.Node.Limits.PartitionShareGroups;
-        if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < maxGroups) return KafkaError.None;
-        if (!_hasLoggedLimit) // The coordinator tries again and again.
-            group.Effects.Log(
-                $"{group.Name}: {maxGroups} share groups read this partition, its limit; {request.GroupId} and others may not");
-        _hasLoggedLimit = true;
-        return KafkaError.GroupMaxSizeReached;
+        MemoryAccount memory = group.Node.ShareMemory;
+        if (_groups.Count >= maxGroups) return Refuse(KafkaError.GroupMaxSizeReached, $"{maxGroups} read this partition, its limit");
+        if (!request.IsNewGroup || memory.Admits(group.Name.Topic, 0)) return KafkaError.None;
+        return Refuse(
+            KafkaError.PolicyViolation,
+            $"those of this node use {memory.Describe(ShareLimits.MemoryKey)}, and new ones are refused from {MemoryAccount.NewPercent} %");
+
+        KafkaError Refuse(KafkaError error, string reason)
+        {
+            // The coordinator tries again and again.
+            if (error != _loggedRefusal) group.Effects.Log($"{group.Name} refuses {request.GroupId} and further share groups: {reason}");
+            _loggedRefusal = error;
+            return error;
+        }
     }
 
     /// <summary>

@@ -92,5 +92,8 @@ public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareIn
 public sealed record CoordinatorOrder(
     string GroupId, ShareOrderKind Kind, LeaderEpoch Epoch, KafkaOffset Start, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
+    /// <summary>True if the group reads no partition yet. Only such a group is refused for lack of memory.</summary>
+    internal bool IsNewGroup { get; init; }
+
     public override void Refuse(KafkaError error) => Answer(error);
 }

@@ -9,14 +9,19 @@ public sealed class ShareStates
 {
     public static readonly ShareStates Empty = new(
         ImmutableSortedDictionary.Create<string, ShareState>(StringComparer.Ordinal),
-        ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal), bytes: 0);
+
+    // Both include what a leader keeps in addition, because each replica may lead.
+    private const int GroupBytes = 512;
+    private const int RangeBytes = 128;
 
     private const byte Finished = 1;
     private const byte Locked = 4;
     private const byte HasException = 0x80; // A flag: a text follows the range.
 
-    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead)
+    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead, long bytes)
     {
+        Bytes = bytes;
         Groups = groups;
         GroupsWithDeadRecords = withDead;
     }
@@ -27,6 +32,9 @@ public sealed class ShareStates
     /// <summary>The ids of the groups that have dead records.</summary>
     internal ImmutableSortedSet<string> GroupsWithDeadRecords { get; }
 
+    /// <summary>An estimate, for the node's memory account.</summary>
+    internal long Bytes { get; }
+
     /// <summary>True if the state needs <see cref="FeatureLevel.ExtendedShares"/>.</summary>
     internal bool IsExtended => Groups.Values.Any(state => state.Dropped.Count > 0 || state.Ranges.Any(range => range.IsExtended));
 
@@ -36,9 +44,20 @@ public sealed class ShareStates
     internal ShareStates With(ShareChange change) => change.Kind switch
     {
         ShareChangeKind.Start => With(change.GroupId, new ShareState(change.Epoch, change.Start, [])),
-        ShareChangeKind.Delete => new(Groups.Remove(change.GroupId), GroupsWithDeadRecords.Remove(change.GroupId)),
+        ShareChangeKind.Delete => Without(change.GroupId),
         _ => Updated(change),
     };
+
+    private static long BytesOf(string groupId, ShareState? state)
+    {
+        if (state is null) return 0;
+        long bytes = GroupBytes + (sizeof(char) * groupId.Length);
+        foreach (ShareRange range in state.Ranges) bytes += RangeBytes + (sizeof(char) * (range.Exception?.Length ?? 0));
+        return bytes;
+    }
+
+    private ShareStates Without(string groupId) =>
+        new(Groups.Remove(groupId), GroupsWithDeadRecords.Remove(groupId), Bytes - BytesOf(groupId, Find(groupId)));
 
     private ShareStates Updated(ShareChange change)
     {
@@ -50,7 +69,8 @@ public sealed class ShareStates
 
     private ShareStates With(string groupId, ShareState state) =>
         new(Groups.SetItem(groupId, state),
-            state.FirstDead is null ? GroupsWithDeadRecords.Remove(groupId) : GroupsWithDeadRecords.Add(groupId));
+            state.FirstDead is null ? GroupsWithDeadRecords.Remove(groupId) : GroupsWithDeadRecords.Add(groupId),
+            Bytes - BytesOf(groupId, Find(groupId)) + BytesOf(groupId, state));
 
     internal void WriteTo(BinaryWriter writer)
     {

@@ -108,6 +108,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 PartitionInflightBytes = Size("chronik.limits.partition-inflight-bytes", MiB),
                 PartitionProducers = Int("chronik.limits.partition-producers", 1, int.MaxValue),
                 ProducerMemory = Size(PartitionLimits.ProducerMemoryKey, 0),
+                ShareMemory = Size(ShareLimits.MemoryKey, 0),
                 ScheduleMemory = Size(ScheduleMemory.Key, 0),
                 KeyIndexMemory = Size(KeyMemory.Key, 0),
                 ReadIndexTimeout = Duration("chronik.follower-read.read-index-timeout"),

@@ -159,7 +159,10 @@ internal sealed class GroupHost : CoordinatorHost
             {
                 answers[i] = new ShareAnswer(error);
                 if (--open == 0) Later(_clients.Delay(), Report);
-            });
+            })
+            {
+                IsNewGroup = request.IsNewGroup,
+            };
             Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.HandleShareInput(input))));
         }
 

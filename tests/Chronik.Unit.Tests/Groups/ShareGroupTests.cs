@@ -40,6 +40,21 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_new_group_hears_of_a_leaders_lack_of_memory_until_another_leader_has_taken_it()
+    {
+        Beat("one", 0, out ShareGroupHeartbeatResponse joined);
+        Assert.True(Answer(order => order.Partitions.Select(_ => new ShareAnswer(KafkaError.PolicyViolation))).IsNewGroup);
+        Assert.Equal(KafkaError.GroupMaxSizeReached, Beat("one", joined.MemberEpoch, out ShareGroupHeartbeatResponse refused));
+        Assert.Contains("80 % of chronik.limits.share-memory on the leader of orders-0", refused.ErrorMessage);
+
+        _rig.Pass(1_000);
+        Answer(order => order.Partitions.Select((_, i) => new ShareAnswer(i == 0 ? KafkaError.None : KafkaError.PolicyViolation)));
+        Assert.Equal(KafkaError.None, Beat("one", joined.MemberEpoch, out _));
+        _rig.Pass(1_000);
+        Assert.False(Answer().IsNewGroup);
+    }
+
+    [Fact]
     public void A_further_member_gets_all_partitions_with_its_first_heartbeat()
     {
         Join("one");

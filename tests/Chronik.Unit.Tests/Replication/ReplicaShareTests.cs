@@ -9,6 +9,25 @@ public sealed class ReplicaShareTests : ReplicaRig
     private static readonly ShareChange Begun = new(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(1), Start = KafkaOffset.Zero };
 
     [Fact]
+    public void A_full_account_refuses_only_new_groups_and_its_data_still_opens()
+    {
+        Limits = new PartitionLimits { ShareMemory = 600 };
+        LeadAlone();
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Begin, epoch: 1, "a", isNew: true));
+        Assert.Equal([KafkaError.PolicyViolation], AskAsCoordinator(ShareOrderKind.Begin, epoch: 1, "b", isNew: true));
+        Assert.Contains(_outside.Lines, line => line.Contains("514 of 600 bytes (chronik.limits.share-memory)", StringComparison.Ordinal));
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Begin, epoch: 1, "c"));
+
+        MemoryAccount ended = Node.ShareMemory;
+        Restart();
+        Assert.Equal((0, 2 * 514), (ended.Used, Node.ShareMemory.Used));
+        AskAsCoordinator(ShareOrderKind.Delete, epoch: 1, "a");
+        AskAsCoordinator(ShareOrderKind.Delete, epoch: 1, "c");
+        Assert.Equal(0, Node.ShareMemory.Used);
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Begin, epoch: 1, "b", isNew: true));
+    }
+
+    [Fact]
     public void A_request_about_a_share_group_survives_a_transfer_that_fails()
     {
         Start(Self, Other, new NodeId(3));
@@ -135,10 +154,11 @@ public sealed class ReplicaShareTests : ReplicaRig
         }
     }
 
-    private List<KafkaError> AskAsCoordinator(ShareOrderKind kind, int epoch)
+    private List<KafkaError> AskAsCoordinator(ShareOrderKind kind, int epoch, string id = "g", bool isNew = false)
     {
         List<KafkaError> answers = [];
-        _replica.HandleShareInput(new CoordinatorOrder("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));
+        _replica.HandleShareInput(
+            new CoordinatorOrder(id, kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add) { IsNewGroup = isNew });
         RunTasks();
         CompleteWrites();
         return answers;

@@ -138,20 +138,25 @@ public sealed class SavedIndexTests : RecordRig
         RequireSameAfterRestart();
     }
 
-    [Fact]
-    public void A_file_that_reaches_beyond_the_log_is_not_used()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_file_of_a_longer_log_or_of_another_epoch_is_not_used(bool isOtherEpoch)
     {
         FillAndSave();
-        KafkaOffset end = _replica.View.Log.NextOffset;
-        _disk.Rename(Path.Combine("/data/checkpoints", $"{Group}.checkpoint"), "/data/kept");
-        WriteRound();
+        _disk.Rename(KeysFile, "/data/kept");
+        Reopen(whileClosed: () =>
+        {
+            foreach (string folder in (string[])["/data/wal", "/data/checkpoints", Folder])
+                foreach (DiskEntry file in _disk.List(folder)) _disk.Delete(Path.Combine(folder, file.Name));
+        });
+        _versions.Clear();
+        LeadAlone();
+        if (isOtherEpoch) Restart();
+        Write([.. Enumerable.Range(100, isOtherEpoch ? 3 * Keys : Keys)]);
         Finish();
-        Reopen();
-        _disk.Rename("/data/kept", Path.Combine("/data/checkpoints", $"{Group}.checkpoint"));
-        Start(Self); // Without an election, the log stays at its checkpoint.
-        Configure(Config);
-        Finish();
-        Assert.Equal((end, 2), (_replica.View.Keys!.End, Find(_replica.View.Keys, "k9").Version));
+        _disk.Rename("/data/kept", KeysFile);
+        RequireSameAfterRestart();
     }
 
     [Fact]
