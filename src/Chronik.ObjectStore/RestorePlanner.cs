@@ -219,7 +219,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         List<RangeList> lists =
             [.. RangeList.Among(objects.Notes, partition).Where(found => found.Epoch > formerEpoch || found.Object.Key == former.List)];
         IEnumerable<RemoteRange> ranges = RangesOf(objects);
-        (string? list, List<RemoteRange> kept) = ChooseWith(lists.LastOrDefault(), ranges);
+        bool lacksFormerList = lists.Count == 0 && former.List is not null;
+        (string? list, List<RemoteRange> kept) = lacksFormerList ? ChooseAsIn(former, ranges) : ChooseWith(lists.LastOrDefault(), ranges);
         List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
 
         List<DeletionNote> notes = [.. NotesOfOwner(objects)];
@@ -282,6 +283,16 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         }
 
         return best;
+    }
+
+    /// <summary>
+    /// A restore to a cluster's first point takes that cluster's plan, although it may have deleted the plan's list since. The plan itself
+    /// then says which rewrite counts.
+    /// </summary>
+    private static Choice ChooseAsIn(RestoredPartition former, IEnumerable<RemoteRange> ranges)
+    {
+        List<RemoteRange> planned = [.. former.Chosen()];
+        return new Choice(former.List, RemoteRanges.ChooseKept(planned[..(planned.FindLastIndex(range => range.IsRewritten) + 1)], ranges));
     }
 
     /// <summary>A damaged list counts as none.</summary>

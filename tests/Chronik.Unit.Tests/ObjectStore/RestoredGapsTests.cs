@@ -162,6 +162,19 @@ public sealed class RestoredGapsTests
         Assert.Equal(_uploads, NewPlanner().PlanRestore(RestoreTarget.Latest).Find(Id).Chosen());
     }
 
+    [Fact]
+    public void The_rewrite_of_the_last_restore_counts_although_its_list_is_gone()
+    {
+        RemoteRange listed = Rewrite(first: 0);
+        Create(Range(25, End) with { Number = 2 }); // Of a later rewrite, which did not end.
+        Restore();
+        _store.Delete([NewPlanner().PreviousPlan!.Find(Id).List!], default);
+        Upload(Range(End, End + RecoveryGaps.Offsets));
+        Assert.Equal([listed, _uploads[^1]], NewPlanner().PlanRestore().Find(Id).Chosen());
+        Restore();
+        Assert.Equal([listed, _uploads[^1]], NewPlanner().PlanRestore().Find(Id).Chosen());
+    }
+
     private void AssertRestoreTakes(RemoteRange rewritten)
     {
         RestoredPartition plan = NewPlanner().PlanRestore().Find(Id);
