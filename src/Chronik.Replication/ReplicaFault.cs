@@ -31,9 +31,9 @@ internal enum ReplicaFault
     KeepProposedVersions, // A leader counts versions that it has proposed in an earlier term.
     JudgeBeforeIndexed, // A leader judges versions before its index has the whole log.
     ReadBeforeIndexed, // A read by key is answered before the index has the committed records.
-    IndexSavedAgain, // A start reads records from the log into tables that were saved with them.
     KeepStaleKeys, // An index reads on, although compaction has removed tombstones that it has not seen.
     IndexAborted, // The index has the records of aborted transactions.
+    TrustSavedIndex, // A start believes that a saved index has the whole log.
     DeliverBeforeCommit, // A sender sends a batch whose entry is not committed.
     RenumberDelivery, // A new leader repeats the open delivery with a new producer id.
     ForgetOpenDelivery, // A new leader does not repeat the open delivery.

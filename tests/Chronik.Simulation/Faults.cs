@@ -30,6 +30,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.ShortageEvery, _shortages.ReachReserve);
         Repeat(2 * p.ShortageEvery, _shortages.FillWal);
         Repeat(p.ShortageEvery, _shortages.FillIndexMemory);
+        Repeat(p.ShortageEvery, _shortages.FillClientMemory);
         if (p.HasSchedule) Repeat(p.ShortageEvery / 4, _shortages.FillScheduleMemory);
         Repeat(p.ClockStepEvery, StepClock);
         Repeat(p.SlowDiskEvery, SlowDiskDown);

@@ -86,6 +86,10 @@ internal sealed class Node
     /// <summary>Shared by the node's replicas.</summary>
     public ReplicaServices? Context { get; private set; }
 
+    public MemoryAccount OffsetMemory { get; } = new(NodeSettings.ClientMemory);
+
+    public MemoryAccount TransactionMemory { get; } = new(NodeSettings.ClientMemory);
+
     /// <summary>Null while the node is down.</summary>
     public NodeServices? Services { get; private set; }
 

@@ -35,7 +35,11 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
     }
 
     /// <summary>Decides which writes survive when the node goes down.</summary>
-    public void Crash(CrashKind kind) => Current = kind == CrashKind.Kill ? Current.Kill() : Current.Crash();
+    public void Crash(CrashKind kind)
+    {
+        if (kind != CrashKind.Kill) FlushSavedIndexes();
+        Current = kind == CrashKind.Kill ? Current.Kill() : Current.Crash();
+    }
 
     /// <summary>Cancels the planned faults of this incarnation.</summary>
     public void Reset()
@@ -157,6 +161,20 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
             }
 
             if (length > 0) files.Add((path, length));
+        }
+    }
+
+    /// <summary>The node never syncs these files, but an operating system has usually written them by itself.</summary>
+    private void FlushSavedIndexes()
+    {
+        const string Logs = Node.DataDirectory + "/logs";
+        Current.Fault = null;
+        IEnumerable<string> files = Current.List(Logs).Select(log => $"{Logs}/{log.Name}")
+            .SelectMany(log => Current.List(log).Select(file => $"{log}/{file.Name}"));
+        foreach (string path in files.Where(SavedIndexFiles.IsSavedIndex).Order(StringComparer.Ordinal).Where(_ => random.Chance(0.8)))
+        {
+            using IDiskFile file = Current.Open(path, DiskOpen.ReadWrite);
+            file.Sync();
         }
     }
 

@@ -9,6 +9,9 @@ namespace Chronik.Simulation;
 /// <summary>The settings of a node, from the run's parameters.</summary>
 internal static class NodeSettings
 {
+    /// <summary>The limit of each account for what clients leave behind.</summary>
+    public const long ClientMemory = 1L << 30;
+
     /// <summary>The brokers' defaults for topics.</summary>
     public static BrokerSettings BrokerOf(Parameters parameters)
     {
@@ -27,6 +30,7 @@ internal static class NodeSettings
     {
         DataDirectory = Node.DataDirectory,
         OwnThreads = false,
+        MaxOpenFiles = () => 16, // Only two full segments stay open.
         WalFileBytes = parameters.WalFileBytes,
         WalQueueBytes = parameters.WalQueueBytes,
         WalWriteBytes = parameters.WalFileBytes / 2,
@@ -47,6 +51,8 @@ internal static class NodeSettings
         PartitionProducers = 1_000,
         ReadIndexTimeout = TimeSpan.FromMilliseconds(200), // Reads often give up before a late answer.
         SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
+        ProducerMemory = ClientMemory,
+        ShareMemory = ClientMemory,
         KeyIndexMemory = 64 << 20,
         ScheduleMemory = 1 << 20,
         DeliveryBytes = Parameters.DeliveryBytes,

@@ -173,7 +173,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
         : Shell == ShellFault.SkipReadIndex ? RunKind.Versions
         : Replica == ReplicaFault.ForgetAborted || Transactions != TransactionFault.None ? RunKind.Both
-        : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
+        : Replica is ReplicaFault.IndexAborted or ReplicaFault.TrustSavedIndex ? RunKind.Keys
         : Replica is >= ReplicaFault.DeliverBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
         : RunKind.Plain;

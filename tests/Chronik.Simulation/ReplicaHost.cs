@@ -6,6 +6,7 @@ using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -52,6 +53,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
             if (_needsTicks) Input(_replica!.Tick);
         };
         _replica = new Replica(ReplicaSettings.Of(sim, node, group, recovering), node.Context!, this);
+        if (_replica.View.Log.SavedIndexes is not null) sim.Used.Add(Feature.SavedIndex);
         _check.Restarted(node.Id, _observer.Applied, AppliedNext);
         if (!recovering && !_check.IsDamaged(node.Id)) _check.Elections.Remembers(node.Id, Core.HardState);
         node.Writes.Stores(group, found?.Entries is { Count: > 0 } entries ? entries[^1].NextOffset : Log.NextOffset);

@@ -13,7 +13,8 @@ internal sealed class TransactionHost : CoordinatorHost
     public TransactionHost(ReplicaHost replica)
         : base(replica)
     {
-        _core = new TransactionCoordinator(new TransactionLimits { PlantedFault = Sim.Plant.Transactions }, () => NowMs);
+        TransactionLimits limits = new() { Memory = replica.Node.TransactionMemory, PlantedFault = Sim.Plant.Transactions };
+        _core = new TransactionCoordinator(limits, () => NowMs);
         ReadLog((key, value, offset) => _core.Load(key, value, offset));
         Step(_core.Loaded);
     }

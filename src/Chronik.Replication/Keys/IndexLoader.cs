@@ -55,7 +55,7 @@ internal sealed class IndexLoader(GroupContext group, StateMachine machine, stri
         if (!index.MayGrow) throw new IOException(group.Node.KeyMemory.Shortage);
         SavedRange range = SavedRange.Read(file);
         if (!range.Fits(machine)) throw new IOException($"it has offsets {range.Start} to {range.End} of another state of the log");
-        index.LoadTable(_tablesLoaded++, group.Has(ReplicaFault.IndexSavedAgain) ? range.Start : range.End, file);
+        index.LoadTable(_tablesLoaded++, group.Has(ReplicaFault.TrustSavedIndex) ? machine.Log.NextOffset : range.End, file);
     }
 
     private void GiveUp(Exception cause)

@@ -93,7 +93,13 @@ internal sealed class GroupHost : CoordinatorHost
 
     private GroupCoordinator Load()
     {
-        GroupLimits limits = new() { SessionTimeoutMinMs = 1, InitialRebalanceDelayMs = 0, PlantedFault = Sim.Plant.Coordinator };
+        GroupLimits limits = new()
+        {
+            SessionTimeoutMinMs = 1,
+            InitialRebalanceDelayMs = 0,
+            OffsetMemory = Replica.Node.OffsetMemory,
+            PlantedFault = Sim.Plant.Coordinator,
+        };
         GroupCoordinator core = new(limits, _clients.NewId, () => NowMs) { ConfigOf = _ => GroupClients.Config };
         ReadLog((_, packed, _) =>
         {

@@ -108,6 +108,7 @@ public sealed class PlantTests
         { "KeepProposedVersions", 40, 200 },
         { "JudgeBeforeIndexed", 3, 200 },
         { "ReadBeforeIndexed", 1, 200 },
+        { "TrustSavedIndex", 1, 200 },
         { "KeepStaleKeys", 45, 200 },
         { "EraseLaterVersions", 1, 100 },
         { "KeepEarlierVersions", 1, 100 },

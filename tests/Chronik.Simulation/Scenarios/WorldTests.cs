@@ -53,6 +53,12 @@ public sealed class WorldTests(ITestOutputHelper output)
     public void A_default_seed_carries_uncommitted_entries() => RequireSeedWith(Feature.CarriedEntries, run => run.WalFileBytes < 64 << 10);
 
     [Fact]
+    public void A_default_seed_starts_with_a_saved_index() => RequireSeedWith(Feature.SavedIndex, run => run.HasKeys || run.HasVersions);
+
+    [Fact]
+    public void A_default_seed_has_no_memory_for_new_clients() => RequireSeedWith(Feature.ClientMemory, run => run.ShortageEvery > 0);
+
+    [Fact]
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]

@@ -48,4 +48,10 @@ internal enum Feature
 
     // The WAL has copied uncommitted entries out of an old file.
     CarriedEntries,
+
+    // A node has had no memory for new clients.
+    ClientMemory,
+
+    // A replica has started with a saved key index.
+    SavedIndex,
 }

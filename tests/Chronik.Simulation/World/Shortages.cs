@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Replication;
 
 namespace Chronik.Simulation.World;
@@ -38,6 +39,23 @@ internal sealed class Shortages(Simulation sim, SimRandom random)
         for (long used = 0; used < memory.Account.Percent(90); used += share) others.Add(new(OtherTopic, () => { }));
         others.ForEach(other => memory.Resize(other, share));
         sim.After(Duration(), () => others.ForEach(other => memory.Resize(other, 0)));
+    }
+
+    /// <summary>Clients that are not simulated leave no room for new producers, groups and transactional ids.</summary>
+    public void FillClientMemory()
+    {
+        Node node = random.Pick(sim.Nodes);
+        if (node.Context is not { } context) return;
+        MemoryAccount[] accounts = [context.ProducerMemory, context.ShareMemory, node.OffsetMemory, node.TransactionMemory];
+        long micros = Duration();
+        foreach (MemoryAccount account in accounts.Where(account => account.UsedBy(OtherTopic) == 0))
+        {
+            long bytes = account.Percent(96);
+            account.Add(OtherTopic, bytes);
+            sim.After(micros, () => account.Add(OtherTopic, -bytes));
+        }
+
+        sim.Used.Add(Feature.ClientMemory);
     }
 
     private NodeSpace Space(out long micros)
