@@ -137,8 +137,14 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         {
             Topic = topic,
             LatestUpload = objects.Max(partition => partition.LatestUpload),
-            Partitions = ConcurrentRequests.Select(objects, readsLists && areSmall ? requests : 1, choose),
+            Partitions = ConcurrentRequests.Select(objects, readsLists && areSmall ? requests : 1, Plan),
         };
+
+        RestoredPartition Plan(PartitionObjects partition)
+        {
+            RestoredPartition plan = choose(partition);
+            return plan with { LacksList = plan.List is { } list && !partition.Notes.Any(found => found.Key == list) };
+        }
     }
 
     /// <summary>
@@ -287,12 +293,15 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
 
     /// <summary>
     /// A restore to a cluster's first point takes that cluster's plan, although it may have deleted the plan's list since. The plan itself
-    /// then says which rewrite counts.
+    /// then says which rewrite counts, unless a later one, whose list is lost, has replaced its objects.
     /// </summary>
-    private static Choice ChooseAsIn(RestoredPartition former, IEnumerable<RemoteRange> ranges)
+    private Choice ChooseAsIn(RestoredPartition former, IEnumerable<RemoteRange> ranges)
     {
-        List<RemoteRange> planned = [.. former.Chosen()];
-        return new Choice(former.List, RemoteRanges.ChooseKept(planned[..(planned.FindLastIndex(range => range.IsRewritten) + 1)], ranges));
+        Choice planned = new(former.List, RemoteRanges.ChooseKept(former.RangesOfRewrite(), ranges));
+        Choice found = ChooseWith(null, ranges);
+        return CountOffsets(planned) >= CountOffsets(found) ? planned : found;
+
+        static long CountOffsets(Choice choice) => RemoteRanges.CountOffsets(choice.Ranges, 0, long.MaxValue);
     }
 
     /// <summary>A damaged list counts as none.</summary>

@@ -62,6 +62,13 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal string? List { get; init; }
 
+    /// <summary>True if the planner has not found <see cref="List"/> in the store.</summary>
+    internal bool LacksList { get; init; }
+
+    /// <summary>Only in an outline, where it takes the place of a <see cref="List"/> that is gone: its ranges, packed.</summary>
+    [JsonInclude]
+    internal byte[]? Listed { get; init; }
+
     /// <summary>The number of unused offsets after <see cref="End"/>. Null below level 6, which skips none.</summary>
     [JsonInclude]
     internal long? Skipped { get; init; }
@@ -151,6 +158,13 @@ public sealed record RestoredPartition
 
     internal RestoredPartition WithRanges(IEnumerable<RemoteRange> ranges) => this with { Sequence = RangeSequence.Of(ranges) };
 
+    /// <summary>The ranges up to the last rewritten one.</summary>
+    internal List<RemoteRange> RangesOfRewrite()
+    {
+        List<RemoteRange> ranges = [.. Chosen()];
+        return ranges[..(ranges.FindLastIndex(range => range.IsRewritten) + 1)];
+    }
+
     internal RestoredPartition WithRecordsOf(RestoredPartition other) =>
         this with { Sequence = other.Sequence, List = other.List, Cut = other.Cut, StableEnd = other.StableEnd };
 
@@ -204,6 +218,7 @@ public sealed record RestoredPartition
         FormerEnd[] ends = [.. FormerEnd.AllIn(Chosen())];
         RestoredPartition outline = WithRanges(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null };
         outline = outline with { FormerEnds = ends.Length > 0 ? ends : null, PlannedMissing = CountMissing() };
+        if (LacksList) outline = outline with { List = null, Listed = RangeSequence.Of(RangesOfRewrite()).Pack() };
         return JsonSerializer.Serialize(outline, StoredJsonContext.Default.RestoredPartition);
     }
 
@@ -244,7 +259,7 @@ public sealed record RestoredPartition
 
     private List<RemoteRange> ReadList(IObjectStore store, CancellationToken cancellation)
     {
-        if (List is null) return [];
+        if (List is null) return Listed is null ? [] : [.. RangeSequence.Unpack(Listed)];
 
         // No newer list can replace a missing one: an earlier leader may have restored a part of its ranges already.
         return RangeList.TryRead(store, List, cancellation)

@@ -173,6 +173,20 @@ public sealed class RestoredGapsTests
         Assert.Equal([listed, _uploads[^1]], NewPlanner().PlanRestore().Find(Id).Chosen());
         Restore();
         Assert.Equal([listed, _uploads[^1]], NewPlanner().PlanRestore().Find(Id).Chosen());
+        Assert.Equal([listed, _uploads[^1]], Complete(NewPlanner().PlanRestore().Find(Id).ToOutline()));
+    }
+
+    [Fact]
+    public void A_later_rewrite_counts_if_both_lists_and_the_restored_objects_are_gone()
+    {
+        RemoteRange replaced = Rewrite(first: 0);
+        Restore();
+        RemoteRange later = Range(0, End) with { Number = 2 };
+        Create(later);
+        _store.Delete([NewPlanner().PreviousPlan!.Find(Id).List!, StoreKeys.Range(Id, replaced)], default);
+        foreach (RemoteRange range in _uploads.ToList()) Delete(range);
+        Upload(Range(End, End + RecoveryGaps.Offsets));
+        Assert.Equal([later, _uploads[^1]], NewPlanner().PlanRestore().Find(Id).Chosen());
     }
 
     private void AssertRestoreTakes(RemoteRange rewritten)
