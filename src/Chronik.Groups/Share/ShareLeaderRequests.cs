@@ -20,7 +20,7 @@ internal sealed class ShareLeaderRequests(GroupTable table)
 
         _lastId++;
         _waiting.Add(_lastId, answered);
-        bool isNew = !table.TryFind(groupId, out ShareMembership? known) || known.Image.Initialized.Count == 0;
+        bool isNew = !table.TryFind(groupId, out ShareMembership? known) || known.IsNew;
         table.Effects.Orders.Add(new ShareOrder(_lastId, groupId, kind, partitions) { IsNewGroup = isNew });
     }
 

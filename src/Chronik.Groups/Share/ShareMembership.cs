@@ -18,6 +18,10 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     private PartitionSet _full = PartitionSet.Empty; // Partitions whose leaders have refused the group, because they have too many.
     private PartitionSet _withoutMemory = PartitionSet.Empty; // Likewise, because the group is new and their nodes lack memory.
     private bool _hasAdminRequest; // True while the leaders carry out an administrator's request.
+    private bool _wasInitialized;
+
+    /// <summary>False once a leader has taken the group, also while a first member makes its partitions initializing again.</summary>
+    public bool IsNew => !_wasInitialized && Image.Initialized.Count == 0;
 
     /// <summary>Why the group can take no member and no admin request now; null when it can.</summary>
     public string? WhyBusy
@@ -180,6 +184,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     protected override void OnImageChanged(ShareGroup before)
     {
         base.OnImageChanged(before);
+        _wasInitialized |= before.Initialized.Count > 0;
         if (!Image.Initializing.IsSubsetOf(before.Initializing)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }
 }

@@ -55,6 +55,16 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_group_whose_members_come_back_is_not_new()
+    {
+        Beat("one", 0, out _);
+        Answer();
+        Beat("one", -1, out _);
+        Beat("two", 0, out _);
+        Assert.False(Answer().IsNewGroup);
+    }
+
+    [Fact]
     public void A_further_member_gets_all_partitions_with_its_first_heartbeat()
     {
         Join("one");
