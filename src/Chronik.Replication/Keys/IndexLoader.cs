@@ -33,12 +33,12 @@ internal sealed class IndexLoader(GroupContext group, StateMachine machine, stri
         }
     }
 
-    public void Step(KeyIndex index)
+    public void Step(KeyIndex index, IndexSaver saver)
     {
         try
         {
             using BlockReader file = machine.Log.SavedIndexes!.Read(name, _next);
-            do LoadTable(index, file);
+            do LoadTable(index, file, saver);
             while (_tablesLoaded < KeyIndex.Tables && file.Next.Position - _next.Position < group.Node.ScanBytes);
             (_next, _isLoading) = (file.Next, _tablesLoaded < KeyIndex.Tables);
         }
@@ -49,12 +49,13 @@ internal sealed class IndexLoader(GroupContext group, StateMachine machine, stri
         }
     }
 
-    private void LoadTable(KeyIndex index, BlockReader file)
+    private void LoadTable(KeyIndex index, BlockReader file, IndexSaver saver)
     {
         // Reading the log may need less memory, because it brings no records that retention has deleted since.
         if (!index.MayGrow) throw new IOException(group.Node.KeyMemory.Shortage);
         SavedRange range = SavedRange.Read(file);
         if (!range.Fits(machine)) throw new IOException($"it has offsets {range.Start} to {range.End} of another state of the log");
+        if (range.Start < machine.Log.LogStartOffset) saver.MarkOutdated();
         index.LoadTable(_tablesLoaded++, group.Has(ReplicaFault.TrustSavedIndex) ? machine.Log.NextOffset : range.End, file);
     }
 

@@ -42,12 +42,16 @@ internal sealed class IndexSaver(GroupContext group, StateMachine machine, Check
     /// <summary>The index has taken so many bytes of the log.</summary>
     public void Count(long bytes) => _unsavedBytes += bytes;
 
+    /// <summary>The file has records that left the log before this start.</summary>
+    public void MarkOutdated() => _isOutdated = true;
+
     /// <summary>Called whenever the index has seen the log's present state.</summary>
     public void Observe(bool isComplete)
     {
         CleanedOffsets cleaned = CleanedOffsets.Of(machine.Log);
         if (cleaned != _cleaned || machine.Log.LogStartOffset != _logStart) _isOutdated |= HasFile || _draft is not null;
         if (cleaned != _cleaned) Delete(); // At once: it may have hashes of erased records.
+        if (_isOutdated && index.Problem is not null) Delete(); // The next save may never come.
         (_cleaned, _logStart) = (cleaned, machine.Log.LogStartOffset);
         if (!isComplete || _timer == Timer.Fixed) return;
         IndexSaving saving = group.Node.IndexSaving;

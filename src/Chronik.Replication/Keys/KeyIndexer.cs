@@ -101,11 +101,16 @@ internal sealed class KeyIndexer(
     {
         if (Index is not { } index || _isScheduled || machine.IsAhead) return;
         KafkaOffset stable = Scanner.End;
-        if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) return; // Writes wait for the keys, so those come first.
+        if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) // Writes wait for the keys, so those come first.
+        {
+            _saver!.Observe(isComplete: false);
+            return;
+        }
+
         string? problem = _eviction.ReadmitOrExplain(index);
         ClearOrSkipDeleted(index);
         problem ??= MissingRecords();
-        if (_loader!.IsLoading(index)) _loader.Step(index);
+        if (_loader!.IsLoading(index)) _loader.Step(index, _saver!);
         else if (problem is null && index.End < stable) problem = Read(index);
         Report(index, problem);
         bool isLoading = _loader.IsLoading(index);

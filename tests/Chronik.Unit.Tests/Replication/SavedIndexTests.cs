@@ -198,6 +198,26 @@ public sealed class SavedIndexTests : RecordRig
     }
 
     [Fact]
+    public void A_file_with_records_that_were_deleted_before_the_start_is_saved_again()
+    {
+        FillAndSave();
+        long before = SizeOf(KeysFile);
+        _disk.Rename(KeysFile, "/data/kept");
+        DeleteBefore(2 * Keys);
+        Finish();
+        Reopen(whileClosed: () => _disk.Rename("/data/kept", KeysFile));
+        LeadAlone();
+        Finish();
+        Assert.InRange(SizeOf(KeysFile), 1, before - 1);
+
+        long SizeOf(string path)
+        {
+            using IDiskFile file = _disk.Open(path, DiskOpen.ReadWrite);
+            return file.Length;
+        }
+    }
+
+    [Fact]
     public void A_small_log_gets_no_file()
     {
         LeadAlone();
