@@ -94,6 +94,9 @@ public sealed record TopicConfig
     /// <summary>delete.retention.ms: how long tombstones stay after the first compaction.</summary>
     public long DeleteRetentionMs { get; init; } = 24L * 60 * 60 * 1000;
 
+    /// <summary>True for the logs of coordinators, which only their coordinator shortens.</summary>
+    internal bool IsInternal { get; init; }
+
     /// <summary>True if new records go to the object store.</summary>
     internal bool IsCopied => IsRemote && !IsCopyDisabled;
 

@@ -103,6 +103,9 @@ public sealed record LogOptions
     /// <summary>Maximum time between the timestamps of a segment's first batch and a later one, in milliseconds (segment.ms).</summary>
     public long SegmentMs { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
+    /// <summary>A segment with fewer bytes stays open, however old it is.</summary>
+    internal int AgesFromBytes { get; init; }
+
     /// <summary>
     /// True if a jump begins a new segment. Retention keeps a jump longer than the records before it, so it must not share their file.
     /// </summary>

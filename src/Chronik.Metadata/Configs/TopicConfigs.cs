@@ -90,6 +90,7 @@ public static class TopicConfigs
         {
             IsCompacted = policies.Contains("compact"),
             IsDeleted = policies.Contains("delete"),
+            IsInternal = TopicNames.IsInternal(topic.Name),
             RetentionMs = ConfigValues.Long(Value(RetentionMs)),
             RetentionBytes = ConfigValues.Long(Value(RetentionBytes)),
             SegmentBytes = ConfigValues.Int(Value(SegmentBytes)),

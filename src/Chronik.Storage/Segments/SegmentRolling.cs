@@ -27,7 +27,7 @@ internal static class SegmentRolling
         // A jump begins a new segment. Retention keeps a jump longer than the records before it, so it must not share their file.
         if (options.RollsAtJump && header.LastOffset + 1 - header.BaseOffset >= RecoveryGaps.Offsets) return false;
         long spanMs = firstTimestamp >= 0 && !options.RollsByClock ? header.MaxTimestamp - firstTimestamp : nowMs - segment.CreatedMs;
-        return spanMs <= options.SegmentMs
+        return (spanMs <= options.SegmentMs || bytes < options.AgesFromBytes)
             && bytes + batch.Length <= options.SegmentBytes
             && header.LastOffset - segment.BaseOffset <= int.MaxValue;
     }

@@ -17,6 +17,7 @@ public sealed class ConfigTests
         TopicConfig config = _world.Config("t");
         Assert.False(config.IsCompacted);
         Assert.True(config.IsDeleted);
+        Assert.False(config.IsInternal);
         Assert.Equal(604_800_000, config.RetentionMs);
         Assert.Equal(-1, config.RetentionBytes);
         Assert.Equal(1 << 30, config.SegmentBytes);

@@ -151,6 +151,7 @@ public sealed class CreateTopicsTests
         Assert.Equal(50, world.Image.Topics["__consumer_offsets"].Partitions.Length);
         Assert.True(world.Config("__consumer_offsets").IsCompacted);
         Assert.False(world.Config("__consumer_offsets").IsDeleted);
+        Assert.True(world.Config("__consumer_offsets").IsInternal);
     }
 
     [Fact]
