@@ -44,6 +44,13 @@ public sealed class MountFactAttribute : FactAttribute
     public MountFactAttribute() => Skip = Requirements.WhyNoMounts;
 }
 
+/// <summary>A test that compiles a library for LD_PRELOAD; skipped with the reason where that is impossible.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class CompilerFactAttribute : FactAttribute
+{
+    public CompilerFactAttribute() => Skip = Requirements.WhyNoCompiler;
+}
+
 /// <summary>A test that runs the last release on starved processes; skipped without it, or without a C compiler.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class StarvedUpgradeFactAttribute : FactAttribute

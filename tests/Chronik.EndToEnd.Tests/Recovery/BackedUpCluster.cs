@@ -24,6 +24,16 @@ internal static class BackedUpCluster
     public static Task<string> RunAsync(this NodeProcess node, string command, string? input = null) =>
         Shell.RunAsync(Shell.Chronik, [.. command.Split(' '), "-b", $"{node.Kafka.Host}:{node.Kafka.Port}"], input);
 
+    /// <summary>Does what `chronik cluster backup` does, without the time that a program needs to start.</summary>
+    public static async Task BackUpAsync(this NodeProcess node)
+    {
+        using HttpClient http = new() { Timeout = Eventually.Timeout };
+        using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{node.HttpAddress}/cluster/backup"), content: null);
+        string lines = await answer.Content.ReadAsStringAsync();
+        JsonNode result = JsonNode.Parse(lines.TrimEnd().Split('\n')[^1])!;
+        Assert.True((bool?)result["ended"] == true && result["fault"] is null, lines);
+    }
+
     /// <summary>Waits until the store has all earlier changes.</summary>
     public static async Task CopiedAsync(this NodeProcess node)
     {

@@ -67,7 +67,7 @@ internal sealed class AllFeatures : IAsyncDisposable
         }
         catch (Exception e)
         {
-            throw new XunitException($"The logs are in {KeepLogs(name)}. {e.Message}", e);
+            throw new XunitException($"The logs are in {FailureLogs.Keep(name, Cluster, _copierLog, _workload.Findings)}. {e.Message}", e);
         }
     }
 
@@ -96,15 +96,5 @@ internal sealed class AllFeatures : IAsyncDisposable
         await _workload.StartAsync();
         foreach (FeatureLoad load in _loads) await load.StartAsync();
         await ProgressAsync();
-    }
-
-    private string KeepLogs(string name)
-    {
-        string folder = Directory.CreateDirectory(Path.Combine(Shell.Repository, "TestResults", name)).FullName;
-        File.WriteAllLines(Path.Combine(folder, "copier.log"), _copierLog.Lines);
-        File.WriteAllLines(Path.Combine(folder, "findings.txt"), _workload.Findings.All);
-        File.WriteAllLines(Path.Combine(folder, "history.txt"), _workload.Findings.History.Lines);
-        foreach (NodeProcess node in Cluster.Nodes) File.WriteAllLines(Path.Combine(folder, $"node-{node.Id}.log"), node.Lines);
-        return folder;
     }
 }

@@ -16,9 +16,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
         string old = Requirements.OldBuild!;
         await using AllFeatures features = new(nodes: 3, output);
         IReadOnlyList<NodeProcess> nodes = features.Cluster.Nodes;
-        string starve = Path.Combine(AppContext.BaseDirectory, "starve.so");
-        string source = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests", "Soak", "starve.c");
-        await Shell.RunAsync("cc", "-O2", "-shared", "-fPIC", "-o", starve, source);
+        string starve = await PreloadLibrary.CompileAsync("Soak/starve.c");
         foreach (NodeProcess node in nodes) (node.Program, node.Preload) = (old, starve);
         await features.RunAsync("upgrade", async () =>
         {

@@ -8,7 +8,8 @@ internal sealed class TopicTail : IDisposable
     private readonly IConsumer<string, byte[]> _consumer;
     private readonly HashSet<int> _ended = [];
 
-    public TopicTail(string brokers, string topic, int partitions = 1)
+    /// <param name="start">By default offset 0, so that deleted records are an error.</param>
+    public TopicTail(string brokers, string topic, int partitions = 1, Offset start = default)
     {
         _consumer = new ConsumerBuilder<string, byte[]>(new ConsumerConfig
         {
@@ -19,12 +20,13 @@ internal sealed class TopicTail : IDisposable
             AutoOffsetReset = AutoOffsetReset.Error,
             ReconnectBackoffMaxMs = 1_000,
         }).SetLogHandler((_, _) => { }).Build();
-        _consumer.Assign(Enumerable.Range(0, partitions).Select(partition => new TopicPartitionOffset(topic, partition, 0)));
+        _consumer.Assign(Enumerable.Range(0, partitions).Select(partition => new TopicPartitionOffset(topic, partition, start)));
     }
 
-    public static async Task<List<ConsumeResult<string, byte[]>>> ReadAllAsync(string brokers, string topic, int partitions = 1)
+    public static async Task<List<ConsumeResult<string, byte[]>>> ReadAllAsync(
+        string brokers, string topic, int partitions = 1, Offset start = default)
     {
-        using TopicTail tail = new(brokers, topic, partitions);
+        using TopicTail tail = new(brokers, topic, partitions, start);
         List<ConsumeResult<string, byte[]>> records = [];
         await Eventually.TrueAsync(() =>
         {

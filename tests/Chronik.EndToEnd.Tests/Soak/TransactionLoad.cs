@@ -8,7 +8,7 @@ namespace Chronik.EndToEnd.Tests.Soak;
 /// <summary>A copier with transactions: each number of the workload must arrive once and in order.</summary>
 internal sealed class TransactionLoad(TestCluster cluster, int partitions, Workload source, CopierLog log) : FeatureLoad(cluster)
 {
-    private const string Topic = "copies";
+    public const string Topic = "copies";
 
     private readonly long[] _next = new long[partitions];
     private Copier _copier = null!;
@@ -38,7 +38,7 @@ internal sealed class TransactionLoad(TestCluster cluster, int partitions, Workl
         return $"{stored} copies; the copier started over after: [{string.Join("; ", _copier.Restarts)}]";
     }
 
-    private static int CountInOrder(List<ConsumeResult<string, byte[]>> copies, long[] next)
+    public static int CountInOrder(List<ConsumeResult<string, byte[]>> copies, long[] next)
     {
         foreach (ConsumeResult<string, byte[]> copy in copies)
             Assert.Equal(next[copy.Partition]++, BinaryPrimitives.ReadInt64BigEndian(copy.Message.Value));

@@ -1,4 +1,4 @@
-// A library for LD_PRELOAD that stalls single threads, as a crowded machine does. ReleaseUpgradeTests compiles it.
+// A library for LD_PRELOAD that stalls single threads, as a crowded machine does. PreloadLibrary compiles it.
 // A timer counts the processor time of the process. Its signal goes to the thread that is running, wherever that is and whatever it holds.
 #include <errno.h>
 #include <signal.h>

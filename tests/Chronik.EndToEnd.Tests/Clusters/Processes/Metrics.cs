@@ -5,6 +5,10 @@ namespace Chronik.EndToEnd.Tests.Clusters.Processes;
 /// <summary>Reads a node's Prometheus metrics.</summary>
 internal static class Metrics
 {
+    /// <summary>The sum of the series in which a label has this value.</summary>
+    public static double? Value(string text, string name, string label, string value) =>
+        Value(string.Join('\n', text.Split('\n').Where(line => line.Contains($"{label}=\"{value}\"", StringComparison.Ordinal))), name);
+
     public static double? Value(string text, string name)
     {
         double? sum = null;

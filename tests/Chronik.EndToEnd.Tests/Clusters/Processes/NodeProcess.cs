@@ -34,8 +34,11 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>Makes the node imitate the first version, which supports only level 1, from its next start on.</summary>
     public bool IsOld { get; set; }
 
-    /// <summary>A library for LD_PRELOAD, from the next start on.</summary>
+    /// <summary>Libraries for LD_PRELOAD, separated by colons, from the next start on.</summary>
     public string? Preload { get; set; }
+
+    /// <summary>Further environment variables, from the next start on.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
 
     public bool IsRunning => _process is { HasExited: false };
 
@@ -70,6 +73,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         start.Environment["DOTNET_TC_CallCounting"] = "0";
         if (IsOld) start.Environment["CHRONIK_TEST_MAX_LEVEL"] = $"{FeatureLevel.Oldest}";
         if (Preload is not null) start.Environment["LD_PRELOAD"] = Preload;
+        foreach ((string name, string value) in Variables) start.Environment[name] = value;
         _lines.Enqueue("--- started");
         _process = new ChronikProcess(start, _lines.Enqueue);
     }
