@@ -3,13 +3,15 @@ using Confluent.Kafka.Admin;
 
 namespace Chronik.Benchmarks;
 
-/// <summary>Measures reads by key over HTTP, the memory of the index, and the time to rebuild it.</summary>
+/// <summary>Measures reads by key over HTTP, the memory of the index, and the time until it serves again after a kill.</summary>
 internal static class KeyRounds
 {
     private const string Topic = "keys";
     private const int Reads = 10_000;
     private const int Restarts = 3;
     private const int RecordsPerFlush = 50_000; // Half of the producer's queue.
+
+    private static readonly TimeSpan UntilIndexIsSaved = TimeSpan.FromSeconds(75);
 
     public static async Task RunAsync(ChronikProcess chronik, int keys)
     {
@@ -24,15 +26,18 @@ internal static class KeyRounds
         double accounted = double.Parse(metric.Split("} ")[1].Split(' ')[0]);
         Console.WriteLine($"bytes a key, by chronik_memory_used: {accounted / keys:N0}");
 
+        Console.WriteLine($"seconds from a restart soon after the load to the first read: {await RestartAsync(chronik, keys):N2}");
+        await Task.Delay(UntilIndexIsSaved);
         List<double> restarts = [];
-        for (int i = 0; i < Restarts; i++)
-        {
-            chronik.Kill();
-            restarts.Add((await Machine.TimeAsync(() => chronik.StartAsync(untilServes: RouteOf(keys - 1)))).TotalSeconds);
-        }
-
-        Machine.Print("seconds from a restart to the first read", restarts);
+        for (int i = 0; i < Restarts; i++) restarts.Add(await RestartAsync(chronik, keys));
+        Machine.Print("the same after a quiet minute", restarts);
         Console.WriteLine($"bytes a key, by resident memory after a restart: {(chronik.ResidentBytes() - emptyBytes) / keys}");
+    }
+
+    private static async Task<double> RestartAsync(ChronikProcess chronik, int keys)
+    {
+        chronik.Kill();
+        return (await Machine.TimeAsync(() => chronik.StartAsync(untilServes: RouteOf(keys - 1)))).TotalSeconds;
     }
 
     private static string KeyOf(int number) => $"key-{number:D12}";
