@@ -22,7 +22,7 @@ internal sealed class Promises
     /// <summary>The group has committed this offset in all partitions of <see cref="Shop.Events"/>.</summary>
     public void AddOffset(string group, long offset, DateTimeOffset time) => _offsets[group] = (offset, time);
 
-    /// <summary>Requires that a topic has only acknowledged records, at their offsets, and all since a time. Returns their number.</summary>
+    /// <summary>Requires that a topic has only acknowledged records, and all since a time. Returns their number.</summary>
     public async Task<int> CompareAsync(TestCluster cluster, string topic, int partitions, DateTimeOffset since)
     {
         List<Entry> stored = await ReadAsync(cluster, topic, partitions);
