@@ -173,6 +173,10 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         PartitionSet initialized = confirmed.Intersect(Image.Initializing);
         if (initialized.Count > 0) RecordShareState(initialized, deleted: PartitionSet.Empty);
 
+        // A share group never expires. One that all leaders have refused has no position, so it ends with its members.
+        bool isRefused = IsNew && _full.Count + _withoutMemory.Count == requested.Count;
+        if (isRefused && Image.Members.IsEmpty) RecordShareState(initialized: PartitionSet.Empty, deleted: requested);
+
         PartitionSet AnsweredWith(KafkaError error) =>
             PartitionSet.From(requested.Where((_, i) => answers[i].Error == error).Select(partition => partition.Id));
     }

@@ -55,6 +55,22 @@ public class ShareGroupTests
     }
 
     [Fact]
+    public void A_group_that_all_leaders_refuse_ends_with_its_members()
+    {
+        Beat("one", 0, out _);
+        Answer(Refuse);
+        Beat("one", -1, out _);
+        _rig.Pass(1_000);
+        Answer(Refuse);
+        _rig.Pass(TimeSpan.MillisecondsPerHour);
+        Assert.Empty(_rig.Orders);
+        Assert.Equal(KafkaError.GroupIdNotFound, (KafkaError)Describe().ErrorCode);
+
+        static IEnumerable<ShareAnswer> Refuse(ShareOrder order) =>
+            order.Partitions.Select(_ => new ShareAnswer(KafkaError.PolicyViolation));
+    }
+
+    [Fact]
     public void A_group_whose_members_come_back_is_not_new()
     {
         Beat("one", 0, out _);
