@@ -15,6 +15,7 @@ internal sealed class AppendValidator(
 {
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
+    private long _logsNewcomerAtMs;
 
     /// <summary>Why the partition would refuse the cancellation of a scheduled record for now; null if it takes one.</summary>
     public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToDeliver ? null : NoRoom);
@@ -188,9 +189,15 @@ internal sealed class AppendValidator(
     {
         MemoryAccount memory = group.Node.ProducerMemory;
         if (producer.IsMarker || request.IsDelivery || !IsNewProducer(producer) || memory.Admits(group.Name.Topic, 0)) return null;
-        return (KafkaError.NotEnoughReplicas,
-            $"the node's producers use {memory.Describe(PartitionLimits.ProducerMemoryKey)}, "
-            + $"and new ones are refused from {MemoryAccount.NewPercent} %");
+        string reason = $"the node's producers use {memory.Describe(PartitionLimits.ProducerMemoryKey)}, "
+            + $"and new ones are refused from {MemoryAccount.NewPercent} %";
+        if (group.Node.NowMs >= _logsNewcomerAtMs) // Clients retry, and show their application only a timeout.
+        {
+            group.Effects.Log($"{group.Name} refuses a producer: {reason}");
+            _logsNewcomerAtMs = group.Node.NowMs + (10 * TimeSpan.MillisecondsPerMinute);
+        }
+
+        return (KafkaError.NotEnoughReplicas, reason);
     }
 
     /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, deliveries and cancellations.</summary>

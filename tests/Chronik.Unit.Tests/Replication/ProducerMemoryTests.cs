@@ -12,6 +12,7 @@ public sealed class ProducerMemoryTests : ReplicaRig
 
         Assert.InRange(producers, 60, 70);
         Assert.Contains("of 10000 bytes (chronik.limits.producer-memory)", Write(producers, sequence: 0).Message);
+        Assert.Single(_outside.Lines, line => line.Contains("chronik.limits.producer-memory", StringComparison.Ordinal));
         Assert.Equal(KafkaOffset.Zero, Write(producer: 0, sequence: 0).BaseOffset);
         Assert.Equal(new KafkaOffset(producers), Write(producer: 0, sequence: 1).BaseOffset);
         Assert.Equal(KafkaError.None, Write(producer: -1, sequence: -1).Error);
