@@ -25,10 +25,10 @@ internal sealed class IndexSaver(GroupContext group, StateMachine machine, Check
     private KafkaOffset _logStart = machine.Log.LogStartOffset;
     private long _unsavedBytes;
     private bool _isOutdated; // Records have left the log since the last save.
-    private Timer _timer;
+    private Wait _wait;
     private Draft? _draft;
 
-    private enum Timer
+    private enum Wait
     {
         None,
         MayBeShortened,
@@ -53,27 +53,27 @@ internal sealed class IndexSaver(GroupContext group, StateMachine machine, Check
         if (cleaned != _cleaned) Delete(); // At once: it may have hashes of erased records.
         if (_isOutdated && index.Problem is not null) Delete(); // The next save may never come.
         (_cleaned, _logStart) = (cleaned, machine.Log.LogStartOffset);
-        if (!isComplete || _timer == Timer.Fixed) return;
+        if (!isComplete || _wait == Wait.Fixed) return;
         IndexSaving saving = group.Node.IndexSaving;
         long enough = Math.Max(saving.Bytes, index.Bytes / UrgencyFactor);
-        if (_unsavedBytes >= UrgencyFactor * enough) Schedule(TimeSpan.Zero, Timer.Fixed);
-        else if (_timer == Timer.None && (_unsavedBytes >= enough || _isOutdated)) Schedule(saving.Delay, Timer.MayBeShortened);
+        if (_unsavedBytes >= UrgencyFactor * enough) Schedule(TimeSpan.Zero, Wait.Fixed);
+        else if (_wait == Wait.None && (_unsavedBytes >= enough || _isOutdated)) Schedule(saving.Delay, Wait.MayBeShortened);
     }
 
     public void TaskDue()
     {
-        if (_timer == Timer.None) return; // The timer of an index that has ended.
+        if (_wait == Wait.None) return; // The timer of an index that has ended.
         try
         {
             TimeSpan? pause = Step();
-            if (pause is not null) Schedule(pause.Value, Timer.Fixed);
-            else _timer = Timer.None;
+            if (pause is not null) Schedule(pause.Value, Wait.Fixed);
+            else _wait = Wait.None;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             DeleteDraft();
             group.Effects.Log($"{group.Name}: the index of its {name} cannot be saved, so a start would take longer: {e.Message}");
-            Schedule(group.Node.IndexSaving.Delay, Timer.Fixed);
+            Schedule(group.Node.IndexSaving.Delay, Wait.Fixed);
         }
     }
 
@@ -91,9 +91,9 @@ internal sealed class IndexSaver(GroupContext group, StateMachine machine, Check
     }
 
     /// <summary>Each delay replaces the earlier one, which a task without a delay would not do.</summary>
-    private void Schedule(TimeSpan delay, Timer timer)
+    private void Schedule(TimeSpan delay, Wait wait)
     {
-        _timer = timer;
+        _wait = wait;
         group.Effects.Schedule(_task, delay + TimeSpan.FromMilliseconds(1));
     }
 
