@@ -19,7 +19,15 @@ from aged import peak_memory
 from brokers import OURS, Broker, chronik
 from common import Table, progress
 from distant import CHART_HEAP_BYTES
-from pipelined import Connection, batch, commit, commit_failed, find_coordinator, produce, produce_failed
+from pipelined import (
+    Connection,
+    batch,
+    commit,
+    commit_failed,
+    find_coordinator,
+    produce,
+    produce_failed,
+)
 from store import until
 
 ROWS = ["replay", "departed"]
