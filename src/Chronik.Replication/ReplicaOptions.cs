@@ -50,6 +50,10 @@ internal sealed record ReplicaServices(
     /// <summary>Only for an alert. An abort cannot be refused, and to refuse other producers would free nothing.</summary>
     public MemoryAccount AbortMemory { get; } = new(HeapBytes / 16);
 
+    /// <summary>The metadata may use the whole reserve: without them a node cannot start, and hears of no deleted topic.</summary>
+    internal long RoomForSnapshot(PartitionId group) =>
+        group == PartitionId.Metadata ? Math.Max(0, Storage.FreeBytes) : Storage.RoomToFollow;
+
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -44,7 +44,7 @@ internal sealed class SnapshotInstallation(
 
         machine.DeleteAhead(offer.Point.LogStartOffset); // Otherwise there may be no room for the snapshot.
         checkpoints.StartIfWanted();
-        if (group.Node.Storage.RoomToFollow == 0) return; // The leader offers it again.
+        if (group.Node.RoomForSnapshot(group.Id) == 0) return; // The leader offers it again.
         group.Effects.Log(
             $"{group.Name}: node {offer.From} offers a snapshot up to offset {offer.Point.LogEnd}; "
             + $"this replica has everything up to {machine.Log.NextOffset}");

@@ -180,7 +180,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         }
 
         if (_tombstonesTo is null || removedTo > _end) _tombstonesTo = removedTo;
-        long free = _node.Storage.RoomToFollow;
+        long free = _node.RoomForSnapshot(_source.Group);
         if (!_node.Snapshots.TryReserve(_progress!, manifest.Bytes, free, out long reserved))
         {
             string others = reserved > 0 ? $", of which other snapshots need {reserved}" : "";

@@ -31,6 +31,21 @@ public sealed class SnapshotAfterFullDiskTests : ReplicaRig
         Assert.Equal(new KafkaOffset(2), _replica.View.HighWatermark);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_snapshot_of_the_metadata_may_use_the_last_half_of_the_reserve(bool isMetadata)
+    {
+        if (isMetadata) StartsAs = PartitionId.Metadata;
+        Start(Self, Other);
+        _disk.Free = 100;
+        _time.Advance(TimeSpan.FromSeconds(2));
+        SnapshotPoint point = new(new LogIndex(5), First, new KafkaOffset(2), KafkaOffset.Zero);
+        _replica.Receive(new SnapshotMessage { Group = StartsAs, Part = SnapshotPart.Offer, From = Other, Transfer = 1, Point = point });
+        Assert.Equal(isMetadata, _outside.Lines.Any(line => line.Contains("offers a snapshot", StringComparison.Ordinal)));
+        Assert.Equal(isMetadata ? 100 : 0, Node.RoomForSnapshot(StartsAs));
+    }
+
     /// <summary>The snapshot brings the batch, but the deletion is only in the WAL.</summary>
     private void CommitBatchAndDeletion()
     {
