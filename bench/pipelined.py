@@ -5,28 +5,11 @@ import struct
 import time
 from collections.abc import Iterable, Iterator
 
+from aged_store import crc32c
+from questions import text
+
 PRODUCE, OFFSET_COMMIT, FIND_COORDINATOR, INIT_PRODUCER_ID = 0, 8, 10, 22
 WINDOW = 200  # Requests without an answer. A broker takes 256.
-
-
-def crc_of_byte(value: int) -> int:
-    for _ in range(8):
-        value = (value >> 1) ^ (0x82F63B78 if value & 1 else 0)
-    return value
-
-
-CRC_TABLE = [crc_of_byte(value) for value in range(256)]
-
-
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc = CRC_TABLE[(crc ^ byte) & 0xFF] ^ (crc >> 8)
-    return crc ^ 0xFFFFFFFF
-
-
-def text(value: str) -> bytes:
-    return struct.pack(">h", len(value)) + value.encode()
 
 
 def request(api: int, version: int, body: bytes) -> bytes:
