@@ -65,7 +65,7 @@ internal sealed class BatchReader(TopicClient client, string topic, bool hasRead
             Header = JournalHeaders.Tag,
             Questions = [.. _taken.Select(read => read.Question)],
         };
-        ClientConnection leader = await client.Cluster.BrokerAsync(await client.LeaderAsync());
+        ClientConnection leader = await client.Cluster.BrokerAsync((await client.LocateAsync()).Leader);
         ReadKeysResponse response = await leader.AskAsync(request, ReadKeysVersion);
         KafkaError error = Refusal.OfLeader(response.ErrorCode);
         return error == KafkaError.None ? [.. response.Answers.Select(PageOf)] : throw Refusal.Of(topic, error, response.ErrorMessage);

@@ -27,6 +27,9 @@ internal sealed class BatchWriter(
     private readonly List<PendingWrite> _taken = []; // Oldest first. The last one may not have fitted into the batch.
     private IdempotentProducer? _producer;
 
+    /// <summary>Describes the topic, or throws if it lacks a setting that the journal needs.</summary>
+    public required Func<KafkaCluster, Task<TopicInfo>> CheckTopic { get; init; }
+
     public async Task RunAsync()
     {
         while (true)
@@ -42,7 +45,7 @@ internal sealed class BatchWriter(
             }
             catch (Exception e)
             {
-                _producer = null; // It may still have the failed batch.
+                _producer.AbandonAll();
                 health.OnWriteFailed(topic.Name, TopicClient.Partition, e.Message);
                 foreach (PendingWrite write in batch) write.TrySetException(e);
             }
@@ -75,7 +78,9 @@ internal sealed class BatchWriter(
     private Task<BatchResult> SendAsync(IdempotentProducer producer, long arrivedAt) =>
         client.RetryAsync(async () =>
         {
-            producer.Update(topic with { Leaders = new Dictionary<int, int> { [TopicClient.Partition] = await client.LeaderAsync() } });
+            (int leader, TopicId id) = await client.LocateAsync();
+            TopicInfo current = id == producer.Topic.Id ? producer.Topic : await CheckTopic(client.Cluster); // It was created again.
+            producer.Update(current with { Leaders = new Dictionary<int, int> { [TopicClient.Partition] = leader } });
             BatchResult result = (await producer.SendAsync())[0];
             if (result.Outcome != BatchOutcome.Retrying) return result;
             throw new ClientException(result.IsConnectionLost ? result.Message! : ReasonOf(result)) { IsTemporary = true };

@@ -145,7 +145,13 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         foreach (Channel<PendingRead> queue in Enumerable.Repeat(_reads, Readers).Concat(Enumerable.Repeat(_searches, Readers)))
             _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, queue.Reader).RunAsync, stop);
         for (int i = 0; i < Writers; i++)
-            _ = Task.Run(new BatchWriter(NewSharedClient(), topic, settings.Timeout, _writes.Reader, health).RunAsync, stop);
+        {
+            BatchWriter writer = new(NewSharedClient(), topic, settings.Timeout, _writes.Reader, health)
+            {
+                CheckTopic = async cluster => (await setup.CreateOrCheckAsync(cluster, settings.Replicas)).Topic,
+            };
+            _ = Task.Run(writer.RunAsync, stop);
+        }
     }
 
     private TopicClient NewSharedClient()

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Chronik.Client;
 using Chronik.Model;
 using Chronik.Protocol.Clients;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Journal;
 
@@ -21,7 +22,7 @@ internal sealed class TopicClient : IDisposable
     private readonly string _topic;
     private readonly TimeSpan _timeout;
     private readonly Fetcher _fetcher;
-    private int? _leader;
+    private MetadataResponse.MetadataResponseTopic? _metadata;
     private Failover? _knownFailover;
 
     public TopicClient(JournalDialer dialer, string topic, TimeSpan timeout, CancellationToken stop)
@@ -51,6 +52,7 @@ internal sealed class TopicClient : IDisposable
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> attempt, RetryTimeout retries)
     {
+        int losses = 0;
         for (bool isRetry = false; ; isRetry = true)
         {
             try
@@ -71,21 +73,23 @@ internal sealed class TopicClient : IDisposable
             catch (Exception e) when (e is ClientException or ConnectionLostException)
             {
                 if (e is ConnectionLostException lost) Cluster.DropConnection(lost);
+                losses = e is ConnectionLostException ? losses + 1 : 0;
                 if (_dialer.IsStopping) throw new ChronikJournalException($"{_topic}: the application is stopping.");
                 if (!retries.AllowsRetry()) throw TimeoutError(e.Message);
             }
 
-            await Task.Delay(RetryTimeout.Backoff, Cluster.Stop);
+            await Task.Delay(RetryTimeout.BackoffAfter(losses), Cluster.Stop);
         }
     }
 
     public ChronikJournalException TimeoutError(string problem) =>
         new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}") { IsTimeout = true };
 
-    public async ValueTask<int> LeaderAsync()
+    public async ValueTask<(int Leader, TopicId Topic)> LocateAsync()
     {
-        _leader ??= (await Cluster.TopicAsync(_topic)).Partitions[Partition].LeaderId;
-        return _leader >= 0 ? _leader.Value : throw Refusal.Of(_topic, KafkaError.LeaderNotAvailable);
+        _metadata ??= await Cluster.TopicAsync(_topic, withId: true);
+        int leader = _metadata.Partitions[Partition].LeaderId;
+        return leader >= 0 ? (leader, new(_metadata.TopicId)) : throw Refusal.Of(_topic, KafkaError.LeaderNotAvailable);
     }
 
     /// <summary>The leader answers as soon as it has records. They are valid until the next call.</summary>
@@ -126,7 +130,7 @@ internal sealed class TopicClient : IDisposable
     /// <param name="keptAddress">If the current broker has this address, the client stays with it.</param>
     private async Task ChangeBrokerAsync(string? keptAddress = null)
     {
-        _leader = null;
+        _metadata = null;
         Keys = new KeyReader(Cluster, _topic);
         ClientConnection current = await Cluster.AnyBrokerAsync();
         if (current.Address != keptAddress) Cluster.ChangeBroker();

@@ -50,10 +50,10 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
             await CreateAsync(cluster, replicas ?? (short)Math.Min(DefaultReplicas, metadata.Brokers.Count), ofNewTopic);
 
         // The broker that answers may not know a new topic yet.
-        int partitions = await cluster.RetryAsync(Name, async () =>
+        (int partitions, Guid id) = await cluster.RetryAsync(Name, async () =>
         {
-            MetadataResponse.MetadataResponseTopic topic = (await cluster.MetadataAsync([Name])).Topics[0];
-            return (topic.Partitions.Count, Refusal.OfLeader(topic.ErrorCode));
+            MetadataResponse.MetadataResponseTopic topic = (await cluster.MetadataAsync([Name], withIds: true)).Topics[0];
+            return ((topic.Partitions.Count, topic.TopicId), Refusal.OfLeader(topic.ErrorCode));
         });
         if (partitions != 1) throw Unsuitable($"{partitions} partitions", "1");
 
@@ -67,7 +67,7 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
 
         if (hasLevel6) await UpgradeAsync(cluster, owner, actual);
         int maxBytes = int.Parse(actual[MaxBytesKey].Value!, CultureInfo.InvariantCulture);
-        return (new TopicInfo(Name, partitions) { MaxMessageBytes = maxBytes }, hasLevel6);
+        return (new TopicInfo(Name, partitions) { Id = new(id), MaxMessageBytes = maxBytes }, hasLevel6);
     }
 
     /// <summary>

@@ -18,11 +18,15 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
     public IDialer Dialer { get; } =
         new ExternalDialer(options.BootstrapServers, options) { Warn = log.Warn, ConnectTimeout = options.AnswerTimeout };
 
+    public SharedResources Shared => LazyInitializer.EnsureInitialized(ref field, StartSharing);
+
     public TimeSpan MetadataMaxAge => TopicLookup.MaxAge;
 
     public bool IsStopping => false;
 
     public ClientHealth Health { get; } = new();
+
+    private StartTopics Configured => new(options.Topics, options.TopicSettings) { Timeout = options.Timeout };
 
     public Traces TracesOf(string topic, string? group = null) => new(ClientTelemetry.Source, options.BootstrapServers, topic, group);
 
@@ -33,10 +37,9 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
         lock (_lock)
         {
             if (_topicsCreated is { IsFaulted: false }) return _topicsCreated;
-            StartTopics topics = new(options.Topics, options.TopicSettings) { Timeout = options.Timeout };
             return _topicsCreated = Task.Run(async () =>
             {
-                await topics.CreateAsync(Dialer, log.Warn, stop);
+                await Configured.CreateAsync(Dialer, log.Warn, stop);
                 _topicsKnownAt = Deadline.In(options.Timeout);
             });
         }
@@ -49,10 +52,39 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
     {
         await CreateTopicsAsync().WaitAsync(connections.Stop);
         if (await TopicLookup.FindAsync(connections, name) is { } topic) return topic;
-        if (MayBeNew(name)) throw new ClientException($"{name}: a broker does not know this topic") { IsTemporary = true };
 
         // Another broker may have created the topic just now.
         await Task.Delay(2 * RetryTimeout.Backoff, connections.Stop);
         return await TopicLookup.FindAsync(connections, name);
+    }
+
+    public bool IsConfigured(string topic) => options.Topics.ContainsKey(topic);
+
+    /// <summary>A topic of the options gets their settings again, also if it was deleted after the start.</summary>
+    public async Task<bool> TryCreateTopicAsync(KafkaCluster connections, string name, bool needsSettings)
+    {
+        if (IsConfigured(name)) await CreateConfiguredAsync(connections, name);
+        else if (needsSettings) return false;
+        else await TopicLookup.AutoCreateAsync(connections, name);
+        return true;
+    }
+
+    private async Task CreateConfiguredAsync(KafkaCluster connections, string name)
+    {
+        try
+        {
+            await Configured.CreateIfMissingAsync(connections, name);
+        }
+        catch (ChronikStartException e) when (MayBeNew(name))
+        {
+            throw new ClientException(e.Message) { IsTemporary = true };
+        }
+    }
+
+    private SharedResources StartSharing()
+    {
+        SharedResources shared = new(Dialer, options.AnswerTimeout, maxBytes: null);
+        stop.Register(shared.Dispose);
+        return shared;
     }
 }

@@ -1,11 +1,13 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Globalization;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
 
-/// <summary>A connection to a broker. Waits when a quota demands it, and logs in again. Handles one request at a time.</summary>
+/// <summary>A connection to a broker. Waits when a quota demands it, and logs in again. Closes at its first failure. Thread-safe.</summary>
+/// <remarks>A request is sent without waiting for earlier answers. A broker answers in the order of the requests.</remarks>
 /// <param name="requests">Takes the requests. The connection closes both streams.</param>
 /// <param name="answers">Has the answers; may be the same stream.</param>
 /// <param name="timeout">How long to wait for an answer.</param>
@@ -17,7 +19,12 @@ internal sealed class ClientConnection(
 
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(5);
 
-    private byte[] _frame = new byte[4096];
+    private readonly TaskCompletionSource<string> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly byte[] _length = new byte[sizeof(int)];
+    private byte[] _frame = [];
+    private Turn? _lastTurn;
+    private long _lastUse = Stopwatch.GetTimestamp();
+    private volatile string? _whyClosed;
     private bool _hasAnswered;
     private Deadline _pauseEnd;
     private bool _hasWarned;
@@ -36,63 +43,139 @@ internal sealed class ClientConnection(
     /// <summary>Told once when a quota causes a long pause.</summary>
     public Action<string>? Warn { get; init; }
 
-    /// <summary>Whether the broker serves a version of an API. A broker closes the connection at a request that it does not know.</summary>
-    public async ValueTask<bool> ServesAsync(ApiKey api, short version)
-    {
-        _versions ??= await AskAsync(new ApiVersionsRequest(), version: 0);
-        return _versions.ApiKeys.Any(one => one.ApiKey == (short)api && one.MinVersion <= version && version <= one.MaxVersion);
-    }
+    /// <summary>Keeps the operating system from sending a request after the client has given up on it, and closed the connection.</summary>
+    public Action? DropUnsent { get; init; }
 
-    /// <summary>Sends a request, and returns the answer. Its bytes and records are valid until the next request.</summary>
-    /// <param name="patience">How long to wait for this answer; null for the connection's timeout.</param>
+    /// <summary>True if the connection has many users. Set it before the first request.</summary>
+    public bool IsShared { get; set; }
+
+    public bool IsClosed => _whyClosed is not null;
+
+    /// <summary>Completes with the reason.</summary>
+    public Task<string> Closed => _closed.Task;
+
+    /// <summary>True if the connection was closed because an answer did not come in time.</summary>
+    public bool WasSilent { get; private set; }
+
+    private string ClosedByClient => $"{Address}: the client has closed the connection";
+
+    private TimeSpan IdleFor => _lastTurn is { Answered.Task.IsCompleted: false } ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastUse);
+
+    /// <summary>Learns which requests the broker knows. That also proves that a broker is at this address, and that it answers.</summary>
+    public async ValueTask<ApiVersionsResponse> GreetAsync() => _versions ??= await AskAsync(new ApiVersionsRequest(), version: 0);
+
+    /// <summary>Whether the broker serves a version of an API. A broker closes the connection at a request that it does not know.</summary>
+    public async ValueTask<bool> ServesAsync(ApiKey api, short version) =>
+        (await GreetAsync()).ApiKeys.Exists(one => one.ApiKey == (short)api && one.MinVersion <= version && version <= one.MaxVersion);
+
+    /// <summary>Sends a request, and returns the answer. Unless the connection is shared, its bytes are valid until the next request.</summary>
+    /// <param name="patience">How long to wait for this answer, after the earlier ones; null for the connection's timeout.</param>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
     /// <exception cref="ClientException">The answer is not that of a Kafka broker.</exception>
     public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, TimeSpan? patience = null)
         where TResponse : IResponseMessage
     {
-        if (!_pauseEnd.HasPassed) await Task.Delay(_pauseEnd.Left, stop); // The broker reads nothing during its pause.
         TimeSpan answerTimeout = patience ?? timeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(answerTimeout);
+        Turn turn = new();
+        Turn? earlier = Interlocked.Exchange(ref _lastTurn, turn);
+        Task sending = SendAsync(request, version, earlier, turn, limit.Token);
         try
         {
-            if (Login is { IsDue: true }) await Login.LogInAsync(limit.Token);
-            // The writer is not a field, because disposing the connection during a request would then free a buffer that is in use.
-            using KafkaWriter writer = new();
-            RequestFrame.Write(writer, request, version, correlationId: 0, clientId);
-            foreach (ResponseChunk chunk in writer.Chunks)
-                await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit.Token);
-            int answerBytes = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
-            if (answerBytes is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {answerBytes} bytes");
-            ReadOnlyMemory<byte> frame = await ReceiveAsync(answerBytes, limit.Token);
-            _hasAnswered = true;
-            TResponse answer = (TResponse)RequestDecoder.ReadResponse(request.ApiKey, version, frame, out _, maxElements: int.MaxValue);
-            if (answer is IThrottledResponse { ThrottleTimeMs: > 0 and var ms })
-                DelayNextRequest(request.ApiKey, TimeSpan.FromMilliseconds(ms));
-            return answer;
+            if (earlier is not null) await earlier.Answered.Task;
+            limit.CancelAfter(_pauseEnd.Left + answerTimeout);
+            await sending;
+            return (TResponse)await ReceiveAnswerAsync(request.ApiKey, version, limit.Token);
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (Exception e)
         {
-            string option = TimeoutOption is null ? string.Empty : $" ({TimeoutOption})";
-            throw new ConnectionLostException(
-                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {answerTimeout.TotalSeconds} s{option}"));
-        }
-        catch (IOException e)
-        {
-            string advice = _hasAnswered || AdviceIfUnanswered is null ? "" : $". {AdviceIfUnanswered}";
-            throw new ConnectionLostException(this, $"{Address}: the connection was lost: {(e.InnerException ?? e).Message}{advice}");
-        }
-        catch (ProtocolException e)
-        {
+            bool isTimeout = e is OperationCanceledException && !stop.IsCancellationRequested;
+            string? loss = _whyClosed ?? (isTimeout ? TimeoutText(answerTimeout) : LossText(e));
+            WasSilent |= isTimeout && !IsClosed;
+            GiveUp(loss ?? e.Message); // The next answer could no longer be told from this one.
+            stop.ThrowIfCancellationRequested();
+            if (loss is not null) throw new ConnectionLostException(this, loss);
+            if (e is not ProtocolException) throw;
             throw new ClientException($"{Address} does not answer as a Kafka broker ({e.Message}). Is this the port for Kafka clients?");
+        }
+        finally
+        {
+            _lastUse = Stopwatch.GetTimestamp();
+            turn.Sent.TrySetResult();
+            turn.Answered.SetResult();
         }
     }
 
-    /// <summary>Closes the connection. A request that is still waiting fails.</summary>
+    /// <summary>Closes the connection, unless it is shared.</summary>
     public void Dispose()
     {
+        if (!IsShared) Close(ClosedByClient, before: null);
+    }
+
+    /// <summary>Closes a connection that has failed. Requests that are still waiting fail with this reason.</summary>
+    public void GiveUp(string reason) => Close(reason, DropUnsent);
+
+    /// <summary>Completes when the connection is closed: by someone else, because nobody uses it, or because of the token.</summary>
+    public async Task CloseWhenIdleAsync(TimeSpan maxIdle, CancellationToken end)
+    {
+        while (!IsClosed && !end.IsCancellationRequested && maxIdle - IdleFor is { Ticks: > 0 } left)
+            await ((Task)Closed.WaitAsync(left, end)).Quietly();
+        Close(ClosedByClient, before: null);
+    }
+
+    private void Close(string reason, Action? before)
+    {
+        if (Interlocked.CompareExchange(ref _whyClosed, reason, null) is not null) return;
+        before?.Invoke();
         requests.Dispose();
         answers.Dispose();
+        _closed.SetResult(reason);
+    }
+
+    private async Task SendAsync(IRequestMessage request, short version, Turn? earlier, Turn turn, CancellationToken limit)
+    {
+        if (earlier is not null) await earlier.Sent.Task;
+        if (!_pauseEnd.HasPassed) await Task.Delay(_pauseEnd.Left, limit); // The broker reads nothing during its pause.
+        bool logsIn = Login is { IsDue: true };
+        if (logsIn && earlier is not null) await earlier.Answered.Task; // The login reads its own answers.
+        ObjectDisposedException.ThrowIf(IsClosed, this);
+        if (logsIn) await Login!.LogInAsync(limit);
+
+        // The writer is not a field, because disposing the connection during a request would then free a buffer that is in use.
+        using KafkaWriter writer = new();
+        RequestFrame.Write(writer, request, version, correlationId: 0, clientId);
+        foreach (ResponseChunk chunk in writer.Chunks)
+            await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit);
+        turn.Sent.TrySetResult();
+    }
+
+    private async ValueTask<IResponseMessage> ReceiveAnswerAsync(ApiKey api, short version, CancellationToken limit)
+    {
+        ObjectDisposedException.ThrowIf(IsClosed, this);
+        await FillAsync(_length, limit);
+        int bytes = BinaryPrimitives.ReadInt32BigEndian(_length);
+        if (bytes is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {bytes} bytes");
+        Memory<byte> frame = IsShared ? new byte[bytes] : ReusedFrame(bytes);
+        await FillAsync(frame, limit);
+        _hasAnswered |= api != ApiKey.ApiVersions; // A port that needs a login answers that one, too.
+
+        IResponseMessage answer = RequestDecoder.ReadResponse(api, version, frame, out _, maxElements: int.MaxValue);
+        if (answer is IThrottledResponse { ThrottleTimeMs: > 0 and var ms }) DelayNextRequest(api, TimeSpan.FromMilliseconds(ms));
+        return answer;
+    }
+
+    private string TimeoutText(TimeSpan waited)
+    {
+        string option = TimeoutOption is null ? string.Empty : $" ({TimeoutOption})";
+        return string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {waited.TotalSeconds} s{option}");
+    }
+
+    /// <summary>Null if the failure is not the loss of the connection.</summary>
+    private string? LossText(Exception failure)
+    {
+        if (failure is not IOException) return null;
+        string advice = _hasAnswered || AdviceIfUnanswered is null ? "" : $". {AdviceIfUnanswered}";
+        return $"{Address}: the connection was lost: {(failure.InnerException ?? failure).Message}{advice}";
     }
 
     private void DelayNextRequest(ApiKey api, TimeSpan pause)
@@ -110,12 +193,23 @@ internal sealed class ClientConnection(
         Warn?.Invoke($"{Address} pauses this client for {(int)pause.TotalSeconds} s, because of its quota {quota}");
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int count, CancellationToken limit)
+    private Memory<byte> ReusedFrame(int bytes)
     {
-        if (_frame.Length < count) _frame = new byte[Math.Max(count, Math.Min(LargestAnswer, _frame.Length * 2))];
-        Memory<byte> frame = _frame.AsMemory(0, count);
-        return await answers.ReadAtLeastAsync(frame, count, throwOnEndOfStream: false, limit) == count
-            ? frame
-            : throw new EndOfStreamException("the broker has closed it");
+        if (_frame.Length < bytes) _frame = new byte[Math.Max(bytes, Math.Min(LargestAnswer, _frame.Length * 2))];
+        return _frame.AsMemory(0, bytes);
+    }
+
+    private async ValueTask FillAsync(Memory<byte> buffer, CancellationToken limit)
+    {
+        if (await answers.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, limit) < buffer.Length)
+            throw new EndOfStreamException("the broker has closed it");
+    }
+
+    /// <summary>A request's place in the line. The next request waits for both steps, also if they fail.</summary>
+    private sealed class Turn
+    {
+        public TaskCompletionSource Sent { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Answered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -37,6 +37,9 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <summary>Whether failures are retried before any broker has answered: an application may start before its cluster.</summary>
     public bool RetriesFromStart { get; init; }
 
+    /// <summary>Opens the connection of <see cref="AnyBrokerAsync"/>.</summary>
+    public IDialer AnyBrokerDialer { get => field ?? dialer; init; }
+
     /// <summary>The time limit that requests name.</summary>
     public int TimeoutMs => (int)timeout.TotalMilliseconds;
 
@@ -48,24 +51,30 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// The connection for requests that any broker can answer. If there is none, tries the bootstrap addresses, then all known brokers.
     /// </summary>
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
+    /// <exception cref="ClientException">All brokers refuse this client, or those that are reachable refuse its login.</exception>
     public async Task<ClientConnection> AnyBrokerAsync()
     {
-        if (_anyBroker is not null) return _anyBroker;
-        List<string> reasons = [];
+        if (_anyBroker is { IsClosed: false }) return _anyBroker;
+        ChangeBroker();
+        List<Exception> failures = [];
         foreach (string address in dialer.First.Concat(_addresses.Values).Distinct().OrderBy(address => address == _lastFailedAddress))
         {
             try
             {
-                _anyBroker = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
+                _anyBroker = await AnyBrokerDialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
                 return _anyBroker;
             }
-            catch (ConnectionLostException e)
+            catch (Exception e) when (e is ConnectionLostException or ClientException { IsMisuse: false })
             {
-                reasons.Add(e.Message.TrimEnd('.'));
+                failures.Add(e);
             }
         }
 
-        throw new ConnectionLostException(null, $"no broker answers. {string.Join("; ", reasons)}. {dialer.AdviceForFirst}");
+        // A login holds for the whole cluster. A bad certificate says nothing about a broker that is away.
+        if (failures.Find(one => one is ClientException { Error: KafkaError.SaslAuthenticationFailed }) is { } login) throw login;
+        if (failures is [var first, ..] && failures.TrueForAll(one => one is ClientException)) throw first;
+        string reasons = string.Join("; ", failures.Select(one => one.Message.TrimEnd('.')));
+        throw new ConnectionLostException(null, $"no broker answers. {reasons}. {dialer.AdviceForFirst}");
     }
 
     /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
@@ -106,10 +115,11 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     /// <param name="used">Partitions that must have a leader; waits until they do.</param>
     /// <exception cref="ClientException">The topic does not exist, or a partition still has no leader.</exception>
-    public Task<MetadataResponse.MetadataResponseTopic> TopicAsync(string name, IReadOnlyCollection<int>? used = null) =>
+    public Task<MetadataResponse.MetadataResponseTopic> TopicAsync(
+        string name, IReadOnlyCollection<int>? used = null, bool withId = false) =>
         RetryAsync(name, async () =>
         {
-            MetadataResponse.MetadataResponseTopic topic = (await MetadataAsync([name])).Topics[0];
+            MetadataResponse.MetadataResponseTopic topic = (await MetadataAsync([name], withIds: withId)).Topics[0];
             if (topic.ErrorCode != 0) return (topic, (KafkaError)topic.ErrorCode);
             Dictionary<int, MetadataResponse.MetadataResponsePartition> all = topic.Partitions.ToDictionary(one => one.PartitionIndex);
             foreach (int number in used ?? [])
@@ -151,12 +161,13 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     {
         RetryTimeout retries = NewRetryTimeout();
         RetryTimeout sameBroker = new(ElectionTime);
-        while (true)
+        for (int losses = 0; ; await Task.Delay(RetryTimeout.BackoffAfter(losses), stop))
         {
             try
             {
                 (T answer, KafkaError error) = await attempt();
                 _hasAnswered = true;
+                losses = 0;
                 if (error == KafkaError.None) return answer;
                 ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
                 if (!error.IsRetriable()) throw refusal;
@@ -172,9 +183,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 DropConnection(lost);
                 if (!_hasAnswered && !RetriesFromStart) throw;
                 retries.ThrowIfExpired(lost.Message);
+                losses++;
             }
-
-            await Task.Delay(RetryTimeout.Backoff, stop);
         }
     }
 
@@ -215,7 +225,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     private async Task<ClientConnection> ConnectAsync(string address)
     {
-        if (_connections.TryGetValue(address, out ClientConnection? existing)) return existing;
+        if (_connections.TryGetValue(address, out ClientConnection? existing) && !existing.IsClosed) return existing;
         ClientConnection opened = await OpenAsync(address);
         _connections[address] = opened;
         return opened;
@@ -230,7 +240,10 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         }
         catch (ConnectionLostException e)
         {
-            throw new ConnectionLostException(null, $"{e.Message}. {dialer.AdviceForNamed}");
+            throw WithAdvice(e);
         }
     }
+
+    /// <summary>Adds what the user can do about a broker that the cluster names, and that is not reachable.</summary>
+    public ConnectionLostException WithAdvice(ConnectionLostException lost) => new(null, $"{lost.Message}. {dialer.AdviceForNamed}");
 }

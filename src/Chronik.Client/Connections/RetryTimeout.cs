@@ -9,7 +9,17 @@ internal sealed class RetryTimeout(TimeSpan limit, long? since = null)
     /// <summary>The pause before a retry. Kafka's default for retry.backoff.ms.</summary>
     public static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(1); // Kafka's default for reconnect.backoff.max.ms.
+
     private long? _since = since;
+
+    /// <summary>A pause that doubles with each failure. It varies, so that the clients of a broker do not all come back at once.</summary>
+    public static TimeSpan BackoffAfter(int failures)
+    {
+        const double Jitter = 0.2; // As in Kafka's clients.
+        double ms = Math.Min(Backoff.TotalMilliseconds * Math.Pow(2, Math.Max(0, failures - 1)), BackoffMax.TotalMilliseconds);
+        return TimeSpan.FromMilliseconds(ms * (1 - Jitter + (2 * Jitter * Random.Shared.NextDouble())));
+    }
 
     /// <summary>Resets the time after a success.</summary>
     public void Reset() => _since = null;

@@ -14,9 +14,17 @@ internal sealed class ClientHealth
 
     private readonly ConcurrentDictionary<(string Topic, int? Partition), Problem> _writeProblems = new();
     private volatile Problem? _readProblem;
+    private Deadline _nextCleaning;
 
     /// <param name="partition">Null for the whole topic.</param>
-    public void OnWriteFailed(string topic, int? partition, string problem) => _writeProblems[(topic, partition)] = new(problem);
+    public void OnWriteFailed(string topic, int? partition, string problem)
+    {
+        _writeProblems[(topic, partition)] = new(problem);
+        if (!_nextCleaning.HasPassed) return;
+        _nextCleaning = Deadline.In(Retention);
+        foreach (KeyValuePair<(string, int?), Problem> old in _writeProblems.Where(one => one.Value.Expiry.HasPassed))
+            _writeProblems.TryRemove(old);
+    }
 
     public void OnWritten(string topic, int partition)
     {

@@ -17,7 +17,7 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
     public async Task<T> ReadAsync<T>(string topic, Func<KeyReader, Task<T>> read, CancellationToken cancel)
     {
         RetryTimeout retries = new(cluster.Options.Timeout, Stopwatch.GetTimestamp());
-        for (bool isFirst = true; ; isFirst = false)
+        for (int attempt = 1; ; attempt++)
         {
             try
             {
@@ -29,11 +29,11 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
                 cancel.ThrowIfCancellationRequested();
                 ObjectDisposedException.ThrowIf(cluster.Stop.IsCancellationRequested, typeof(ChronikClient));
                 bool isUnknownTopic = e is ClientException { Error: KafkaError.UnknownTopicOrPartition };
-                bool mayBeNewTopic = isUnknownTopic && (isFirst || cluster.MayBeNew(topic));
+                bool mayBeNewTopic = isUnknownTopic && (attempt == 1 || cluster.MayBeNew(topic));
                 if (!(e.IsRetriable() || mayBeNewTopic) || !retries.AllowsRetry()) throw ChronikException.Of(e);
             }
 
-            await Task.Delay(RetryTimeout.Backoff, cancel).ConfigureAwait(false);
+            await Task.Delay(RetryTimeout.BackoffAfter(attempt), cancel).ConfigureAwait(false);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
 
         // The pool retries, so that a read of a missing partition gives up its turn at once.
         private readonly KafkaCluster _connections =
-            new(cluster.Dialer, TimeSpan.Zero, cluster.Stop) { AnswerTimeout = cluster.Options.AnswerTimeout };
+            new(cluster.Shared.Connections.Own, TimeSpan.Zero, cluster.Stop) { AnyBrokerDialer = cluster.Shared.Connections };
 
         private Deadline _expiry;
 

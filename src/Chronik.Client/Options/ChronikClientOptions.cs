@@ -30,7 +30,7 @@ public sealed class ChronikClientOptions() : ChronikConnectionOptions(Assembly.G
     /// <summary>A third of the timeout, which leaves time to try other brokers after a silent one.</summary>
     internal TimeSpan AnswerTimeout => new(Math.Clamp(Timeout.Ticks / 3, AnswerTimeoutMin.Ticks, IDialer.AnswerTimeout.Ticks));
 
-    internal WriteOptions ForWriters => new(Compression, Partitioner, Timeout, AnswerTimeout) { CreatesTopic = true };
+    internal WriteOptions ForWriters => new(Compression, Partitioner, Timeout, AnswerTimeout);
 
     /// <exception cref="ChronikStartException">An option is not understood, or needs another one.</exception>
     internal void Check()

@@ -8,6 +8,7 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
 {
     private readonly TaskCompletionSource<RecordPosition> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenRegistration _cancellation;
+    private TopicWriter? _writer;
 
     public override bool IsCancelled => _answer.Task.IsCanceled;
 
@@ -27,7 +28,8 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
             return _answer.Task;
         }
 
-        _cancellation = cancel.UnsafeRegister(static (record, token) => ((AwaitedRecord)record!)._answer.TrySetCanceled(token), this);
+        _writer = writer;
+        _cancellation = cancel.UnsafeRegister(static (record, token) => ((AwaitedRecord)record!).Cancel(token), this);
         writer.Add(this);
         return _answer.Task;
     }
@@ -54,6 +56,11 @@ internal sealed class AwaitedRecord(string topic, SendOptions options, ClientTel
     {
         End(errorType);
         _answer.TrySetException(reason);
+    }
+
+    private void Cancel(CancellationToken token)
+    {
+        if (_answer.TrySetCanceled(token)) _writer!.OnCancelled();
     }
 
     private void End(string? errorType)

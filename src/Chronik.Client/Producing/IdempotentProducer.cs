@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
@@ -16,13 +18,22 @@ namespace Chronik.Client;
 internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, ProducerOptions options)
 {
     private const short ProduceVersion = 8;
+    public const short ProduceVersionWithIds = 13;
     private const short InitVersion = 1;
     private const int LargestBatch = 1_000_000;
+
+    private static readonly TimeSpan SlowAttempt = TimeSpan.FromMilliseconds(400);
 
     private readonly Dictionary<int, PartitionBatch> _batches = [];
     private ProducerIdentity? _identity; // The newest producer id. Partitions may still use older ones.
 
     public TopicInfo Topic { get; private set; } = topic;
+
+    /// <summary>The codec of the batches that are not sealed yet.</summary>
+    public CompressionType Compression { get; set; } = options.Compression;
+
+    /// <summary>Carries the batches; null to use the connections of the cluster.</summary>
+    public SharedConnections? Shared { get; init; }
 
     /// <summary>The size at which a batch is full.</summary>
     public int BatchBytes => Math.Min(Topic.MaxMessageBytes ?? LargestBatch, Math.Min(LargestBatch, options.RequestBytes));
@@ -37,17 +48,41 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         }
     }
 
-    /// <summary>Takes newer metadata.</summary>
+    /// <summary>Takes newer metadata. After a topic was created again, a sealed batch goes to the new one.</summary>
     public void Update(TopicInfo current)
     {
         if (current.Id != Topic.Id)
         {
-            // The topic was created again, and its new partitions do not know the producer ids.
+            // The whole cluster may be a new one, which has given these ids to other producers.
             _identity = null;
-            foreach (PartitionBatch batch in _batches.Values) batch.SetIdentity(null);
+            foreach (PartitionBatch batch in _batches.Values)
+                batch.SetIdentity(batch.Fence is { } fence ? fence with { IsOfOldTopic = true } : null);
         }
 
         Topic = current;
+    }
+
+    /// <summary>Drops a partition's batch. Returns true if it may be written all the same, but not after a later one.</summary>
+    public bool Abandon(int partition)
+    {
+        if (!_batches.TryGetValue(partition, out PartitionBatch? batch)) return false;
+        // If one leader makes SendAsync throw, the caller misses the results of the others, whose batches are empty by then.
+        bool mayBeWritten = batch.MayBeWritten || batch.Count == 0;
+        batch.Abandon();
+        return mayBeWritten;
+    }
+
+    /// <summary>Drops all batches. Returns what a successor needs to fence those that may be on their way, by partition.</summary>
+    public Dictionary<int, ProducerIdentity> AbandonAll()
+    {
+        foreach (PartitionBatch batch in _batches.Values) batch.Abandon();
+        return _batches.Values.Where(batch => batch.Fence is not null).ToDictionary(batch => batch.Partition, batch => batch.Fence!);
+    }
+
+    /// <summary>Takes the result of a predecessor's <see cref="AbandonAll"/>, before the first record.</summary>
+    public void Inherit(Dictionary<int, ProducerIdentity> fences)
+    {
+        foreach ((int partition, ProducerIdentity fence) in fences) BatchOf(partition).Inherit(fence);
     }
 
     /// <summary>Asks for a new producer id, without retries. <see cref="SendAsync"/> does that by itself when it needs one.</summary>
@@ -55,7 +90,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public async Task<KafkaError> InitAsync()
     {
         InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
-        InitProducerIdResponse answer = await (await cluster.AnyBrokerAsync()).AskAsync(request, InitVersion);
+        InitProducerIdResponse answer = await AskAsync(await cluster.AnyBrokerAsync(), request, InitVersion);
         if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
         _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp());
         foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
@@ -67,16 +102,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public bool TryAdd(int partition, in NewRecord record, long? arrivedAt = null) => TryAddTogether(partition, [record], arrivedAt);
 
     /// <summary>Like <see cref="TryAdd"/>, for records that stay in one batch: the broker writes all of them or none.</summary>
-    public bool TryAddTogether(int partition, ReadOnlySpan<NewRecord> records, long? arrivedAt = null)
-    {
-        if (!_batches.TryGetValue(partition, out PartitionBatch? batch))
-        {
-            batch = new PartitionBatch(partition, options.Compression, _identity);
-            _batches[partition] = batch;
-        }
-
-        return batch.TryAdd(records, BatchBytes, arrivedAt);
-    }
+    public bool TryAddTogether(int partition, ReadOnlySpan<NewRecord> records, long? arrivedAt = null) =>
+        BatchOf(partition).TryAdd(records, BatchBytes, arrivedAt);
 
     /// <summary>Sends one request to each leader, with the oldest batches that may be sent now. Returns their results.</summary>
     /// <exception cref="ClientException">A broker refuses this client, or does not answer as a Kafka broker.</exception>
@@ -89,6 +116,9 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendToLeaderAsync(led.Key, led)));
         return [.. results.SelectMany(one => one)];
     }
+
+    private PartitionBatch BatchOf(int partition) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(_batches, partition, out _) ??= new(partition, _identity);
 
     // Null if any broker takes the batch, because it forwards requests; -1 if the partition has no leader.
     private int? LeaderOf(PartitionBatch batch) => Topic.Leaders?.GetValueOrDefault(batch.Partition, -1);
@@ -110,49 +140,91 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         }
     }
 
-    private async Task<List<BatchResult>> SendToLeaderAsync(int? leader, IEnumerable<PartitionBatch> due)
+    private async Task<List<BatchResult>> SendToLeaderAsync(int? leader, IEnumerable<PartitionBatch> led)
     {
+        List<PartitionBatch> open = [.. led]; // The batches without a result.
         List<BatchResult> results = [];
-        List<PartitionBatch> sent = [];
-        long bytes = 0;
-        foreach (PartitionBatch batch in due)
-        {
-            if (bytes >= options.RequestBytes) break; // The next request takes the rest.
-            if (RefuseIfUnsendable(batch) is { } refused)
-            {
-                results.Add(refused);
-                continue;
-            }
-
-            bytes += batch.Seal().Length;
-            sent.Add(batch);
-        }
-
-        if (sent.Count == 0) return results;
+        long began = Stopwatch.GetTimestamp();
         try
         {
-            ClientConnection connection = await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyBrokerAsync());
-            ProduceResponse response = await connection.AskAsync(RequestFor(sent), ProduceVersion);
+            Settle(RefuseIfPartitionIsMissing);
+            if (open.Count == 0) return results;
+
+            // Connects before it seals, so that a batch for a broker that is away is surely not written.
+            ClientConnection connection = await ConnectAsync(leader, isStalled: open.Exists(batch => batch.IsStalled));
+            bool hasId = Topic.Id != default && await connection.ServesAsync(ApiKey.Produce, ProduceVersionWithIds);
+            KeepFirstRequest(open);
+            Settle(RefuseIfTooLarge);
+            if (open.Count == 0) return results;
+
+            bool[] wereInDoubt = [.. open.Select(batch => batch.IsInDoubt)];
+            open.ForEach(batch => batch.IsInDoubt = true);
+            ProduceResponse response = await AskAsync(connection, RequestFor(open), hasId ? ProduceVersionWithIds : ProduceVersion);
+            NoteStall();
             ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
                 response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
-            results.AddRange(sent.Select(batch => ResultOf(batch, answers[batch.Partition].FirstOrDefault())));
+            results.AddRange(open.Select((batch, i) => ResultOf(batch, answers[batch.Partition].FirstOrDefault(), wereInDoubt[i])));
         }
         catch (ConnectionLostException lost)
         {
-            results.AddRange(RetryAfterLoss(lost, sent));
+            NoteStall();
+            results.AddRange(RetryAfterLoss(lost, open));
         }
 
         return results;
+
+        void Settle(Func<PartitionBatch, BatchResult?> refuse) => open.RemoveAll(batch =>
+        {
+            BatchResult? refused = refuse(batch);
+            if (refused is not null) results.Add(refused);
+            return refused is not null;
+        });
+
+        void NoteStall()
+        {
+            if (Stopwatch.GetElapsedTime(began) > SlowAttempt) open.ForEach(batch => batch.IsStalled = true);
+        }
     }
 
-    // Refuses a batch that is too large, or for a missing partition. If it were sent, the failure would look temporary: a broker closes the
-    // connection if a request is far too large. Seals the batch to measure it.
-    private BatchResult? RefuseIfUnsendable(PartitionBatch batch)
+    private async ValueTask<ClientConnection> ConnectAsync(int? leader, bool isStalled)
     {
-        if (batch.Partition >= Topic.PartitionCount) return Refuse(batch, KafkaError.UnknownTopicOrPartition, message: null);
-        if (batch.IsSealed) return null; // Its size was checked before the first attempt.
-        int bytes = batch.Seal().Length;
-        if (Topic.MaxMessageBytes is not { } limit || bytes <= limit) return null;
+        if (Shared is null) return await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyBrokerAsync());
+        string address = leader is { } id ? cluster.AddressOf(id) : (await cluster.AnyBrokerAsync()).Address;
+        try
+        {
+            return await Shared.GetAsync(address, isStalled ? Traffic.StalledWrites : Traffic.Writes, cluster.Stop);
+        }
+        catch (ConnectionLostException e)
+        {
+            throw cluster.WithAdvice(e);
+        }
+    }
+
+    // A shared connection outlives this producer, so it does not notice the stop.
+    private Task<TResponse> AskAsync<TResponse>(ClientConnection connection, IRequestMessage<TResponse> request, short version)
+        where TResponse : IResponseMessage
+    {
+        cluster.Stop.ThrowIfCancellationRequested();
+        return connection.AskAsync(request, version).WaitAsync(cluster.Stop);
+    }
+
+    /// <summary>Seals the batches of one request, and removes the others from the list. The next request takes those.</summary>
+    private void KeepFirstRequest(List<PartitionBatch> batches)
+    {
+        int count = 0;
+        for (long bytes = 0; count < batches.Count && bytes < options.RequestBytes; count++)
+            bytes += batches[count].Seal(Compression).Length;
+        batches.RemoveRange(count, batches.Count - count);
+    }
+
+    private BatchResult? RefuseIfPartitionIsMissing(PartitionBatch batch) =>
+        batch.Partition < Topic.PartitionCount ? null : Refuse(batch, KafkaError.UnknownTopicOrPartition, message: null);
+
+    // If it were sent, the failure would look temporary: a broker closes the connection if a request is far too large.
+    private BatchResult? RefuseIfTooLarge(PartitionBatch batch)
+    {
+        int bytes = batch.Bytes.Length;
+        if (batch.IsInDoubt || Topic.MaxMessageBytes is not { } limit || bytes <= limit) return null;
         return Refuse(batch, KafkaError.MessageTooLarge, $"the batch has {bytes} bytes, {limit} are allowed (max.message.bytes)");
     }
 
@@ -165,25 +237,27 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             new()
             {
                 Name = Topic.Name,
+                TopicId = Topic.Id.Value,
                 PartitionData = [.. batches.Select(batch => new ProduceRequest.PartitionProduceData
                 {
                     Index = batch.Partition,
-                    Records = new MemoryRecords(batch.Seal()),
+                    Records = new MemoryRecords(batch.Bytes),
                 })],
             },
         ],
     };
 
-    private BatchResult ResultOf(PartitionBatch batch, ProduceResponse.PartitionProduceResponse? answer)
+    private BatchResult ResultOf(PartitionBatch batch, ProduceResponse.PartitionProduceResponse? answer, bool wasInDoubt)
     {
         if (answer is null)
             return Retry(batch, options.Backoff) with { Error = KafkaError.NetworkException, Message = "The answer omits the partition." };
+        if ((KafkaError)answer.ErrorCode == KafkaError.UnknownTopicId) batch.IsInDoubt = wasInDoubt; // No replica has seen this attempt.
         KafkaError error = Refusal.OfLeader(answer.ErrorCode);
         if (error.IsRetriable()) return Retry(batch, options.Backoff) with { Error = error, Message = answer.ErrorMessage };
 
         // With a DoubtfulCount, the batch reuses the sequence number of a withdrawn batch, so the duplicate may be that other batch.
         bool isWritten = error == KafkaError.None || (error == KafkaError.DuplicateSequenceNumber && batch.DoubtfulCount is null);
-        if (!isWritten) return Refuse(batch, error, answer);
+        if (!isWritten) return Refuse(batch, error, answer, wasInDoubt);
         BatchResult written = new(batch.Partition, batch.Count, BatchOutcome.Written) { Offset = answer.BaseOffset, MayBeWritten = true };
         batch.Complete();
         return written;
@@ -209,16 +283,23 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             ? new RetryTimeout(limit, batch.ArrivedAt)
             : cluster.NewRetryTimeout(batch.ArrivedAt);
         BatchOutcome outcome = batch.RetryLimit.AllowsRetry() ? BatchOutcome.Retrying : BatchOutcome.TimedOut;
-        BatchResult result = new(batch.Partition, batch.Count, outcome) { MayBeWritten = batch.IsSealed };
+        BatchResult result = new(batch.Partition, batch.Count, outcome) { MayBeWritten = batch.MayBeWritten };
         if (outcome == BatchOutcome.Retrying) batch.BackOff(backoff);
         else batch.Abandon();
         return result;
     }
 
-    private BatchResult Refuse(PartitionBatch batch, KafkaError error, ProduceResponse.PartitionProduceResponse answer) =>
-        answer.RecordErrors is [var bad]
+    private BatchResult Refuse(PartitionBatch batch, KafkaError error, ProduceResponse.PartitionProduceResponse answer, bool wasInDoubt)
+    {
+        batch.IsInDoubt = wasInDoubt;
+        BatchResult result = answer.RecordErrors is [var bad]
             ? Refuse(batch, error, answer.ErrorMessage ?? bad.BatchIndexErrorMessage) with { BadRecord = bad.BatchIndex }
             : Refuse(batch, error, answer.ErrorMessage);
+
+        // Another producer has this id, with an epoch that fences all of ours.
+        if (error is KafkaError.InvalidProducerEpoch or KafkaError.ProducerFenced) batch.SetIdentity(null);
+        return result;
+    }
 
     private BatchResult Refuse(PartitionBatch batch, KafkaError error, string? message)
     {
@@ -226,13 +307,13 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         {
             Error = error,
             Message = message,
-            WasSentBefore = batch.RetryLimit is not null || batch.DoubtfulCount is not null,
+            WasSentBefore = batch.MayBeWritten,
         };
 
         // The broker looks for a repeated batch before it compares versions. So a conflict proves that no earlier attempt was written.
         if (options.ResendsGoodRecords && result.Conflict is not null)
         {
-            batch.Discard();
+            batch.Abandon();
             return result with { WasSentBefore = false, MayResend = true };
         }
 

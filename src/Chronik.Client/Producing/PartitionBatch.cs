@@ -4,31 +4,24 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Client;
 
-/// <summary>A producer id, and the Stopwatch timestamp at which the cluster assigned it.</summary>
-internal sealed record ProducerIdentity(long Id, short Epoch, long AssignedAt)
-{
-    // Brokers forget producers that are idle for long (chronik.producer-expiration), and would refuse their next batch.
-    private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
-
-    public bool IsExpired => Stopwatch.GetElapsedTime(AssignedAt) > Lifetime;
-
-    /// <summary>Null if the epochs are used up.</summary>
-    public ProducerIdentity? WithNextEpoch() => Epoch < short.MaxValue - 1 ? this with { Epoch = (short)(Epoch + 1) } : null;
-}
-
 /// <summary>
 /// The current batch of a producer for one partition. It takes records until it is sealed. From then on its bytes and sequence numbers stay
 /// the same, so that the broker recognises it when it comes again.
 /// </summary>
-/// <param name="identity">A producer id that has not written to this partition yet; null if there is none.</param>
-internal sealed class PartitionBatch(int partition, CompressionType compression, ProducerIdentity? identity)
+/// <remarks>
+/// A batch that was given up may still be on its way. The next one keeps the producer id, and starts a new epoch (KIP-360). Once the broker
+/// has written that one, it refuses all older epochs. So the id must not change until then.
+/// </remarks>
+/// <param name="identity">A producer id whose epoch has not written to this partition yet; null if there is none.</param>
+internal sealed class PartitionBatch(int partition, ProducerIdentity? identity)
 {
     private const int RecordOverhead = 32; // For lengths and deltas.
     private const int Utf8BytesPerCharMax = 3;
 
-    private readonly RecordBatchBuilder _builder = new() { Compression = compression, BaseSequence = 0 };
+    private readonly RecordBatchBuilder _builder = new() { BaseSequence = 0 };
     private ProducerIdentity? _identity = identity;
     private byte[]? _sealedBytes;
+    private bool _mustFence; // True from the end of a batch that may be on its way until a later one is written.
     private long _notBefore; // The end of a backoff.
 
     /// <summary>
@@ -43,8 +36,23 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
 
     public bool IsSealed => _sealedBytes is not null;
 
+    /// <summary>The result of <see cref="Seal"/>.</summary>
+    public byte[] Bytes => _sealedBytes!;
+
     /// <summary>True if the batch needs a new producer id before it is sealed.</summary>
-    public bool NeedsIdentity => !IsSealed && (_identity is null || (_identity.IsExpired && DoubtfulCount is null));
+    public bool NeedsIdentity => !IsSealed && (_identity is null || (_identity.IsWornOut && !_mustFence));
+
+    /// <summary>The producer id and epoch that would fence a batch which was given up; null if there is no such batch.</summary>
+    public ProducerIdentity? Fence => _mustFence ? _identity : null;
+
+    /// <summary>True if an attempt may have reached a replica.</summary>
+    public bool IsInDoubt { get; set; }
+
+    /// <summary>True if an attempt may have written these records, in this batch or in a withdrawn one.</summary>
+    public bool MayBeWritten => IsInDoubt || DoubtfulCount is not null;
+
+    /// <summary>True from a slow failure until the next success.</summary>
+    public bool IsStalled { get; set; }
 
     /// <summary>The Stopwatch timestamp at which the first record arrived; null if the caller did not say.</summary>
     public long? ArrivedAt { get; private set; }
@@ -94,10 +102,18 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         _builder.BaseSequence = 0;
     }
 
+    /// <summary>Continues with the <see cref="Fence"/> of a producer that has stopped.</summary>
+    public void Inherit(ProducerIdentity fence)
+    {
+        SetIdentity(fence);
+        _mustFence = true;
+    }
+
     /// <summary>Returns the bytes to send.</summary>
-    public byte[] Seal()
+    public byte[] Seal(CompressionType compression = CompressionType.None)
     {
         if (_sealedBytes is not null) return _sealedBytes;
+        _builder.Compression = compression;
         _builder.ProducerId = _identity!.Id;
         _builder.ProducerEpoch = _identity.Epoch;
         _sealedBytes = _builder.Build();
@@ -112,22 +128,14 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         _builder.BaseSequence = (int)(((long)_builder.BaseSequence + Count) & int.MaxValue); // Sequence numbers wrap around to 0.
         DoubtfulCount = null;
         Clear();
+        _mustFence = false;
+        IsStalled = false;
     }
 
-    /// <summary>The batch was refused, or its result will never be known. So the next one needs a new producer id.</summary>
+    /// <summary>The batch was refused, or its result will never be known.</summary>
     public void Abandon()
     {
-        SetIdentity(null);
-        Clear();
-    }
-
-    /// <summary>
-    /// No attempt has written the batch. The next one starts a new epoch (KIP-360). Conflicts are frequent, and a new producer id for each
-    /// would cost a request, and make the broker forget other producers.
-    /// </summary>
-    public void Discard()
-    {
-        SetIdentity(_identity?.WithNextEpoch());
+        if (IsSealed || DoubtfulCount is not null) SetIdentity(_identity?.WithNextEpoch());
         Clear();
     }
 
@@ -139,14 +147,15 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
     /// </remarks>
     public void Withdraw()
     {
-        if (RetryLimit is not null) DoubtfulCount = Count;
-        if (DoubtfulCount is null) Discard();
-        else if (DoubtfulCount > 1) Clear();
+        if (IsInDoubt) DoubtfulCount = Count;
+        if (DoubtfulCount > 1) Clear();
         else Abandon();
     }
 
     private void Clear()
     {
+        _mustFence |= IsInDoubt;
+        IsInDoubt = false;
         _builder.Clear();
         _sealedBytes = null;
         RetryLimit = null;

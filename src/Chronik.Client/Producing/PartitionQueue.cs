@@ -7,9 +7,11 @@ namespace Chronik.Client;
 /// in smaller batches until the bad one is found.
 /// </summary>
 /// <remarks>From oldest to newest, the records are in the batch in flight, requeued after a refusal, or waiting.</remarks>
-internal sealed class PartitionQueue(string topic, int partition, ClientHealth health)
+/// <param name="timeout">The time of each record. It counts only while writes fail, so a backlog that shrinks fails no record.</param>
+internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeout, TopicHealth health)
 {
     private const int RecordsMax = 1 << 20;
+    private const int BatchesPerTimeout = 10;
 
     private readonly List<PendingRecord> _batch = [];
     private readonly Stack<PendingRecord> _requeued = new(); // These come before the waiting ones.
@@ -17,6 +19,7 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
     private int _batchRecordsMax = RecordsMax;
     private bool _requeuedMayBeWritten; // True if an attempt before the refusal may have written the requeued records.
     private long? _failingSince;
+    private WriteFailure? _lastFailure; // Null unless the last attempt has met a temporary problem.
 
     public bool IsEmpty => _batch.Count + _requeued.Count + _waiting.Count == 0;
 
@@ -26,8 +29,6 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
     /// <summary>True if retries have lasted for longer than a slow election.</summary>
     public bool IsStuck => FailingFor > ClientHealth.RetryGracePeriod;
 
-    public IEnumerable<PendingRecord> All => _batch.Concat(_requeued).Concat(_waiting);
-
     public void Add(PendingRecord record) => _waiting.Enqueue(record);
 
     /// <summary>Moves records into the producer's batch.</summary>
@@ -35,8 +36,8 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
     {
         while (_batch.Count < _batchRecordsMax && (_requeued.TryPeek(out PendingRecord? next) || _waiting.TryPeek(out next)))
         {
-            if (next.IsCancelled) TakeNext().Fail(new(WriteFailureKind.Refused, $"{topic}: the sender has cancelled the record"));
-            else if (producer.TryAdd(partition, next.Record, next.ArrivedAt)) _batch.Add(TakeNext());
+            if (next.IsCancelled) TakeNext().Fail(WriteFailure.Cancelled(topic));
+            else if (!IsTooYoungForBatch(next) && producer.TryAdd(partition, next.Record, next.ArrivedAt)) _batch.Add(TakeNext());
             else return;
         }
     }
@@ -44,10 +45,12 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
     /// <summary>Takes the result of sending the batch. Unless the producer retries, confirms, requeues or fails each record.</summary>
     public void OnBatchResult(BatchResult result)
     {
+        bool isTemporary = result.Outcome is BatchOutcome.Retrying or BatchOutcome.TimedOut;
+        _lastFailure = isTemporary ? new(WriteFailureKind.TimedOut, ProblemOf(result)) { Error = result.Error } : null;
         if (result.Outcome == BatchOutcome.Retrying)
         {
             _failingSince ??= Stopwatch.GetTimestamp();
-            if (IsStuck) health.OnWriteFailed(topic, partition, ProblemOf(result));
+            if (IsStuck) health.OnStuck(partition, ProblemOf(result));
             return;
         }
 
@@ -58,13 +61,50 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
         _batch.Clear();
     }
 
-    /// <summary>Fails all records. The queue must not be used again.</summary>
-    public void FailAll(WriteFailure failure)
+    /// <summary>If writes fail, fails the records whose time is over.</summary>
+    /// <param name="outage">Why the whole topic cannot be written; null if it can.</param>
+    /// <param name="idleProducer">Null while it sends. The batch then gets the result of that attempt.</param>
+    public void FailOverdue(WriteFailure? outage, IdempotentProducer? idleProducer)
     {
-        WriteFailure inDoubt = failure with { MayBeWritten = true };
-        foreach (PendingRecord record in _batch.Concat(_requeued)) record.Fail(inDoubt);
-        foreach (PendingRecord record in _waiting) record.Fail(failure);
+        if ((outage ?? _lastFailure) is not { } failure) return;
+        if (idleProducer is not null && _batch is [var oldest, ..] && oldest.IsOlderThan(timeout))
+        {
+            health.OnStuck(partition, failure.Problem);
+            AbandonBatch(idleProducer, failure);
+        }
+
+        while (_requeued.TryPeek(out PendingRecord? next) && next.IsOlderThan(timeout)) FailRequeued(failure);
+        while (_waiting.TryPeek(out PendingRecord? next) && next.IsOlderThan(timeout)) _waiting.Dequeue().Fail(failure);
     }
+
+    public void DropCancelled() => _waiting.DropCancelled(topic);
+
+    /// <summary>Empties the queue. Fails the records that may be written, and returns the others, oldest first.</summary>
+    public List<PendingRecord> TakeUnwritten(IdempotentProducer producer, WriteFailure failure)
+    {
+        bool isInDoubt = producer.Abandon(partition) || _requeuedMayBeWritten;
+        List<PendingRecord> begun = [.. _batch, .. _requeued];
+        if (isInDoubt) begun.ForEach(record => record.Fail(failure with { MayBeWritten = true }));
+        List<PendingRecord> unwritten = isInDoubt ? [.. _waiting] : [.. begun, .. _waiting];
+        _batch.Clear();
+        _requeued.Clear();
+        _waiting.Clear();
+        return unwritten;
+    }
+
+    // A batch fails with its oldest record, and would take much of a young record's time.
+    private bool IsTooYoungForBatch(PendingRecord record) => _lastFailure is not null && _batch is [var oldest, ..]
+        && Stopwatch.GetElapsedTime(oldest.ArrivedAt, record.ArrivedAt) > timeout / BatchesPerTimeout;
+
+    private void AbandonBatch(IdempotentProducer producer, WriteFailure failure)
+    {
+        WriteFailure ofBatch = failure with { MayBeWritten = producer.Abandon(partition) };
+        _batch.ForEach(record => record.Fail(ofBatch));
+        _batch.Clear();
+        while (_requeuedMayBeWritten && _requeued.Count > 0) FailRequeued(failure); // The next epoch could write them twice.
+    }
+
+    private void FailRequeued(WriteFailure failure) => _requeued.Pop().Fail(failure with { MayBeWritten = _requeuedMayBeWritten });
 
     private PendingRecord TakeNext() => _requeued.Count > 0 ? _requeued.Pop() : _waiting.Dequeue();
 
@@ -72,7 +112,7 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
     private void Confirm(long offset)
     {
         _requeuedMayBeWritten = false;
-        health.OnWritten(topic, partition);
+        health.OnWritten(partition);
         for (int i = 0; i < _batch.Count; i++) _batch[i].Confirm(partition, offset < 0 ? -1 : offset + i);
         _batchRecordsMax = Math.Min(RecordsMax, 2 * _batchRecordsMax);
     }
@@ -102,14 +142,14 @@ internal sealed class PartitionQueue(string topic, int partition, ClientHealth h
 
         // Requeued records that may be in the log already fail, too, if sending them again could duplicate them.
         if (!_requeuedMayBeWritten || result.MayResend) return;
-        WriteFailure inDoubt = FailureOf(result) with { MayBeWritten = true };
-        while (_requeued.TryPop(out PendingRecord? record)) record.Fail(inDoubt);
+        while (_requeued.Count > 0) FailRequeued(FailureOf(result));
     }
 
     private void Fail(List<PendingRecord> records, BatchResult result)
     {
         WriteFailure failure = FailureOf(result) with { Conflict = records.Count == 1 ? result.Conflict : null };
-        if (!result.IsAboutRecords) health.OnWriteFailed(topic, partition, failure.Problem);
+        if (result.Outcome == BatchOutcome.TimedOut) health.OnStuck(partition, failure.Problem);
+        else if (!result.IsAboutRecords) health.OnUnusable(partition, failure);
         foreach (PendingRecord record in records) record.Fail(failure);
     }
 

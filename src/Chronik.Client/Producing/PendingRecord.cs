@@ -8,7 +8,10 @@ namespace Chronik.Client;
 /// <summary>A record in a <see cref="TopicWriter"/>, from its arrival to its answer. The answer comes on the writer's thread.</summary>
 internal abstract class PendingRecord
 {
+    private const int ObjectBytes = 400; // This object, its task, and their places in queues.
+
     private Activity? _span;
+    private SendBuffer.TopicShare? _share;
 
     public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
 
@@ -26,6 +29,18 @@ internal abstract class PendingRecord
     protected Scheduling? Schedule { get; set; }
 
     protected virtual long? ExpectedVersion => null;
+
+    private int Bytes => ObjectBytes + PartitionBatch.SizeOf(Record);
+
+    /// <summary>Counts the record against a limit until its answer. Returns why there is no room; null if there is.</summary>
+    public WriteFailure? Reserve(SendBuffer.TopicShare share)
+    {
+        WriteFailure? failure = share.Take(Bytes);
+        if (failure is null) _share = share;
+        return failure;
+    }
+
+    public bool IsOlderThan(TimeSpan age) => Stopwatch.GetElapsedTime(ArrivedAt) > age;
 
     public bool HasSameKey(PendingRecord other) =>
         Record.Key is { } key && other.Record.Key is { } otherKey && key.Span.SequenceEqual(otherKey.Span);
@@ -63,6 +78,7 @@ internal abstract class PendingRecord
 
     public void Confirm(int partition, long offset)
     {
+        _share?.Return(Bytes);
         Traces.SetPosition(_span, partition, offset);
         Traces.EndSpan(_span);
         OnWritten(partition, offset);
@@ -72,6 +88,7 @@ internal abstract class PendingRecord
 
     public void FailWith(Exception reason, KafkaError brokersError = KafkaError.None)
     {
+        _share?.Return(Bytes);
         SpanError error = brokersError == KafkaError.None ? SpanError.Of(reason) : new($"{brokersError}", reason.Message);
         Traces.EndSpan(_span, error);
         OnFailed(reason, error.Type);

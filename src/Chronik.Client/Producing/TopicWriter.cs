@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Chronik.Model;
 
 namespace Chronik.Client;
@@ -7,18 +6,17 @@ namespace Chronik.Client;
 /// Lets many senders share an <see cref="IdempotentProducer"/>, and answers each record. Records that arrive during a request form the
 /// next one. Thread-safe.
 /// </summary>
-/// <remarks>
-/// A record passes the inbox, the queue of unassigned records, and that of its partition. All but the inbox belongs to one loop.
-/// </remarks>
+/// <remarks>A record passes the inbox, and then the <see cref="WaitingRecords"/>. All but the inbox belongs to one loop.</remarks>
 internal sealed class TopicWriter : IAsyncDisposable
 {
     /// <summary>How long the last records may delay an application's shutdown.</summary>
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
-    // The loop repeats a failed lookup itself, so that each record has its own time.
+    // The loop repeats a failed lookup itself, so that it can tell the waiting records why they fail.
     private static readonly TimeSpan LookupPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(200);
 
-    // A partition without a leader delays the others by one request timeout after each backoff.
+    // A partition without a majority delays the topic's others by one request timeout after each backoff.
     private static readonly ProducerOptions Defaults = new()
     {
         RequestTimeoutMs = 1_000,
@@ -31,34 +29,42 @@ internal sealed class TopicWriter : IAsyncDisposable
     private readonly string _topic;
     private readonly WriteOptions _options;
     private readonly RecordInbox _inbox = new();
-    private readonly Queue<PendingRecord> _unassigned = new();
-    private readonly Dictionary<int, PartitionQueue> _partitions = [];
+    private readonly SendBuffer.TopicShare _buffer;
+    private readonly TopicHealth _health;
+    private readonly WaitingRecords _waiting;
     private readonly CancellationTokenSource _stop = new(); // Without a timer, it needs no disposal.
-    private readonly Task _loop;
+    private readonly KafkaCluster _connections; // They are shared, so they need no disposal.
+    private readonly Task<Dictionary<int, ProducerIdentity>> _loop;
     private Deadline _nextLookup;
-    private KafkaCluster? _connections;
+    private Deadline _nextSweep;
+    private WriteFailure? _lookupFailure; // Null after a lookup that has succeeded.
     private IdempotentProducer? _producer;
-    private uint _roundRobin; // Chooses the partition of records without a key. Changes with each request.
+    private bool _hasCancelled;
+    private bool _isDisposed;
 
     public TopicWriter(IProducerCluster cluster, string topic, WriteOptions options)
     {
         _cluster = cluster;
         _topic = topic;
         _options = options;
+        _buffer = new(cluster.Shared.Buffer, topic);
+        _health = new(cluster.Health, topic, cluster.IsConfigured(topic));
+        _waiting = new(topic, options, _health);
+        _connections = new(cluster.Shared.Connections, LookupPatience, _stop.Token) { RetriesFromStart = true };
         using (ExecutionContext.SuppressFlow()) _loop = Task.Run(RunAsync); // The loop must not keep its first sender's span or request.
     }
 
     public WriteFailure Stopped => new(WriteFailureKind.Disconnected, $"{_topic}: the producer has stopped");
 
-    private bool IsIdle => _unassigned.Count + _partitions.Count == 0;
-
-    private KafkaCluster Connections => _connections ??=
-        new(_cluster.Dialer, LookupPatience, _stop.Token) { AnswerTimeout = _options.AnswerTimeout, RetriesFromStart = true };
-
     public void Add(PendingRecord record)
     {
-        if (!_inbox.TryAdd(record)) record.Fail(Stopped);
+        if (record.Reserve(_buffer) is { } full) record.Fail(full);
+        else if (!_inbox.TryAdd(record)) record.Fail(Stopped);
+        else if (record.IsCancelled) OnCancelled(); // A sweep may have missed it just now.
     }
+
+    /// <summary>Lets the writer soon free the records whose senders have cancelled.</summary>
+    public void OnCancelled() => Volatile.Write(ref _hasCancelled, true);
 
     /// <summary>Completes when no record is left.</summary>
     public Task FlushAsync() => _inbox.WaitForAnswersAsync();
@@ -68,6 +74,7 @@ internal sealed class TopicWriter : IAsyncDisposable
     {
         Task cancelled = _stop.CancelAsync();
         _inbox.Close();
+        if (!Interlocked.Exchange(ref _isDisposed, true)) _cluster.Shared.Fences.Leave(_topic, _loop);
         await Task.WhenAll(cancelled, _loop).ConfigureAwait(false);
     }
 
@@ -75,15 +82,17 @@ internal sealed class TopicWriter : IAsyncDisposable
     private static bool MayHaveOldMetadata(BatchResult result) =>
         result.IsAboutRecords ? result.Error == KafkaError.MessageTooLarge : result.Outcome != BatchOutcome.Written;
 
-    private async Task RunAsync()
+    /// <returns>The fences that the topic's next writer needs.</returns>
+    private async Task<Dictionary<int, ProducerIdentity>> RunAsync()
     {
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                _inbox.MoveTo(_unassigned);
-                if (IsIdle) await _inbox.WaitAsync(isWriterIdle: true);
-                else if ((KnownTopic() ?? await LookUpAsync()) is { } topic) await SendAsync(topic);
+                if (_nextSweep.HasPassed) Sweep(_producer);
+                _waiting.TakeFrom(_inbox);
+                if (_waiting.IsEmpty) await _inbox.WaitAsync(isWriterIdle: true);
+                else if ((KnownTopic() ?? await LookUpAsync()) is { } topic) await SendAsync(await ProducerForAsync(topic));
             }
             catch (Exception e)
             {
@@ -92,30 +101,30 @@ internal sealed class TopicWriter : IAsyncDisposable
         }
 
         _inbox.Close();
-        _inbox.MoveTo(_unassigned);
-        FailAll(Stopped);
+        _waiting.TakeFrom(_inbox);
+        _waiting.FailAll(_producer, Stopped);
+        return _producer?.AbandonAll() ?? [];
     }
 
     /// <summary>Null if a lookup is due. Old metadata refuses no record: the topic may have a new partition or setting.</summary>
-    private TopicInfo? KnownTopic()
-    {
-        if (_nextLookup.HasPassed || _producer?.Topic is not { } topic) return null;
-        return _unassigned.All(record => record.WhyUnfit(topic) is null) ? topic : null;
-    }
+    private TopicInfo? KnownTopic() => !_nextLookup.HasPassed && _producer?.Topic is { } topic && _waiting.Fit(topic) ? topic : null;
 
     /// <summary>Returns null after a failure.</summary>
     private async ValueTask<TopicInfo?> LookUpAsync()
     {
         try
         {
-            TopicInfo? topic = await _cluster.FindTopicAsync(Connections, _topic) ?? await CreateTopicAsync();
-            _nextLookup = Deadline.In(_cluster.MetadataMaxAge);
-            if (topic is null) ReportAndFailAll(new(WriteFailureKind.Refused, $"There is no topic {_topic}: add it to the option Topics."));
+            TopicInfo? topic = await SweepUntilAsync(_cluster.FindTopicAsync(_connections, _topic), isLookup: true);
+            topic ??= await CreateTopicAsync();
+            _lookupFailure = null;
+            if (topic is not null) _nextLookup = Deadline.In(_cluster.MetadataMaxAge);
+            else ReportAndFailAll(new(WriteFailureKind.Refused, $"There is no topic {_topic}: add it to the option Topics."));
             return topic;
         }
         catch (Exception e) when (e.IsRetriable())
         {
-            FailOverdue(FailureOf(e));
+            _lookupFailure = FailureOf(e);
+            _nextLookup = default;
             await Task.Delay(RetryTimeout.Backoff, _stop.Token);
             return null;
         }
@@ -123,69 +132,84 @@ internal sealed class TopicWriter : IAsyncDisposable
 
     private async Task<TopicInfo?> CreateTopicAsync()
     {
-        // Records that have a partition were meant for a topic that was deleted since.
-        if (!_options.CreatesTopic || _partitions.Count > 0 || _unassigned.Any(record => record.NeedsSettings)) return null;
-        await TopicLookup.AutoCreateAsync(Connections, _topic);
-        return await _cluster.FindTopicAsync(Connections, _topic);
+        // Records that have a partition were meant for a topic that was deleted since, and whose settings are unknown.
+        bool needsSettings = _waiting.HasAssigned || _waiting.NeedSettings;
+        if (!await SweepUntilAsync(_cluster.TryCreateTopicAsync(_connections, _topic, needsSettings), isLookup: true)) return null;
+        return await SweepUntilAsync(_cluster.FindTopicAsync(_connections, _topic), isLookup: true);
     }
 
-    private async Task SendAsync(TopicInfo topic)
+    private async ValueTask<IdempotentProducer> ProducerForAsync(TopicInfo topic)
     {
-        _producer ??=
-            new(Connections, topic, Defaults with { Compression = _options.CodecFor(topic), DeliveryTimeout = _options.DeliveryTimeout });
-        _producer.Update(topic);
-        AssignPartitions(topic);
-        foreach ((int number, PartitionQueue partition) in _partitions)
+        if (_producer is null)
         {
-            partition.FillBatch(_producer);
-            if (partition.IsEmpty) _partitions.Remove(number); // Its senders have cancelled.
+            ProducerOptions options = Defaults with { DeliveryTimeout = _options.DeliveryTimeout };
+            _producer = new(_connections, topic, options) { Shared = _cluster.Shared.Connections };
+            _producer.Inherit(await _cluster.Shared.Fences.TakeAsync(_topic));
         }
 
-        if (_producer.NextSend is not { } backoff) return;
+        // The new topic may have other partitions, and may lack a setting that a record needs.
+        if (topic.Id != _producer.Topic.Id)
+            _waiting.Unassign(_producer, new(WriteFailureKind.TimedOut, $"{_topic} was deleted and created again"));
+        _producer.Update(topic);
+        _producer.Compression = _options.CodecFor(topic);
+        return _producer;
+    }
+
+    private async ValueTask SendAsync(IdempotentProducer producer)
+    {
+        _waiting.FillBatches(producer);
+        if (producer.NextSend is not { } backoff) return;
         if (backoff > TimeSpan.Zero)
         {
             await _inbox.WaitAsync(isWriterIdle: false).WaitAsync(backoff + TimeSpan.FromMilliseconds(1)).Quietly(); // Timers round down.
             return;
         }
 
-        _roundRobin++;
-        IReadOnlyList<BatchResult> results = await _producer.SendAsync();
-        foreach (BatchResult result in results) Settle(result);
+        _waiting.OnRequestSent();
+        IReadOnlyList<BatchResult> results = await SweepUntilAsync(producer.SendAsync(), isLookup: false);
+        foreach (BatchResult result in results) Settle(producer, result);
         if (_cluster.IsStopping && results.Any(result => result.IsConnectionLost))
-            FailAll(new(WriteFailureKind.Disconnected, $"{_topic}: the broker has stopped"));
+            _waiting.FailAll(producer, new(WriteFailureKind.Disconnected, $"{_topic}: the broker has stopped"));
     }
 
-    private void AssignPartitions(TopicInfo topic)
+    private void Settle(IdempotentProducer producer, BatchResult result)
     {
-        int keyless = (int)(_roundRobin % (uint)topic.PartitionCount);
-        while (_unassigned.TryDequeue(out PendingRecord? next))
-        {
-            if (next.WhyUnfit(topic) is { } problem) next.Fail(new(WriteFailureKind.Refused, problem));
-            else QueueOf(next.ChoosePartition(_options, topic) ?? keyless).Add(next);
-        }
-    }
-
-    private PartitionQueue QueueOf(int partition)
-    {
-        if (_partitions.TryGetValue(partition, out PartitionQueue? queue)) return queue;
-        queue = new(_topic, partition, _cluster.Health);
-        _partitions[partition] = queue;
-        return queue;
-    }
-
-    private void Settle(BatchResult result)
-    {
-        PartitionQueue partition = _partitions[result.Partition];
-        partition.OnBatchResult(result);
-        if (partition.IsEmpty) _partitions.Remove(result.Partition);
+        PartitionQueue partition = _waiting.Settle(result);
         if (MayHaveOldMetadata(result)) _nextLookup = default;
 
         // The broker that supplies the metadata may be ill or cut off, and name itself, no leader or an old one. So another broker is
         // asked. Leaders is null for a hosted broker, which forwards the requests itself.
-        if (result.Outcome != BatchOutcome.Retrying || _producer!.Topic.Leaders is not { } leaders) return;
+        if (result.Outcome != BatchOutcome.Retrying || producer.Topic.Leaders is not { } leaders) return;
         int leader = leaders.GetValueOrDefault(result.Partition, -1);
-        if (partition.IsStuck || (leader < 0 && partition.FailingFor > KafkaCluster.ElectionTime)) Connections.ChangeBroker();
-        else Connections.AvoidBroker(leader);
+        if (partition.IsStuck || (leader < 0 && partition.FailingFor > KafkaCluster.ElectionTime)) _connections.ChangeBroker();
+        else _connections.AvoidBroker(leader);
+    }
+
+    /// <summary>Waits for a step. A broker may be silent for long, and the records must not wait for that.</summary>
+    private async ValueTask<T> SweepUntilAsync<T>(Task<T> step, bool isLookup)
+    {
+        Deadline silentAt = Deadline.In(_options.AnswerTimeout);
+        while (!step.IsCompleted)
+        {
+            await ((Task)step.WaitAsync(SweepInterval)).Quietly();
+            if (step.IsCompleted) break;
+            if (isLookup) _stop.Token.ThrowIfCancellationRequested(); // A send notices that itself, and must end before its batches do.
+            if (isLookup && silentAt.HasPassed) _lookupFailure ??= FailureOf(new ConnectionLostException(null, "no broker answers in time"));
+            Sweep(isLookup ? _producer : null);
+        }
+
+        return await step;
+    }
+
+    /// <summary>Ends the records that are cancelled or overdue.</summary>
+    /// <param name="idleProducer">Null while it sends.</param>
+    private void Sweep(IdempotentProducer? idleProducer)
+    {
+        _nextSweep = Deadline.In(SweepInterval);
+        bool hasCancelled = Interlocked.Exchange(ref _hasCancelled, false);
+        _waiting.WatchOver(_inbox);
+        if (hasCancelled) _waiting.DropCancelled();
+        _waiting.FailOverdue(_lookupFailure, idleProducer);
     }
 
     private WriteFailure FailureOf(Exception cause)
@@ -194,38 +218,10 @@ internal sealed class TopicWriter : IAsyncDisposable
         return new(WriteFailureKind.Disconnected, problem) { Cause = cause };
     }
 
-    private void FailOverdue(WriteFailure failure)
-    {
-        if (_partitions.Values.Any(partition => IsOverdue(partition.All.First()))) FailAssigned(failure);
-        while (_unassigned.TryPeek(out PendingRecord? oldest) && IsOverdue(oldest)) _unassigned.Dequeue().Fail(failure);
-
-        bool IsOverdue(PendingRecord record)
-        {
-            TimeSpan age = Stopwatch.GetElapsedTime(record.ArrivedAt);
-            if (age > ClientHealth.RetryGracePeriod) _cluster.Health.OnWriteFailed(_topic, partition: null, failure.Problem);
-            return age > _options.DeliveryTimeout;
-        }
-    }
-
     private void ReportAndFailAll(WriteFailure failure)
     {
-        _cluster.Health.OnWriteFailed(_topic, partition: null, failure.Problem);
-        FailAll(failure);
-    }
-
-    private void FailAll(WriteFailure failure)
-    {
-        FailAssigned(failure);
-        while (_unassigned.TryDequeue(out PendingRecord? record)) record.Fail(failure);
-    }
-
-    // Drops the producer with its batches and connections. The next one gets a new producer id.
-    private void FailAssigned(WriteFailure failure)
-    {
-        foreach (PartitionQueue partition in _partitions.Values) partition.FailAll(failure);
-        _partitions.Clear();
-        _producer = null;
-        _connections?.Dispose();
-        _connections = null;
+        _health.OnUnusable(partition: null, failure);
+        _waiting.FailAll(_producer, failure);
+        _nextLookup = default;
     }
 }

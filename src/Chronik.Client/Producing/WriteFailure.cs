@@ -11,6 +11,9 @@ internal enum WriteFailureKind
     /// <summary>A partition's temporary problem has lasted too long.</summary>
     TimedOut,
 
+    /// <summary>Too many records wait.</summary>
+    Full,
+
     /// <summary>The writer cannot use the cluster, or has stopped.</summary>
     Disconnected,
 }
@@ -26,5 +29,7 @@ internal sealed record WriteFailure(WriteFailureKind Kind, string Problem)
 
     public VersionConflict? Conflict { get; init; }
 
-    public bool IsTransient => Kind == WriteFailureKind.TimedOut || Cause?.IsRetriable() == true;
+    public bool IsTransient => Kind is WriteFailureKind.TimedOut or WriteFailureKind.Full || Cause?.IsRetriable() == true;
+
+    public static WriteFailure Cancelled(string topic) => new(WriteFailureKind.Refused, $"{topic}: the sender has cancelled the record");
 }

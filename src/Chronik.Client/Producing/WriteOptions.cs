@@ -12,9 +12,6 @@ internal sealed record WriteOptions(string? Compression, string Partitioner, Tim
     public const string JavaPartitioner = "murmur2_random";
     private const string LibrdkafkaPartitioner = "consistent_random";
 
-    /// <summary>Whether the writer asks the broker to create a missing topic.</summary>
-    public bool CreatesTopic { get; init; }
-
     public static string? WhyNoCodec(string? name) =>
         name is null || CodecOf(name) is not null ? null : $"{nameof(Compression)} = {name}: use none, gzip, snappy, lz4 or zstd.";
 

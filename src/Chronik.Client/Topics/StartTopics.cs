@@ -20,20 +20,25 @@ internal sealed class StartTopics(IDictionary<string, int> topics, IDictionary<s
 
         // Topics with schedule.target come last (false sorts before true), because their target topic must exist first.
         foreach (string topic in topics.Keys.OrderBy(name => SettingsOf(name).ContainsKey(TopicLookup.ScheduleTarget)))
+            await CreateIfMissingAsync(cluster, topic, warn);
+    }
+
+    /// <param name="warn">Is told if an existing topic has other settings; null to compare none.</param>
+    /// <exception cref="ChronikStartException">The topic cannot be created.</exception>
+    public async Task CreateIfMissingAsync(KafkaCluster cluster, string topic, Action<string>? warn = null)
+    {
+        try
         {
-            try
-            {
-                // Looks first, because a user may be allowed to use a topic, but not to create it.
-                if (await ExistsAsync(cluster, topic)) await WarnOfOtherSettingsAsync(cluster, topic, warn);
-                else await CreateAsync(cluster, topic, topics[topic], SettingsOf(topic));
-            }
-            catch (ClientException e)
-            {
-                string cure = e.Error == KafkaError.TopicAuthorizationFailed
-                    ? $" An administrator can create the topic: {CommandFor(topic, topics[topic], SettingsOf(topic))}"
-                    : "";
-                throw new ChronikStartException($"The topic {topic} was not created: {e.Message}{cure}", e);
-            }
+            // Looks first, because a user may be allowed to use a topic, but not to create it.
+            if (!await ExistsAsync(cluster, topic)) await CreateAsync(cluster, topic, topics[topic], SettingsOf(topic));
+            else if (warn is not null) await WarnOfOtherSettingsAsync(cluster, topic, warn);
+        }
+        catch (ClientException e)
+        {
+            string cure = e.Error == KafkaError.TopicAuthorizationFailed
+                ? $" An administrator can create the topic: {CommandFor(topic, topics[topic], SettingsOf(topic))}"
+                : "";
+            throw new ChronikStartException($"The topic {topic} was not created: {e.Message}{cure}", e);
         }
     }
 

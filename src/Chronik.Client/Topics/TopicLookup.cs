@@ -17,9 +17,10 @@ internal static class TopicLookup
     {
         try
         {
-            MetadataResponse.MetadataResponseTopic topic = await connections.TopicAsync(name);
+            MetadataResponse.MetadataResponseTopic topic = await connections.TopicAsync(name, withId: true);
             return await WithSettingsAsync(connections, new TopicInfo(name, topic.Partitions.Count)
             {
+                Id = new(topic.TopicId),
                 Leaders = topic.Partitions.ToDictionary(partition => partition.PartitionIndex, partition => partition.LeaderId),
             });
         }

@@ -15,6 +15,8 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
 
     public IDialer Dialer => _dialer;
 
+    public SharedResources Shared { get; private set; } = null!;
+
     public string InstanceName { get; } = options.InstanceName ?? Guid.NewGuid().ToString("N");
 
     public string? WorkerName => options.EffectiveWorkerName;
@@ -36,6 +38,8 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
         IActorCluster.RequireNone(system);
         _dialer.Warn = problem => system.Log.Warning("{0}", problem);
         await new StartTopics(options.Topics, options.TopicSettings).CreateAsync(Dialer, _dialer.Warn).ConfigureAwait(false);
+        Shared = new(_dialer, IDialer.AnswerTimeout, maxBytes: null);
+        system.RegisterOnTermination(Shared.Dispose);
         system.RegisterExtension(new Id(this));
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "chronik-subscriptions", Subscriptions.StopAsync);

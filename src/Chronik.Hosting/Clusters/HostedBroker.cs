@@ -24,6 +24,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
     {
         _host = host;
         _dialer = new HostedDialer(host);
+        Shared = new(_dialer, IDialer.AnswerTimeout, maxBytes: null);
     }
 
     /// <summary>The address for Kafka clients, as HOST:PORT.</summary>
@@ -37,6 +38,8 @@ internal sealed class HostedBroker : IExtension, IActorCluster
     }
 
     public IDialer Dialer => _dialer;
+
+    public SharedResources Shared { get; }
 
     public string InstanceName => $"{Node.Id.Value}";
 
@@ -72,6 +75,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
         }
 
         HostedBroker broker = new(host) { WorkerName = workerName };
+        system.RegisterOnTermination(broker.Shared.Dispose);
         system.RegisterExtension(new Id(broker));
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "chronik-subscriptions", broker.Subscriptions.StopAsync);

@@ -12,7 +12,7 @@ public sealed class ClientKeyTests(BrokerFixture broker)
     private string Servers => broker.Broker.BootstrapServers;
 
     [Fact]
-    public async Task Reads_and_writes_wait_while_a_broker_does_not_know_a_topic_that_the_client_has_just_created()
+    public async Task A_read_waits_and_a_write_succeeds_while_a_broker_does_not_know_a_topic_that_the_client_has_just_created()
     {
         await using ChronikBroker own = await ChronikBroker.StartAsync();
         await using ChronikClient client = ClientApp.Connect(own.BootstrapServers, "fresh", 1, Versions);
@@ -20,11 +20,11 @@ public sealed class ClientKeyTests(BrokerFixture broker)
         await broker.OutputAsync($"topic delete fresh --yes -b {own.BootstrapServers}"); // The broker now looks like one that lags.
         int before = Lookups();
 
-        Task both = Task.WhenAll(client.GetAsync<int>("fresh", "k"), client.PutAsync("fresh", "k", 7, 0));
-        await Eventually.TrueAsync(() => Lookups() > before + 10 || both.IsCompleted);
-        await broker.OutputAsync($"topic create fresh -p 1 -c {Versions} -b {own.BootstrapServers}");
+        Task read = client.GetAsync<int>("fresh", "k");
+        await Eventually.TrueAsync(() => Lookups() > before + 2 || read.IsCompleted);
+        await client.PutAsync("fresh", "k", 7, 0);
 
-        await both;
+        await read;
         Assert.Equal(7, (await client.GetAsync<int>("fresh", "k"))!.Value);
 
         int Lookups() => own.Requests.Count(one => one.Api == "Metadata");

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Client.Tests;
@@ -8,7 +7,7 @@ public sealed class PartitionBatchTests
 {
     private static readonly NewRecord Small = new(Key: null, new byte[] { 1 }, Headers: [], Timestamp: null);
 
-    private readonly PartitionBatch _batch = new(partition: 0, CompressionType.None, identity: null);
+    private readonly PartitionBatch _batch = new(partition: 0, identity: null);
 
     [Fact]
     public void A_batch_keeps_its_sequence_numbers_until_its_result_is_known()
@@ -26,9 +25,26 @@ public sealed class PartitionBatchTests
         // The batch may have been written, so its sequence numbers must not be used for another one.
         _batch.Abandon();
         Add(1);
+        Assert.False(_batch.NeedsIdentity);
+        Assert.Equal((7, 0, 1), NumbersOf(_batch.Seal()));
+        Assert.Equal(1, new RecordBatchView(_batch.Bytes).ProducerEpoch);
+    }
+
+    [Theory]
+    [InlineData(0, 7_200)]
+    [InlineData(20_000, 0)]
+    public void A_worn_out_producer_id_stays_until_it_has_fenced_an_abandoned_batch(short epoch, int ageSeconds)
+    {
+        _batch.SetIdentity(new ProducerIdentity(7, epoch, Stopwatch.GetTimestamp() - ageSeconds * Stopwatch.Frequency));
+        Add(1);
+        _batch.Seal();
+        _batch.IsInDoubt = true;
+        _batch.Abandon();
+        Add(1);
+        Assert.False(_batch.NeedsIdentity);
+        _batch.Seal();
+        _batch.Complete();
         Assert.True(_batch.NeedsIdentity);
-        _batch.SetIdentity(Identity(8));
-        Assert.Equal((8, 0, 1), NumbersOf(_batch.Seal()));
     }
 
     [Fact]

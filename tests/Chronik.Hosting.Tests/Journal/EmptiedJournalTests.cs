@@ -83,6 +83,18 @@ public sealed class EmptiedJournalTests(JournalFixture shop) : OwnJournal(shop)
         Assert.Equal(1L, await (await OpenAsync()).WriteAsync("b"));
     }
 
+    [Fact]
+    public async Task A_running_journal_writes_nothing_to_a_new_topic_that_would_ignore_its_versions()
+    {
+        await StartAsync();
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a");
+        await Shop.DeleteTopicsAsync(Events);
+        await Shop.Broker.CreateTopicAsync(Events);
+
+        Assert.Contains("key.index=versions", Assert.IsType<ChronikJournalException>(await actor.WriteAsync("b")).Message);
+    }
+
     private async Task WriteThreeAndDeleteAsync(long before)
     {
         await StartAsync();

@@ -1,0 +1,153 @@
+namespace Chronik.Client;
+
+/// <summary>Each kind has its own connection to a broker, because a broker's answers wait for the earlier ones.</summary>
+internal enum Traffic
+{
+    /// <summary>Metadata, settings and producer ids. A broker begins these only when it has answered all earlier requests.</summary>
+    Lookups,
+
+    Writes,
+
+    /// <summary>Writes to partitions whose last attempt has failed slowly.</summary>
+    StalledWrites,
+}
+
+/// <summary>
+/// The connections that all topics of an application use. After a failure, one dial at a time tries the broker again, with a growing pause.
+/// Meanwhile its users fail at once, and can do other work. Thread-safe.
+/// </summary>
+/// <remarks>As a dialer, it returns the connections for lookups.</remarks>
+/// <param name="answerTimeout">A broker that is silent for this time counts as lost.</param>
+internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) : IDialer, IDisposable
+{
+    // Long enough for a broker that is back, also with TLS and a login in another region.
+    private static readonly TimeSpan RedialPatience = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string Address, Traffic Traffic), Dial> _dials = [];
+    private readonly Dictionary<string, Outage> _outages = [];
+    private readonly CancellationTokenSource _disposed = new(); // Without a timer, it needs no disposal.
+
+    /// <summary>An unused connection is closed after this time, before the broker does so (connections.max.idle.ms).</summary>
+    public TimeSpan MaxIdle { get; init; } = TimeSpan.FromMinutes(5);
+
+    public IEnumerable<string> First => dialer.First;
+
+    public string AdviceForFirst => dialer.AdviceForFirst;
+
+    public string AdviceForNamed => dialer.AdviceForNamed;
+
+    /// <summary>Opens connections that the caller owns. They, too, are closed when idle, and not tried while their broker is away.</summary>
+    public IDialer Own => new OwnDialer(this);
+
+    public string AddressOf(int id, string host, int port) => dialer.AddressOf(id, host, port);
+
+    public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
+        GetAsync(address, Traffic.Lookups, stop).AsTask();
+
+    /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
+    /// <exception cref="ClientException">The broker refuses this client.</exception>
+    public async ValueTask<ClientConnection> GetAsync(string address, Traffic traffic, CancellationToken stop)
+    {
+        Dial? dial;
+        Outage? outage;
+        lock (_lock)
+        {
+            dial = _dials.GetValueOrDefault((address, traffic));
+            if (dial?.Open is { } open) return open;
+            outage = _outages.GetValueOrDefault(address);
+            if (dial is null or { Result.IsCompleted: true }) dial = outage is { End.HasPassed: false } ? null : StartDial(address, traffic);
+        }
+
+        if (outage is null) return await dial!.Result.WaitAsync(stop);
+        if (dial is not null) await ((Task)dial.Result.WaitAsync(dial.PatienceEnd.Left, stop)).Quietly();
+        stop.ThrowIfCancellationRequested();
+        return dial?.Open ?? throw CopyOf(dial?.Result.Exception?.InnerException ?? outage.Cause);
+    }
+
+    public void Dispose() => _disposed.Cancel();
+
+    // An exception that is thrown again and again would collect all those stack traces.
+    private static Exception CopyOf(Exception cause) => cause is ClientException refusal
+        ? new ClientException(refusal.Message) { Error = refusal.Error, IsTemporary = refusal.IsTemporary, IsMisuse = refusal.IsMisuse }
+        : new ConnectionLostException(null, cause.Message);
+
+    private Dial StartDial(string address, Traffic traffic)
+    {
+        using AsyncFlowControl alone = ExecutionContext.SuppressFlow(); // The connection must not keep its first user's span or request.
+        Dial dial = new(Task.Run(() => DialAsync(address)));
+        _dials[(address, traffic)] = dial;
+        return dial;
+    }
+
+    private async Task<ClientConnection> DialAsync(string address)
+    {
+        try
+        {
+            _disposed.Token.ThrowIfCancellationRequested();
+            ClientConnection connection = await dialer.OpenAsync(address, answerTimeout, _disposed.Token);
+            connection.IsShared = true;
+            await connection.GreetAsync(); // The machine of a frozen broker accepts connections, too.
+            lock (_lock) _outages.Remove(address);
+            _ = WatchAsync(connection);
+            return connection;
+        }
+        catch (Exception e) when (e is ConnectionLostException or ClientException)
+        {
+            OnFailed(address, e);
+            throw;
+        }
+    }
+
+    private async Task WatchAsync(ClientConnection connection)
+    {
+        await connection.CloseWhenIdleAsync(MaxIdle, _disposed.Token);
+        if (!connection.WasSilent) return;
+
+        // The broker's other connections would each make their users wait as long.
+        string reason = await connection.Closed;
+        OnFailed(connection.Address, new ConnectionLostException(null, reason));
+        ClientConnection?[] others;
+        lock (_lock) others = [.. Enum.GetValues<Traffic>().Select(traffic => _dials.GetValueOrDefault((connection.Address, traffic))?.Open)];
+        foreach (ClientConnection? other in others) other?.GiveUp(reason);
+    }
+
+    private void OnFailed(string address, Exception cause)
+    {
+        lock (_lock) _outages[address] = new(cause, (_outages.GetValueOrDefault(address)?.Failures ?? 0) + 1);
+    }
+
+    private async Task<ClientConnection> OpenOwnAsync(string address, CancellationToken stop)
+    {
+        await GetAsync(address, Traffic.Lookups, stop); // Fails at once during an outage.
+        ClientConnection connection = await dialer.OpenAsync(address, answerTimeout, stop);
+        using (ExecutionContext.SuppressFlow()) _ = Task.Run(() => connection.CloseWhenIdleAsync(MaxIdle, _disposed.Token), stop);
+        return connection;
+    }
+
+    private sealed class OwnDialer(SharedConnections shared) : IDialer
+    {
+        public IEnumerable<string> First => shared.First;
+
+        public string AdviceForFirst => shared.AdviceForFirst;
+
+        public string AdviceForNamed => shared.AdviceForNamed;
+
+        public string AddressOf(int id, string host, int port) => shared.AddressOf(id, host, port);
+
+        public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
+            shared.OpenOwnAsync(address, stop);
+    }
+
+    private sealed record Dial(Task<ClientConnection> Result)
+    {
+        public Deadline PatienceEnd { get; } = Deadline.In(RedialPatience);
+
+        public ClientConnection? Open => Result is { IsCompletedSuccessfully: true, Result: { IsClosed: false } open } ? open : null;
+    }
+
+    private sealed record Outage(Exception Cause, int Failures)
+    {
+        public Deadline End { get; } = Deadline.In(RetryTimeout.BackoffAfter(Failures));
+    }
+}

@@ -1,0 +1,57 @@
+using Akka.Actor;
+using Chronik.Cli.Tests;
+using Chronik.Hosting;
+using Chronik.Hosting.Tests;
+using Chronik.Protocol;
+
+namespace Chronik.Client.Tests;
+
+/// <summary>A request that the client has given up arrives after later ones.</summary>
+public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    [Theory]
+    [InlineData("writes-lost", false)]
+    [InlineData("all-lost", true)] // The send then fails while the client looks for a leader.
+    public async Task A_failed_send_does_not_land_behind_a_later_one(string topic, bool losesLookups)
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await broker.Broker.CreateTopicAsync(topic);
+        await using ChronikClient client = new($"{network.Address};Timeout=00:00:01");
+        await SendUntilWrittenAsync("1");
+
+        network.Treat(request => request.Api switch
+        {
+            ApiKey.Produce => Fate.Late,
+            _ => losesLookups && network.LateRequests > 0 ? Fate.Dropped : Fate.Passed,
+        });
+        await Eventually.TrueAsync(async () => await FailureOfAsync("late") is { MayBeWritten: true } && network.LateRequests > 0);
+        network.Treat(_ => Fate.Passed);
+        await SendUntilWrittenAsync("2");
+        await network.DeliverLateAsync();
+
+        Assert.Equal(["1", "2"], (await broker.OutputAsync($"consume {topic}")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
+
+        async Task<ChronikException?> FailureOfAsync(string value) =>
+            (ChronikException?)await Record.ExceptionAsync(() => client.SendAsync(topic, value));
+
+        // A busy machine may need more than the timeout.
+        Task SendUntilWrittenAsync(string value) => Eventually.TrueAsync(async () => await FailureOfAsync(value) is null);
+    }
+
+    [Fact]
+    public async Task The_write_of_a_stopped_actor_does_not_land_behind_that_of_its_successor()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await using RemoteApp app = await RemoteApp.StartAsync(akka => akka.WithRemoteChronik(network.Address, o => o.Topics["heir"] = 1));
+        network.Treat(request => request.Contains("abandoned") ? Fate.Late : Fate.Passed);
+
+        IActorRef first = app.System.ActorOf(ChronikProducer<string>.Props("heir"));
+        first.Tell(new Produce<string>(Key: null, "abandoned"));
+        await Eventually.TrueAsync(() => network.LateRequests > 0);
+        await first.GracefulStop(Eventually.Timeout);
+        await app.System.ActorOf(ChronikProducer<string>.Props("heir")).Ask<Produced>(new Produce<string>(Key: null, "later"), Eventually.Timeout);
+        await network.DeliverLateAsync();
+
+        Assert.Equal("later\n", await broker.OutputAsync("consume heir"));
+    }
+}

@@ -1,0 +1,79 @@
+using Chronik.Cli.Tests;
+using Chronik.Protocol;
+
+namespace Chronik.Client.Tests;
+
+/// <summary>The time and the memory of sends that have to wait.</summary>
+public sealed class SendLimitTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    [Fact]
+    public async Task Sends_behind_a_silent_request_end_without_waiting_for_it()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await broker.Broker.CreateTopicAsync("silent", 1, ("max.message.bytes", "1000"));
+        await using ChronikClient client = new(network.Address, o => o.Timeout = Eventually.Timeout);
+        await using TopicWriter writer = HastyWriter(client, "silent", TimeSpan.FromSeconds(2));
+        await WarmUpAsync(client, writer);
+
+        // The first attempt fails, and the second one gets no answer.
+        int attempts = 0;
+        network.Decide = request => request.Api != ApiKey.Produce ? Task.FromResult(Fate.Passed)
+            : ++attempts == 1 ? Task.FromResult(Fate.Dropped) : new TaskCompletionSource<Fate>().Task;
+        Task front = SendAsync(client, writer);
+        ChronikException failure = await Assert.ThrowsAsync<ChronikException>(() => SendAsync(client, writer));
+
+        Assert.Equal((true, false), (failure.IsTransient, failure.MayBeWritten));
+        Assert.False(attempts > 1 && front.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_backlog_that_shrinks_may_last_longer_than_the_timeout()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await broker.Broker.CreateTopicAsync("backlog", 1, ("max.message.bytes", "1000"));
+        await using ChronikClient client = new(network.Address, o => o.Timeout = Eventually.Timeout);
+        await using TopicWriter writer = HastyWriter(client, "backlog", TimeSpan.FromMilliseconds(50));
+        await WarmUpAsync(client, writer);
+        network.Decide = async _ =>
+        {
+            await Task.Delay(250);
+            return Fate.Passed;
+        };
+
+        RecordPosition[] written = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => SendAsync(client, writer)));
+
+        Assert.Equal(2, written[2].Offset - written[0].Offset);
+    }
+
+    [Fact]
+    public async Task Cancelled_sends_free_their_memory_while_the_broker_is_away()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        network.Treat(_ => Fate.Dropped);
+        await using ChronikClient client = new(network.Address, o => o.Timeout = TimeSpan.FromHours(1));
+        using CancellationTokenSource cancel = new();
+        Task patient = client.SendAsync("away", "first");
+        Task impatient = Task.WhenAll(Enumerable.Range(0, 100).Select(_ => client.SendAsync("away", new byte[10_000], null, cancel.Token)));
+        Assert.True(client.Cluster.Shared.Buffer.Used > 1_000_000);
+
+        await cancel.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => impatient);
+        await Eventually.TrueAsync(() => client.Cluster.Shared.Buffer.Used < 10_000);
+        network.Treat(_ => Fate.Passed);
+        await patient;
+        Assert.Equal(0, client.Cluster.Shared.Buffer.Used);
+        Assert.Equal("first\n", await broker.OutputAsync("consume away"));
+    }
+
+    // A client with such a timeout would also give up on a silent broker sooner.
+    private static TopicWriter HastyWriter(ChronikClient client, string topic, TimeSpan timeout) =>
+        new(client.Cluster, topic, client.Cluster.Options.ForWriters with { DeliveryTimeout = timeout });
+
+    private static Task WarmUpAsync(ChronikClient client, TopicWriter writer) =>
+        Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => SendAsync(client, writer)) is null);
+
+    /// <summary>Each of these records needs a batch of its own.</summary>
+    private static Task<RecordPosition> SendAsync(ChronikClient client, TopicWriter writer) =>
+        new AwaitedRecord("", new(), new(null), default).SendAsync(new byte[600], client.Values, writer, client.Cluster.TracesOf(""));
+}

@@ -1,0 +1,63 @@
+using Chronik.Cli.Tests;
+using Chronik.Hosting.Tests;
+
+namespace Chronik.Client.Tests;
+
+/// <summary>What a client knows about a topic ends with that topic.</summary>
+public sealed class TopicLifeTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    private string Servers => broker.Broker.BootstrapServers;
+
+    [Fact]
+    public async Task A_deleted_topic_of_the_options_comes_back_with_its_settings()
+    {
+        await using ChronikClient client = ClientApp.Connect(Servers, "prices", 3, "key.index=versions");
+        await client.PutAsync("prices", "tea", "old", 0);
+        await broker.OutputAsync("topic delete prices --yes");
+
+        await client.SendAsync("prices", "plain", new() { Key = "other" });
+
+        Assert.Equal(1, await client.PutAsync("prices", "tea", "new", 0));
+        using KafkaCluster cluster = new(client.Cluster.Dialer, Eventually.Timeout, default);
+        Assert.Equal(3, (await cluster.TopicAsync("prices")).Partitions.Count);
+    }
+
+    [Fact]
+    public async Task A_topic_that_was_created_again_without_versions_takes_no_write_with_one()
+    {
+        await broker.Broker.CreateTopicAsync("stock", 4, ("key.index", "versions"));
+        await using ChronikClient client = new(Servers);
+        await client.PutAsync("stock", "tea", "old", 0);
+        await broker.OutputAsync("topic delete stock --yes");
+        await broker.Broker.CreateTopicAsync("stock", 1);
+
+        Task wrong = client.PutAsync("stock", "tea", "wrong", 7);
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(i => client.SendAsync("stock", "plain", new() { Key = $"{i}" })));
+
+        ChronikException failure = await Assert.ThrowsAsync<ChronikException>(() => wrong);
+        Assert.Contains("The record is not written. stock lacks key.index=versions", failure.Message);
+        Assert.Equal(string.Concat(Enumerable.Repeat("plain\n", 8)), await broker.OutputAsync("consume stock"));
+    }
+
+    [Fact]
+    public async Task The_writers_of_unused_topics_end()
+    {
+        await using ChronikClient client = new(Servers);
+        await using TopicWriters writers = new(client.Cluster, client.Cluster.Options.ForWriters) { MaxIdle = TimeSpan.Zero };
+        for (int i = 0; i < 100; i++) writers.Of($"unused-{i}");
+        Assert.Equal(1, writers.Count);
+    }
+
+    [Fact]
+    public async Task One_mistaken_call_leaves_a_service_healthy_but_a_topic_that_it_needs_does_not()
+    {
+        await using ChronikClient client = new(Servers);
+        for (int i = 0; i < 2; i++) await Assert.ThrowsAsync<ChronikException>(() => client.SendAsync("no name!", "x"));
+        await Assert.ThrowsAsync<ChronikException>(() => client.PutAsync("misspelt", "k", "x", 0));
+        Assert.Null(client.Cluster.Health.FindProblem());
+
+        await Assert.ThrowsAsync<ChronikException>(() => client.PutAsync("misspelt", "k", "x", 0));
+
+        Assert.Contains("There is no topic misspelt", client.Cluster.Health.FindProblem()?.Description);
+    }
+}
