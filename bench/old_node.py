@@ -21,13 +21,13 @@ from common import Table, progress
 from distant import CHART_HEAP_BYTES
 from pipelined import (
     Connection,
-    batch,
     commit,
     commit_failed,
     find_coordinator,
     produce,
     produce_failed,
 )
+from questions import batch
 from store import until
 
 ROWS = ["replay", "departed"]
@@ -87,7 +87,7 @@ def restart(node: Broker, write: bytes) -> float:
 def measure_replay(options: Namespace, node: Broker, entries: int, table: Table) -> None:
     progress(f"replay: writing {entries:,} small batches")
     create(node, "replayed", len(REPLAYED_PARTITIONS))
-    write = produce("replayed", REPLAYED_PARTITIONS, batch())
+    write = produce("replayed", REPLAYED_PARTITIONS, batch("x"))
     with contextlib.closing(Connection(node.address)) as connection:
         if any(map(produce_failed, connection.ask_all(itertools.repeat(write, entries // len(REPLAYED_PARTITIONS))))):
             sys.exit("replay: a write has failed")
@@ -109,7 +109,7 @@ def steady_client(address: tuple[str, int], pipe: Pipe) -> None:
     errors, latencies = 0, list[float]()
     while not pipe.poll(0.01):
         began = time.monotonic()
-        errors += produce_failed(connection.ask(produce("steady", ONE, batch(producer, len(latencies)))))
+        errors += produce_failed(connection.ask(produce("steady", ONE, batch("x", producer, len(latencies)))))
         errors += commit_failed(connection.ask(commit("steady", "steady", ONE, len(latencies))))
         latencies.append(time.monotonic() - began)
         if len(latencies) == 1:
@@ -127,7 +127,7 @@ def measure_departed(node: Broker, table: Table) -> None:
     with contextlib.closing(Connection(node.address)) as connection:
         progress(f"departed: {PRODUCERS:,} producers")
         writes = (
-            produce("jobs", range(producer % PARTITIONS, producer % PARTITIONS + 1), batch(producer, 0))
+            produce("jobs", range(producer % PARTITIONS, producer % PARTITIONS + 1), batch("x", producer, 0))
             for producer in connection.new_producers(PRODUCERS))
         table.add("departed clients: accepted", "producers", OURS, PRODUCERS - sum(map(produce_failed, connection.ask_all(writes))))
         progress(f"departed: {GROUPS:,} groups")
@@ -139,7 +139,7 @@ def measure_departed(node: Broker, table: Table) -> None:
     table.add("departed clients: its write and commit, p99", "ms", OURS, 1000 * latencies[len(latencies) * 99 // 100])
     table.add("departed clients: its longest write and commit", "ms", OURS, 1000 * latencies[-1])
     table.add("departed clients: peak memory of the run", "MiB", OURS, peak_memory(node))
-    write = produce("jobs", range(PARTITIONS), batch())
+    write = produce("jobs", range(PARTITIONS), batch("x"))
     table.add("departed clients: start until all partitions take a write", "s", OURS, restart(node, write))
     with contextlib.closing(Connection(node.address)) as connection:
         until(lambda: not commit_failed(connection.ask(commit("steady", "steady", ONE, 0))), "a commit after the start", 60)

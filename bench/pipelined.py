@@ -2,10 +2,8 @@
 import itertools
 import socket
 import struct
-import time
 from collections.abc import Iterable, Iterator
 
-from aged_store import crc32c
 from questions import text
 
 PRODUCE, OFFSET_COMMIT, FIND_COORDINATOR, INIT_PRODUCER_ID = 0, 8, 10, 22
@@ -15,14 +13,6 @@ WINDOW = 200  # Requests without an answer. A broker takes 256.
 def request(api: int, version: int, body: bytes) -> bytes:
     header = struct.pack(">hhi", api, version, 0) + text("bench")
     return struct.pack(">i", len(header) + len(body)) + header + body
-
-
-def batch(producer: int = -1, sequence: int = -1) -> bytes:
-    """Has one record of one byte."""
-    now = int(time.time() * 1000)
-    record = bytes([14, 0, 0, 0, 1, 2, ord("x"), 0])
-    checked = struct.pack(">hiqqqhii", 0, 0, now, now, producer, min(producer, 0), sequence, 1) + record
-    return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
 
 
 def produce(topic: str, partitions: range, records: bytes) -> bytes:

@@ -5,6 +5,8 @@ import time
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from aged_store import crc32c
+
 Address = tuple[str, int]
 
 PRODUCE, METADATA, OFFSET_FETCH, FIND_COORDINATOR, CREATE_TOPICS, DESCRIBE_QUORUM = 0, 3, 9, 10, 19, 55
@@ -32,20 +34,11 @@ def numbers(values: Iterable[int]) -> bytes:
     return array(struct.pack(">i", value) for value in values)
 
 
-def crc32c(content: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in content:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
-
-
-def batch(value: str) -> bytes:
+def batch(value: str, producer: int = -1, sequence: int = -1) -> bytes:
     """A batch of one record without a key. The value must be short enough for lengths of one byte."""
     record = bytes([0, 0, 0, 1, 2 * len(value)]) + value.encode() + b"\0"
     now = int(time.time() * 1000)
-    checked = struct.pack(">hiqqqhii", 0, 0, now, now, -1, -1, -1, 1) + bytes([2 * len(record)]) + record
+    checked = struct.pack(">hiqqqhii", 0, 0, now, now, producer, min(producer, 0), sequence, 1) + bytes([2 * len(record)]) + record
     return struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
 
 
