@@ -15,7 +15,7 @@ internal sealed class AppendValidator(
 {
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
-    private long _logsNewcomerAtMs;
+    private readonly RefusalLog _newcomers = new(group);
 
     /// <summary>Why the partition would refuse the cancellation of a scheduled record for now; null if it takes one.</summary>
     public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToDeliver ? null : NoRoom);
@@ -191,12 +191,7 @@ internal sealed class AppendValidator(
         if (producer.IsMarker || request.IsDelivery || !IsNewProducer(producer) || memory.Admits(group.Name.Topic, 0)) return null;
         string reason = $"the node's producers use {memory.Describe(PartitionLimits.ProducerMemoryKey)}, "
             + $"and new ones are refused from {MemoryAccount.NewPercent} %";
-        if (group.Node.NowMs >= _logsNewcomerAtMs) // Clients retry, and show their application only a timeout.
-        {
-            group.Effects.Log($"{group.Name} refuses a producer: {reason}");
-            _logsNewcomerAtMs = group.Node.NowMs + (10 * TimeSpan.MillisecondsPerMinute);
-        }
-
+        _newcomers.Write("a producer", reason);
         return (KafkaError.NotEnoughReplicas, reason);
     }
 

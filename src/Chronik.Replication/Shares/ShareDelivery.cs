@@ -14,9 +14,9 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 {
     private readonly Dictionary<string, GroupDelivery> _groups = [];
     private readonly ShareProposals _proposals = new(group, machine, leadership, raft);
+    private readonly RefusalLog _refusals = new(group);
     private Term? _term; // Set while this replica delivers.
     private bool _isLeaving; // A leader that hands over gives no new locks, because they might not reach the log.
-    private KafkaError _loggedRefusal;
     private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
 
@@ -290,9 +290,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
         KafkaError Refuse(KafkaError error, string reason)
         {
-            // The coordinator tries again and again.
-            if (error != _loggedRefusal) group.Effects.Log($"{group.Name} refuses {request.GroupId} and further share groups: {reason}");
-            _loggedRefusal = error;
+            _refusals.Write($"{request.GroupId} and further share groups", reason);
             return error;
         }
     }
