@@ -96,7 +96,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     public override void Resume()
     {
         base.Resume();
-        if (Image.Members.IsEmpty) return;
+        if (Image.Members.IsEmpty && !IsNew) return; // A new group without members must still learn whether all leaders refuse it.
         _unconfirmed = Image.Initialized;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }

@@ -54,12 +54,15 @@ public class ShareGroupTests
         Assert.False(Answer().IsNewGroup);
     }
 
-    [Fact]
-    public void A_group_that_all_leaders_refuse_ends_with_its_members()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_group_that_all_leaders_refuse_ends_with_its_members(bool changesCoordinator)
     {
         Beat("one", 0, out _);
         Answer(Refuse);
         Beat("one", -1, out _);
+        if (changesCoordinator) _rig.Restart();
         _rig.Pass(1_000);
         Answer(Refuse);
         _rig.Pass(TimeSpan.MillisecondsPerHour);
