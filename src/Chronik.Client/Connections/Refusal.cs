@@ -36,6 +36,8 @@ internal static class Refusal
         KafkaError.InvalidTopicException => "a topic's name has letters, digits, '.', '_' and '-', at most 249.",
         KafkaError.LeaderNotAvailable or KafkaError.NotLeaderOrFollower =>
             "a partition has no leader. `chronik cluster status` shows which brokers are missing.",
+        KafkaError.CoordinatorNotAvailable when message is null =>
+            $"the coordinator is away, or has no memory for newcomers ({error}). The brokers' logs say which.",
         KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed or KafkaError.TransactionalIdAuthorizationFailed =>
             $"{message ?? "the broker refuses"} ({error}). `chronik acl check` tells an administrator which permission is missing.",
         KafkaError.RequestTimedOut => $"{message ?? "the broker has no result, and a change may still take effect"} ({error})",

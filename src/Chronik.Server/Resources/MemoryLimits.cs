@@ -37,7 +37,7 @@ internal static class MemoryLimits
         lowered = $"the memory limits add up to {sum} bytes, more than half of the {available} bytes that this process may use. They are "
             + $"lowered: {GatewayLimits.Section}.max-request-memory = {requests}, {GatewayLimits.Section}.max-request-bytes = "
             + $"{limits.MaxRequestBytes}, {GroupMemory.Key} = {fitting.Groups.Memory.MaxBytes}, chronik.storage.wal-queue-bytes = "
-            + $"{fitting.Storage.WalQueueBytes}";
+            + $"{fitting.Storage.WalQueueBytes}, the memory for responses = {limits.MaxAnswerMemory}";
         return fitting;
 
         long Lower(long bytes) => (long)(bytes * factor);
