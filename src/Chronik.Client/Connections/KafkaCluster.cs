@@ -193,8 +193,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     {
         if (lost.Connection is not { } connection) return;
         _connections.TryRemove(KeyValuePair.Create(connection.Address, connection));
-        if (_anyBroker == connection) ChangeBroker();
-        else connection.Dispose();
+        if (_anyBroker == connection || connection.IsShared) ChangeBroker(connection.Address);
+        connection.Dispose();
     }
 
     /// <summary>

@@ -3,8 +3,11 @@ namespace Chronik.Client;
 /// <summary>Each kind has its own connection to a broker, because a broker's answers wait for the earlier ones.</summary>
 internal enum Traffic
 {
-    /// <summary>Metadata, settings and producer ids. A broker begins these only when it has answered all earlier requests.</summary>
+    /// <summary>Metadata and settings, which a broker knows at once.</summary>
     Lookups,
+
+    /// <summary>New topics and producer ids, for which a broker may have to wait for the controller.</summary>
+    Changes,
 
     Writes,
 
@@ -16,9 +19,8 @@ internal enum Traffic
 /// The connections that all topics of an application use. After a failure, one dial at a time tries the broker again, with a growing pause.
 /// Meanwhile its users fail at once, and can do other work. Thread-safe.
 /// </summary>
-/// <remarks>As a dialer, it returns the connections for lookups.</remarks>
 /// <param name="answerTimeout">A broker that is silent for this time counts as lost.</param>
-internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) : IDialer, IDisposable
+internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) : IDisposable
 {
     // Long enough for a broker that is back, also with TLS and a login in another region.
     private static readonly TimeSpan RedialPatience = TimeSpan.FromMilliseconds(250);
@@ -31,19 +33,10 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
     /// <summary>An unused connection is closed after this time, before the broker does so (connections.max.idle.ms).</summary>
     public TimeSpan MaxIdle { get; init; } = TimeSpan.FromMinutes(5);
 
-    public IEnumerable<string> First => dialer.First;
-
-    public string AdviceForFirst => dialer.AdviceForFirst;
-
-    public string AdviceForNamed => dialer.AdviceForNamed;
-
     /// <summary>Opens connections that the caller owns. They, too, are closed when idle, and not tried while their broker is away.</summary>
-    public IDialer Own => new OwnDialer(this);
+    public IDialer Own => new Dialer(dialer, OpenOwnAsync);
 
-    public string AddressOf(int id, string host, int port) => dialer.AddressOf(id, host, port);
-
-    public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
-        GetAsync(address, Traffic.Lookups, stop).AsTask();
+    public IDialer For(Traffic traffic) => new Dialer(dialer, (address, stop) => GetAsync(address, traffic, stop).AsTask());
 
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
     /// <exception cref="ClientException">The broker refuses this client.</exception>
@@ -75,12 +68,12 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
     private Dial StartDial(string address, Traffic traffic)
     {
         using AsyncFlowControl alone = ExecutionContext.SuppressFlow(); // The connection must not keep its first user's span or request.
-        Dial dial = new(Task.Run(() => DialAsync(address)));
+        Dial dial = new(Task.Run(() => DialAsync(address, traffic)));
         _dials[(address, traffic)] = dial;
         return dial;
     }
 
-    private async Task<ClientConnection> DialAsync(string address)
+    private async Task<ClientConnection> DialAsync(string address, Traffic traffic)
     {
         try
         {
@@ -89,7 +82,7 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
             connection.IsShared = true;
             await connection.GreetAsync(); // The machine of a frozen broker accepts connections, too.
             lock (_lock) _outages.Remove(address);
-            _ = WatchAsync(connection);
+            _ = WatchAsync(connection, traffic);
             return connection;
         }
         catch (Exception e) when (e is ConnectionLostException or ClientException)
@@ -99,16 +92,16 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
         }
     }
 
-    private async Task WatchAsync(ClientConnection connection)
+    private async Task WatchAsync(ClientConnection connection, Traffic traffic)
     {
         await connection.CloseWhenIdleAsync(MaxIdle, _disposed.Token);
-        if (!connection.WasSilent) return;
+        if (!connection.WasSilent || traffic == Traffic.Changes) return;
 
         // The broker's other connections would each make their users wait as long.
         string reason = await connection.Closed;
         OnFailed(connection.Address, new ConnectionLostException(null, reason));
         ClientConnection?[] others;
-        lock (_lock) others = [.. Enum.GetValues<Traffic>().Select(traffic => _dials.GetValueOrDefault((connection.Address, traffic))?.Open)];
+        lock (_lock) others = [.. _dials.Where(one => one.Key.Address == connection.Address).Select(one => one.Value.Open)];
         foreach (ClientConnection? other in others) other?.GiveUp(reason);
     }
 
@@ -125,18 +118,17 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
         return connection;
     }
 
-    private sealed class OwnDialer(SharedConnections shared) : IDialer
+    private sealed class Dialer(IDialer inner, Func<string, CancellationToken, Task<ClientConnection>> open) : IDialer
     {
-        public IEnumerable<string> First => shared.First;
+        public IEnumerable<string> First => inner.First;
 
-        public string AdviceForFirst => shared.AdviceForFirst;
+        public string AdviceForFirst => inner.AdviceForFirst;
 
-        public string AdviceForNamed => shared.AdviceForNamed;
+        public string AdviceForNamed => inner.AdviceForNamed;
 
-        public string AddressOf(int id, string host, int port) => shared.AddressOf(id, host, port);
+        public string AddressOf(int id, string host, int port) => inner.AddressOf(id, host, port);
 
-        public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
-            shared.OpenOwnAsync(address, stop);
+        public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) => open(address, stop);
     }
 
     private sealed record Dial(Task<ClientConnection> Result)

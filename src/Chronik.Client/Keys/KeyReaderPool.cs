@@ -85,7 +85,10 @@ internal sealed class KeyReaderPool(ClientCluster cluster) : IDisposable
 
         // The pool retries, so that a read of a missing partition gives up its turn at once.
         private readonly KafkaCluster _connections =
-            new(cluster.Shared.Connections.Own, TimeSpan.Zero, cluster.Stop) { AnyBrokerDialer = cluster.Shared.Connections };
+            new(cluster.Shared.Connections.Own, TimeSpan.Zero, cluster.Stop)
+            {
+                AnyBrokerDialer = cluster.Shared.Connections.For(Traffic.Lookups),
+            };
 
         private Deadline _expiry;
 

@@ -90,7 +90,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     public async Task<KafkaError> InitAsync()
     {
         InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
-        InitProducerIdResponse answer = await AskAsync(await cluster.AnyBrokerAsync(), request, InitVersion);
+        InitProducerIdResponse answer = await AskAsync(await ConnectAsync(leader: null, Traffic.Changes), request, InitVersion);
         if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
         _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp());
         foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
@@ -151,7 +151,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             if (open.Count == 0) return results;
 
             // Connects before it seals, so that a batch for a broker that is away is surely not written.
-            ClientConnection connection = await ConnectAsync(leader, isStalled: open.Exists(batch => batch.IsStalled));
+            Traffic traffic = open.Exists(batch => batch.IsStalled) ? Traffic.StalledWrites : Traffic.Writes;
+            ClientConnection connection = await ConnectAsync(leader, traffic);
             bool hasId = Topic.Id != default && await connection.ServesAsync(ApiKey.Produce, ProduceVersionWithIds);
             KeepFirstRequest(open);
             Settle(RefuseIfTooLarge);
@@ -186,13 +187,13 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         }
     }
 
-    private async ValueTask<ClientConnection> ConnectAsync(int? leader, bool isStalled)
+    private async ValueTask<ClientConnection> ConnectAsync(int? leader, Traffic traffic)
     {
         if (Shared is null) return await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyBrokerAsync());
         string address = leader is { } id ? cluster.AddressOf(id) : (await cluster.AnyBrokerAsync()).Address;
         try
         {
-            return await Shared.GetAsync(address, isStalled ? Traffic.StalledWrites : Traffic.Writes, cluster.Stop);
+            return await Shared.GetAsync(address, traffic, cluster.Stop);
         }
         catch (ConnectionLostException e)
         {

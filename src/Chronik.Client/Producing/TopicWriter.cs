@@ -50,7 +50,7 @@ internal sealed class TopicWriter : IAsyncDisposable
         _buffer = new(cluster.Shared.Buffer, topic);
         _health = new(cluster.Health, topic, cluster.IsConfigured(topic));
         _waiting = new(topic, options, _health);
-        _connections = new(cluster.Shared.Connections, LookupPatience, _stop.Token) { RetriesFromStart = true };
+        _connections = ConnectionsFor(Traffic.Lookups);
         using (ExecutionContext.SuppressFlow()) _loop = Task.Run(RunAsync); // The loop must not keep its first sender's span or request.
     }
 
@@ -123,6 +123,7 @@ internal sealed class TopicWriter : IAsyncDisposable
         }
         catch (Exception e) when (e.IsRetriable())
         {
+            if (_lookupFailure is not null) _connections.ChangeBroker(); // This one may be cut off from the others.
             _lookupFailure = FailureOf(e);
             _nextLookup = default;
             await Task.Delay(RetryTimeout.Backoff, _stop.Token);
@@ -134,9 +135,14 @@ internal sealed class TopicWriter : IAsyncDisposable
     {
         // Records that have a partition were meant for a topic that was deleted since, and whose settings are unknown.
         bool needsSettings = _waiting.HasAssigned || _waiting.NeedSettings;
-        if (!await SweepUntilAsync(_cluster.TryCreateTopicAsync(_connections, _topic, needsSettings), isLookup: true)) return null;
-        return await SweepUntilAsync(_cluster.FindTopicAsync(_connections, _topic), isLookup: true);
+        Task<bool> creating = _cluster.TryCreateTopicAsync(ConnectionsFor(Traffic.Changes), _topic, needsSettings);
+        if (!await SweepUntilAsync(creating, isLookup: true)) return null;
+        return await SweepUntilAsync(_cluster.FindTopicAsync(_connections, _topic), isLookup: true)
+            ?? throw new ClientException($"{_topic}: a broker does not know this topic") { IsTemporary = true };
     }
+
+    private KafkaCluster ConnectionsFor(Traffic traffic) =>
+        new(_cluster.Shared.Connections.For(traffic), LookupPatience, _stop.Token) { RetriesFromStart = true };
 
     private async ValueTask<IdempotentProducer> ProducerForAsync(TopicInfo topic)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Chronik.Cli.Tests;
+using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Client.Tests;
@@ -17,7 +18,7 @@ public sealed class SharedConnectionTests(BrokerFixture broker) : IClassFixture<
         await Task.WhenAll(topics.Select(topic => client.SendAsync(topic, topic, new() { Key = "k" })));
         foreach (string topic in topics) Assert.Equal(topic, (await client.GetAsync<string>(topic, "k"))!.Value);
 
-        Assert.InRange(network.Accepted, 3, 4);
+        Assert.InRange(network.Accepted, 4, 5); // One is the reader's, and a busy machine may stall a write.
     }
 
     [Fact]
@@ -49,11 +50,30 @@ public sealed class SharedConnectionTests(BrokerFixture broker) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_topic_that_waits_for_the_controller_delays_no_lookup_of_another()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await broker.Broker.CreateTopicAsync("known", 1, ("key.index", "on"));
+        await using ChronikClient client = new(network.Address, o => o.Timeout = Eventually.Timeout);
+        TaskCompletionSource<Fate> held = new();
+        int asked = 0;
+        network.Decide = request => request.Api == ApiKey.InitProducerId && ++asked == 1 ? held.Task : Task.FromResult(Fate.Passed);
+
+        Task waiting = client.SendAsync("known", "x");
+        await Eventually.TrueAsync(() => asked > 0);
+        Assert.Null(await client.GetAsync<string>("known", "k"));
+
+        Assert.Equal((1, false), (asked, waiting.IsCompleted));
+        held.SetResult(Fate.Passed);
+        await waiting;
+    }
+
+    [Fact]
     public async Task Overlapping_requests_get_their_own_answers_and_an_idle_connection_is_closed()
     {
         using FaultyNetwork network = new(broker.Broker.BootstrapServers);
         using SharedConnections shared = new(DialerOf(network), Eventually.Timeout) { MaxIdle = TimeSpan.FromMilliseconds(500) };
-        using KafkaCluster cluster = new(shared, Eventually.Timeout, default) { RetriesFromStart = true };
+        using KafkaCluster cluster = new(shared.For(Traffic.Lookups), Eventually.Timeout, default) { RetriesFromStart = true };
         string[] names = [.. Enumerable.Range(0, 200).Select(i => $"missing-{i}")];
 
         MetadataResponse[] answers = await Task.WhenAll(names.Select(name => Task.Run(() => cluster.MetadataAsync([name]))));
