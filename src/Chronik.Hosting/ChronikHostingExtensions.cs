@@ -4,6 +4,7 @@ using Akka.Hosting;
 using Chronik.Client;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -86,7 +87,7 @@ public static class ChronikHostingExtensions
         where T : class => RegisteredProducers.Of(system).Get<T>(topic);
 
     /// <summary>Sets the serializer for all keys and values of one type, in producers, subscriptions and streams.</summary>
-    /// <typeparam name="T">The type, exactly as the producers and subscriptions name it.</typeparam>
+    /// <typeparam name="T">The type. Derived types without a serializer use this one, too.</typeparam>
     /// <param name="akka">The application's actor system.</param>
     /// <param name="serializer">The serializer.</param>
     public static AkkaConfigurationBuilder WithChronikSerializer<T>(this AkkaConfigurationBuilder akka, IRecordSerializer<T> serializer)
@@ -144,7 +145,12 @@ public static class ChronikHostingExtensions
         options.Check(bootstrapServers);
         ShareOptions share =
             new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = options.Connection.EffectiveWorkerName };
-        return QueueService.Add(services, provider => HandlerQueue.Create(provider, bootstrapServers, share, options, handler));
+        services.TryAddSingleton<QueueTypes>();
+        return QueueService.Add(services, provider =>
+        {
+            provider.GetRequiredService<QueueTypes>().Add(options, new(bootstrapServers, topic, group), typeof(T));
+            return HandlerQueue.Create(provider, bootstrapServers, share, options, handler);
+        });
     }
 
     /// <summary>The address of the hosted broker or the external cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Chronik.Server.Configuration;
@@ -8,18 +9,23 @@ namespace Chronik.Client;
 /// <summary>Makes the workers of a <see cref="ChronikClient"/>, whose handlers get a <see cref="Job{T}"/>.</summary>
 internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, ClientTelemetry telemetry, ILogger log)
 {
-    /// <exception cref="ChronikStartException">An option is not understood, or the type cannot be read.</exception>
+    private readonly QueueTypes _types = new();
+    private readonly ConcurrentDictionary<(string Topic, string Group, Type Type), bool> _siblings = new();
+
+    /// <exception cref="ChronikStartException">An option is not understood, or the type cannot be read in this group.</exception>
     public QueueWorker CreateWorker<T>(string topic, string group, QueueOptions options, Func<Job<T>, CancellationToken, Task> handler)
     {
         options.Check();
         values.Validate<T>();
         ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = cluster.Options.WorkerName };
         Traces traces = cluster.TracesOf(topic, group);
-        return new QueueWorker(cluster.Dialer, share, job => new(Read(topic, job, traces, handler)), log)
+        QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, handler)), log)
         {
             Prepare = stop => PrepareAsync(share, options, stop),
             Telemetry = telemetry,
         };
+        _types.Add(worker, new(cluster.Options.BootstrapServers, topic, group), typeof(T));
+        return worker;
     }
 
     /// <summary>Runs a worker without a host. The client's timeout takes the place of the host's time to stop.</summary>
@@ -36,6 +42,10 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         {
             throw ChronikException.Of(e);
         }
+        finally
+        {
+            _types.Remove(worker);
+        }
     }
 
     private async Task PrepareAsync(ShareOptions share, QueueOptions options, CancellationToken stop)
@@ -47,7 +57,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         if (options.ConfigureGroup) await group.ApplyAsync(connections);
     }
 
-    private JobCall Read<T>(string topic, Job acquired, Traces traces, Func<Job<T>, CancellationToken, Task> handler)
+    private JobCall Read<T>(ShareOptions share, Job acquired, Traces traces, Func<Job<T>, CancellationToken, Task> handler)
     {
         ReadRecord record = acquired.Record;
         Activity? span = traces.StartProcess(record, out _);
@@ -56,7 +66,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
             bool hasValue = values.TryRead(record.Value, out T? value);
             Job<T> job = new(value, hasValue)
             {
-                Topic = topic,
+                Topic = share.Topic,
                 Position = new(record.Partition, record.Offset),
                 Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
                 Headers = TextHeaders.ReadAll(record.Headers),
@@ -68,6 +78,17 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
                 await handler(job, stop);
                 stop.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
             });
+        }
+        catch (SiblingException sibling)
+        {
+            if (_siblings.TryAdd((share.Topic, share.Group, sibling.Actual), true))
+            {
+                log.LogInformation(
+                    "The group {Group} handles {Type}, so it skips the records of {Topic} that have the type {Sibling}",
+                    share.Group, typeof(T), share.Topic, sibling.Actual);
+            }
+
+            return new JobCall(span, Failure: null, _ => Task.CompletedTask);
         }
         catch (Exception e)
         {

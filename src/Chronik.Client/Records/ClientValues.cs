@@ -1,30 +1,93 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Chronik.Hosting;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Chronik.Client;
 
 /// <summary>Converts the values of a <see cref="ChronikClient"/>, with the serializers among the application's services.</summary>
 internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider? services)
 {
-    private readonly ValueFormat _format = new(json) { FindsBaseClass = true };
+    private readonly ConcurrentDictionary<Type, BaseSerializer?> _baseSerializers = new();
 
-    public byte[]? Write<T>(T? value) => value is null ? null : _format.Write(value, SerializerOf<T>());
+    private readonly ValueFormat _format = new(json)
+    {
+        FindsBaseClass = true,
+        Warn = problem => services?.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name).Warn(problem),
+    };
+
+    public byte[]? Write<T>(T? value)
+    {
+        if (value is null) return null;
+        if (SerializerOf<T>() is { } own) return own.Serialize(value);
+        return BaseSerializerOf(ValueFormat.DeclaredTypeOf(value)) is { } inherited ? inherited.Serialize(value) : _format.Write(value);
+    }
 
     /// <summary>Returns false for a tombstone, and for JSON's null.</summary>
+    /// <exception cref="SiblingException">The value has another type with the same base.</exception>
     public bool TryRead<T>(byte[]? bytes, out T? value)
     {
-        value = bytes is null ? default : _format.Read(bytes, SerializerOf<T>());
+        value = bytes is null ? default : Read<T>(bytes);
         return bytes is not null && value is not null;
     }
 
+    /// <summary>Also warns of members that may be lost.</summary>
     /// <exception cref="ChronikStartException">Values of the type cannot be written or read.</exception>
     public void Validate<T>()
     {
-        if (SerializerOf<T>() is null && _format.WhyUnusable(typeof(T)) is { } problem)
+        if (SerializerOf<T>() is not null || BaseSerializerOf(typeof(T)) is not null) return;
+        if (_format.WhyUnusable(typeof(T)) is { } problem)
             throw new ChronikStartException($"The type {typeof(T)} cannot be the value of a record: {problem}");
+        _format.WarnOfLossesOnce(typeof(T));
+    }
+
+    private T? Read<T>(byte[] bytes)
+    {
+        if (SerializerOf<T>() is { } own) return own.Deserialize(bytes);
+        if (BaseSerializerOf(typeof(T)) is not { } inherited) return _format.Read<T>(bytes);
+        try
+        {
+            return SiblingException.ThrowUnless<T>(inherited.Deserialize(bytes));
+        }
+        catch (Exception e) when (e is not SiblingException && _format.TryReadExact(bytes, out T? plain))
+        {
+            return plain;
+        }
     }
 
     private IRecordSerializer<T>? SerializerOf<T>() => services?.GetService<IRecordSerializer<T>>();
+
+    private BaseSerializer? BaseSerializerOf(Type type) => services is null
+        ? null
+        : _baseSerializers.GetOrAdd(type, static (one, provider) => BaseSerializer.Find(one, provider), services);
+
+    /// <summary>A serializer for a type that is known only at run time.</summary>
+    private abstract class BaseSerializer
+    {
+        protected abstract bool Exists { get; }
+
+        [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "All these types are reference types, which share their code.")]
+        public static BaseSerializer? Find(Type type, IServiceProvider services) => BaseTypes.ForSerializer(type)
+            .Select(one => (BaseSerializer)Activator.CreateInstance(typeof(BaseSerializer<>).MakeGenericType(one), services)!)
+            .FirstOrDefault(one => one.Exists);
+
+        public abstract byte[] Serialize(object value);
+
+        public abstract object? Deserialize(byte[] bytes);
+    }
+
+    private sealed class BaseSerializer<TBase>(IServiceProvider services) : BaseSerializer
+        where TBase : class
+    {
+        private readonly IRecordSerializer<TBase>? _serializer = services.GetService<IRecordSerializer<TBase>>();
+
+        protected override bool Exists => _serializer is not null;
+
+        public override byte[] Serialize(object value) => _serializer!.Serialize((TBase)value);
+
+        public override object? Deserialize(byte[] bytes) => _serializer!.Deserialize(bytes);
+    }
 }

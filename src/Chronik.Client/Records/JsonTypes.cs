@@ -37,6 +37,30 @@ internal static class JsonTypes
         }
     }
 
+    /// <summary>The <see cref="LostMembers"/> of the type, and of the types that it contains.</summary>
+    public static List<string> LossesOf(JsonSerializerOptions json, Type type)
+    {
+        List<string> losses = [];
+        HashSet<Type> seen = [type];
+        Queue<Type> open = new(seen);
+        while (open.TryDequeue(out Type? next))
+        {
+            try
+            {
+                JsonTypeInfo info = Get(json, next);
+                losses.AddRange(LostMembers.In(info));
+                IEnumerable<Type> filled = Plain(info).Where(one => LostMembers.IsRead(info, one)).Select(one => one.PropertyType);
+                foreach (Type part in PartsOf(info).Concat(filled).Where(seen.Add)) open.Enqueue(part);
+            }
+            catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+            {
+                // Such a part loses nothing silently: it fails with its first value.
+            }
+        }
+
+        return losses;
+    }
+
     private static string? FaultOf(JsonTypeInfo info)
     {
         bool isCode = info.Type.IsAssignableTo(typeof(Delegate)) || info.Type.IsAssignableTo(typeof(MemberInfo));
@@ -55,7 +79,11 @@ internal static class JsonTypes
     {
         if (info.ElementType is { } element) yield return element;
         foreach (JsonDerivedType derived in info.PolymorphismOptions?.DerivedTypes ?? []) yield return derived.DerivedType;
-        foreach (JsonPropertyInfo property in info.Properties.Where(one => one is { Get: not null, CustomConverter: null }))
+        foreach (JsonPropertyInfo property in Plain(info))
             if (property.Set is not null || property.AssociatedParameter is not null) yield return property.PropertyType;
     }
+
+    /// <summary>The properties that are written, and not by a converter of their own.</summary>
+    private static IEnumerable<JsonPropertyInfo> Plain(JsonTypeInfo info) =>
+        info.Properties.Where(one => one is { Get: not null, CustomConverter: null });
 }

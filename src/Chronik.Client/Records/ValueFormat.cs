@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
@@ -6,7 +7,7 @@ using Chronik.Hosting;
 
 namespace Chronik.Client;
 
-/// <summary>Converts values to bytes and back. Without a serializer: strings as UTF-8, byte[] unchanged, all other types as JSON.</summary>
+/// <summary>Converts values that have no serializer: strings as UTF-8, byte[] unchanged, all other types as JSON. Thread-safe.</summary>
 /// <param name="customJson">Null for the web's defaults, without type discriminators.</param>
 internal sealed class ValueFormat(JsonSerializerOptions? customJson)
 {
@@ -15,35 +16,86 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
     private static readonly JsonSerializerOptions Web = Freeze(new(JsonSerializerDefaults.Web));
 
     private readonly JsonSerializerOptions _json = customJson is null ? Web : Freeze(customJson);
+    private readonly ConcurrentDictionary<Type, JsonValueReader> _readers = new();
+    private readonly ConcurrentDictionary<Type, bool> _checked = new();
+    private readonly ConcurrentDictionary<string, bool> _named = new();
 
     /// <summary>Whether a value gets its type discriminator even if the caller has not named its base class.</summary>
     public bool FindsBaseClass { get; init; }
 
-    public byte[] Write<T>([DisallowNull] T value, IRecordSerializer<T>? serializer)
+    /// <summary>Told once of each type whose members may be lost.</summary>
+    public Action<string>? Warn { get; init; }
+
+    /// <summary>The type that chooses a value's serializer. <c>object</c> says nothing, so then the value's own type counts.</summary>
+    public static Type DeclaredTypeOf<T>([DisallowNull] T value) => typeof(T) == typeof(object) ? value.GetType() : typeof(T);
+
+    public byte[] Write<T>([DisallowNull] T value)
     {
-        if (serializer is not null) return serializer.Serialize(value);
         if (value is string text) return Encoding.UTF8.GetBytes(text);
-        return value as byte[] ?? JsonSerializer.SerializeToUtf8Bytes(value, JsonTypeOf<T>(value));
+        if (value is byte[] bytes) return bytes;
+        JsonTypeInfo type = JsonTypeOf<T>(value);
+        WarnOfLossesOnce(type.Type);
+        return JsonSerializer.SerializeToUtf8Bytes(value, type);
     }
 
-    /// <exception cref="Exception">The bytes are not of this type, or the serializer has failed.</exception>
-    public T? Read<T>(byte[] bytes, IRecordSerializer<T>? serializer)
+    /// <exception cref="SiblingException">The value has another type with the same base.</exception>
+    /// <exception cref="JsonException">The bytes are not of this type.</exception>
+    public T? Read<T>(byte[] bytes)
     {
-        if (serializer is not null) return serializer.Deserialize(bytes);
         if (typeof(T) == typeof(string)) return (T)(object)Encoding.UTF8.GetString(bytes);
         if (typeof(T) == typeof(byte[])) return (T)(object)bytes;
-        return JsonSerializer.Deserialize(bytes, (JsonTypeInfo<T>)JsonTypes.Get(_json, typeof(T)));
+        try
+        {
+            WarnOfLossesOnce(typeof(T));
+            JsonTypeInfo type = _readers.GetOrAdd(typeof(T), static (wanted, json) => new(json, wanted), _json).MetadataFor(bytes);
+            return type is JsonTypeInfo<T> own ? JsonSerializer.Deserialize(bytes, own) : (T?)JsonSerializer.Deserialize(bytes, type);
+        }
+        catch (Exception e) when (e is not (JsonException or RejectRecordException or OutOfMemoryException))
+        {
+            // The same bytes would fail again, for example in the type's constructor. A queue must not wait for that to change.
+            throw new JsonException(e.Message, e);
+        }
+    }
+
+    /// <summary>
+    /// Reads bytes only if <see cref="Write"/> gives exactly them. So a reader recognizes the JSON of a sender that did not use the
+    /// serializer of a base type, and never takes that serializer's own JSON for it.
+    /// </summary>
+    public bool TryReadExact<T>(byte[] bytes, out T? value)
+    {
+        try
+        {
+            value = Read<T>(bytes);
+            return value is not null && Write(value).AsSpan().SequenceEqual(bytes);
+        }
+        catch (JsonException)
+        {
+            value = default;
+            return false;
+        }
     }
 
     /// <summary>Null if values of the type can be written and read without a serializer.</summary>
-    public string? WhyUnusable(Type type) => type == typeof(string) || type == typeof(byte[]) ? null : JsonTypes.WhyUnusable(_json, type);
+    public string? WhyUnusable(Type type) => IsRaw(type) ? null : JsonTypes.WhyUnusable(_json, type);
+
+    public void WarnOfLossesOnce(Type type)
+    {
+        if (IsRaw(type) || _checked.ContainsKey(type) || !_checked.TryAdd(type, true)) return;
+        string[] losses = [.. JsonTypes.LossesOf(_json, type).Where(loss => _named.TryAdd(loss, true))];
+        if (losses.Length == 0) return;
+        Warn?.Invoke(
+            $"Values of the type {type} may lose data as JSON: {string.Join("; ", losses)}. "
+            + "Mark a member that need not arrive with [JsonIgnore].");
+    }
+
+    private static bool IsRaw(Type type) => type == typeof(string) || type == typeof(byte[]);
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = ReflectionIsChecked)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = ReflectionIsChecked)]
     private static JsonSerializerOptions Freeze(JsonSerializerOptions options)
     {
-        if (options.IsReadOnly) return options;
-        JsonSerializerOptions copy = new(options);
+        // Other languages, and databases such as PostgreSQL, do not put the discriminator first.
+        JsonSerializerOptions copy = new(options) { AllowOutOfOrderMetadataProperties = true };
         copy.TypeInfoResolver ??=
             JsonSerializer.IsReflectionEnabledByDefault ? JsonSerializerOptions.Default.TypeInfoResolver : JsonTypeInfoResolver.Combine();
         copy.MakeReadOnly();

@@ -22,7 +22,9 @@ public sealed class ChronikClientBuilder
     /// Adds a background service that handles a topic's records as jobs. A new group starts at the oldest record, pauses between attempts,
     /// and keeps failed jobs in the topic dlq.TOPIC. An error that no retry cures stops the host, with exit code 1.
     /// </summary>
-    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <typeparam name="T">
+    /// The type of the values; one for each topic and group. For a derived type, records of its siblings are done without the handler.
+    /// </typeparam>
     /// <typeparam name="THandler">Each job gets this service from a new scope. It is scoped, unless you register it yourself.</typeparam>
     /// <param name="topic">The topic.</param>
     /// <param name="group">The share group. Its workers share the jobs; another group gets all of them, too.</param>
@@ -47,7 +49,10 @@ public sealed class ChronikClientBuilder
         return this;
     }
 
-    /// <summary>Fails the host's start unless a type can be both written and read. AddQueue does this for its own type.</summary>
+    /// <summary>
+    /// Fails the host's start unless a type can be both written and read, and warns of members that may be lost. AddQueue does this for its
+    /// own type.
+    /// </summary>
     /// <typeparam name="T">A type that the application sends, or reads by key.</typeparam>
     public ChronikClientBuilder ValidateType<T>()
     {

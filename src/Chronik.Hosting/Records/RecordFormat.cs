@@ -1,8 +1,12 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Akka.Event;
 using Chronik.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Chronik.Hosting;
 
@@ -13,12 +17,16 @@ internal sealed class FormatSetup<T>(T value) : Setup
 }
 
 /// <summary>
-/// Converts keys and values to bytes with the application's serializer for their type. Without one, uses the
+/// Converts keys and values to bytes with the application's serializer for their type, or for a base of it. Without one, uses the
 /// <see cref="ValueFormat"/>.
 /// </summary>
 internal sealed class RecordFormat
 {
+    // All actors of a system share one, so that each warning appears once.
+    private static readonly ConditionalWeakTable<ActorSystem, ValueFormat> ValuesOfSystems = [];
+
     private readonly ConcurrentDictionary<Type, object?> _serializers = new();
+    private readonly ConcurrentDictionary<Type, BaseSerializer?> _baseSerializers = new();
     private readonly ActorSystemSetup? _setup;
     private readonly IServiceProvider? _services;
     private readonly ValueFormat _values;
@@ -26,13 +34,14 @@ internal sealed class RecordFormat
     public RecordFormat(ActorSystem system)
     {
         _setup = system.Settings.Setup;
-        _values = new(Find<JsonSerializerOptions>());
+        JsonSerializerOptions? json = Find<JsonSerializerOptions>();
+        _values = ValuesOfSystems.GetValue(system, own => new(json) { Warn = problem => own.Log.Warning("{0}", problem) });
     }
 
     public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
     {
         _services = services;
-        _values = new(json);
+        _values = new(json) { Warn = problem => services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory).Warn(problem) };
     }
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
@@ -40,20 +49,45 @@ internal sealed class RecordFormat
         if (value is null) return default;
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.SerializeAsync(value, context)!;
-        return new(_values.Write(value, serializer as IRecordSerializer<T>));
+        if (serializer is IRecordSerializer<T> own) return new(own.Serialize(value));
+        if (BaseSerializerOf(ValueFormat.DeclaredTypeOf(value)) is { } inherited) return inherited.SerializeAsync(value, context)!;
+        return new(_values.Write(value));
     }
 
+    /// <exception cref="SiblingException">The value has another type with the same base.</exception>
     /// <exception cref="Exception">The bytes are not of this type, or the serializer has failed.</exception>
     public ValueTask<T?> ReadAsync<T>(byte[]? bytes, in RecordContext context)
     {
         if (bytes is null) return default;
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.DeserializeAsync(bytes, context)!;
-        return new(_values.Read(bytes, serializer as IRecordSerializer<T>));
+        if (serializer is IRecordSerializer<T> own) return new(own.Deserialize(bytes));
+        return BaseSerializerOf(typeof(T)) is { } inherited ? ReadAsync<T>(inherited, bytes, context) : new(_values.Read<T>(bytes));
     }
 
-    private object? SerializerOf<T>() => _serializers.GetOrAdd(
+    /// <summary>Warns of members that may be lost, if the type is read as JSON.</summary>
+    public void WarnOfLosses<T>()
+    {
+        if (SerializerOf<T>() is null && BaseSerializerOf(typeof(T)) is null) _values.WarnOfLossesOnce(typeof(T));
+    }
+
+    /// <summary>The serializer of exactly this type, of either kind.</summary>
+    public object? SerializerOf<T>() => _serializers.GetOrAdd(
         typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);
+
+    private async ValueTask<T?> ReadAsync<T>(BaseSerializer inherited, byte[] bytes, RecordContext context)
+    {
+        try
+        {
+            return SiblingException.ThrowUnless<T>(await inherited.DeserializeAsync(bytes, context).ConfigureAwait(false));
+        }
+        catch (Exception e) when (e is not SiblingException && _values.TryReadExact(bytes, out T? plain))
+        {
+            return plain;
+        }
+    }
+
+    private BaseSerializer? BaseSerializerOf(Type type) => _baseSerializers.GetOrAdd(type, BaseSerializer.Find, this);
 
     /// <summary>Looks in the actor system's setup or, without an actor system, in the application's services.</summary>
     private T? Find<T>()

@@ -92,6 +92,13 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         private void Deliver(Delivery delivery, ReadMessage read)
         {
             delivery.Span = read.Span;
+            if (read.IsSibling)
+            {
+                delivery.Acknowledge();
+                _runInStage(TakeNext); // Calling it here would nest one call for each sibling in a row.
+                return;
+            }
+
             Push(_out, new Committable<TRecord>(read.Message, delivery));
         }
     }

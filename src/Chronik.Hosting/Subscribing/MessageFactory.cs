@@ -8,6 +8,8 @@ internal abstract class MessageFactory
 {
     /// <exception cref="Exception">The key or the value cannot be read.</exception>
     public abstract ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts);
+
+    public abstract void WarnOfLosses(RecordFormat format);
 }
 
 /// <summary>A fetched record, with everything else that its message needs.</summary>
@@ -22,6 +24,8 @@ internal readonly record struct MessageParts(
 internal sealed class MessageFactory<T> : MessageFactory
     where T : class
 {
+    public override void WarnOfLosses(RecordFormat format) => format.WarnOfLosses<T>();
+
     public override async ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts)
     {
         ReadRecord record = parts.Record;
@@ -40,6 +44,12 @@ internal sealed class MessageFactory<T> : MessageFactory
 internal sealed class MessageFactory<TKey, T> : MessageFactory
     where T : class
 {
+    public override void WarnOfLosses(RecordFormat format)
+    {
+        format.WarnOfLosses<TKey>();
+        format.WarnOfLosses<T>();
+    }
+
     public override async ValueTask<object> CreateAsync(RecordFormat format, MessageParts parts)
     {
         ReadRecord record = parts.Record;

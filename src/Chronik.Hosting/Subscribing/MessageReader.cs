@@ -7,11 +7,26 @@ namespace Chronik.Hosting;
 /// <summary>A record as the application gets it.</summary>
 /// <param name="Message">A Received, or an <see cref="Unreadable"/>.</param>
 /// <param name="Failure">Why the message is unreadable; null if it is not.</param>
-internal readonly record struct ReadMessage(object Message, Activity? Span, Exception? Failure);
+internal readonly record struct ReadMessage(object Message, Activity? Span, Exception? Failure)
+{
+    /// <summary>True if the record has another type with the same base. It counts as done, and the application does not get it.</summary>
+    public bool IsSibling => Failure is SiblingException;
+}
 
 /// <summary>Turns records into the application's messages, and starts their spans. Thread-safe.</summary>
-internal sealed class MessageReader(string topic, MessageFactory messages, RecordFormat format, Traces traces)
+internal sealed class MessageReader
 {
+    private readonly string _topic;
+    private readonly MessageFactory _messages;
+    private readonly RecordFormat _format;
+    private readonly Traces _traces;
+
+    public MessageReader(string topic, MessageFactory messages, RecordFormat format, Traces traces)
+    {
+        (_topic, _messages, _format, _traces) = (topic, messages, format, traces);
+        messages.WarnOfLosses(format);
+    }
+
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)
         : this(topic, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group))
     {
@@ -22,16 +37,17 @@ internal sealed class MessageReader(string topic, MessageFactory messages, Recor
     {
         List<RecordHeader> headers = new(record.Headers.Length);
         foreach ((string name, byte[]? value) in record.Headers) headers.Add(new RecordHeader(name, value));
-        Activity? span = traces.StartProcess(record, out ActivityContext trace);
+        Activity? span = _traces.StartProcess(record, out ActivityContext trace);
         try
         {
-            MessageParts parts = new(topic, record, headers, deliveryCount, trace);
-            return new ReadMessage(await messages.CreateAsync(format, parts).ConfigureAwait(false), span, Failure: null);
+            MessageParts parts = new(_topic, record, headers, deliveryCount, trace);
+            return new ReadMessage(await _messages.CreateAsync(_format, parts).ConfigureAwait(false), span, Failure: null);
         }
         catch (Exception e)
         {
-            Traces.EndSpan(span, SpanError.Of(e));
-            return new ReadMessage(new Unreadable(topic, record.Partition, record.Offset, record.Value, e.Message), span, e);
+            if (e is SiblingException) Traces.EndSpan(span);
+            else Traces.EndSpan(span, SpanError.Of(e));
+            return new ReadMessage(new Unreadable(_topic, record.Partition, record.Offset, record.Value, e.Message), span, e);
         }
     }
 }

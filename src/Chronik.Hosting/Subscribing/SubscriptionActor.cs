@@ -134,6 +134,13 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
             return;
         }
 
+        if (read.IsSibling)
+        {
+            AcknowledgeRecord();
+            Self.Tell(new RecordsChanged()); // Calling TakeNext would nest one call for each sibling in a row.
+            return;
+        }
+
         bool isDeadLetter = _deadLetterTopic is not null
             && (read.Failure is not null || Failures.CountOf(_group, _topic, Record) >= _maxAttempts);
         _awaitsAck = !isDeadLetter;
@@ -164,11 +171,16 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     private void FinishRecord()
     {
+        AcknowledgeRecord();
+        TakeNext();
+    }
+
+    private void AcknowledgeRecord()
+    {
         Failures.Remove(_group, _topic, Record);
         _current!.Acknowledge();
         _current = null;
         _awaitsAck = false;
-        TakeNext();
     }
 
     private void WarnOfMissingAck()
