@@ -66,7 +66,7 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
         if (Servers is null) return null;
         RemoteChronikOptions options = new() { User = Connection.User, Password = Connection.Password, Tls = Connection.Tls };
         options.SaslMechanism = Connection.Mechanism ?? options.SaslMechanism;
-        options.CaPem = Connection.CaFile is { } file ? File.ReadAllText(file) : null;
+        options.CaFile = Connection.CaFile;
         options.Check(Servers);
         return new ExternalCluster(Servers, options);
     }

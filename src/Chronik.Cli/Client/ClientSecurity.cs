@@ -22,11 +22,12 @@ internal sealed class ClientSecurity : IDisposable
     private readonly X509Certificate2Collection _keyStore = [];
     private readonly string _folder; // Relative paths in the settings begin here.
 
-    private ClientSecurity(ClientProperties properties, Action<string> warn, string folder = "")
+    private ClientSecurity(ClientProperties properties, Action<string> warn, string? tokenFile, string folder = "")
     {
         _properties = properties;
         _folder = folder;
-        Login = properties.Login;
+        if ((tokenFile ?? TokenFile.PathIn(properties)) is { } path) Token = new(path);
+        else Login = properties.Login;
         if (!properties.HasTls) return;
         OpenSsl.Require();
         _keys = new ClientTlsKeys(properties);
@@ -41,7 +42,12 @@ internal sealed class ClientSecurity : IDisposable
         _clientCertificate = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
 
-    /// <summary>The login; null when there is none.</summary>
+    /// <summary>The login with a token; null when there is none.</summary>
+    public TokenFile? Token { get; }
+
+    public bool HasLogin => Login is not null || Token is not null;
+
+    /// <summary>The login with a password; null when there is none.</summary>
     public SaslCredentials? Login
     {
         get;
@@ -61,8 +67,14 @@ internal sealed class ClientSecurity : IDisposable
     /// <summary>Reads a file.</summary>
     /// <param name="file">Its path.</param>
     /// <param name="warnings">Told of intact PEM blocks that are not used.</param>
+    /// <param name="tokenFile">Replaces the file's login.</param>
     /// <exception cref="FormatException">The file, or one that it names, cannot be used. The message says why, without secrets.</exception>
-    public static ClientSecurity Read(string file, TextWriter? warnings = null) => Read(file, warnings, folder: "");
+    public static ClientSecurity Read(string file, TextWriter? warnings = null, string? tokenFile = null) =>
+        Read(file, warnings, tokenFile, folder: "");
+
+    /// <summary>A login with a token, without TLS.</summary>
+    /// <exception cref="CommandException">The file has no token.</exception>
+    public static ClientSecurity OfToken(string tokenFile) => new(new ClientProperties(""), _ => { }, tokenFile);
 
     /// <summary>Null if the profile has neither a login nor TLS.</summary>
     /// <exception cref="CommandException">A file that the profile names cannot be used.</exception>
@@ -70,14 +82,14 @@ internal sealed class ClientSecurity : IDisposable
     {
         try
         {
-            if (profile.CommandConfig is { } file) return Read(file, warnings, profile.WorkingFolder ?? "");
-            if (profile is { Tls: false, User: null }) return null;
+            if (profile.CommandConfig is { } file) return Read(file, warnings, profile.TokenFile, profile.WorkingFolder ?? "");
+            if (profile is { Tls: false, User: null, TokenFile: null }) return null;
             ClientProperties properties = new($"""
                 security.protocol={(profile.Tls ? "SSL" : "PLAINTEXT")}
                 ssl.truststore.location={Escaped(profile.Ca)}
                 ssl.keystore.location={Escaped(profile.Certificate)}
                 """);
-            return new ClientSecurity(properties, problem => warnings.WriteLine($"chronik: warning: {profile}: {problem}"))
+            return new ClientSecurity(properties, problem => warnings.WriteLine($"chronik: warning: {profile}: {problem}"), profile.TokenFile)
             {
                 Login = profile.User is { } user ? new(profile.Mechanism ?? SaslClient.Sha512, user, profile.Password ?? "") : null,
             };
@@ -108,13 +120,13 @@ internal sealed class ClientSecurity : IDisposable
         foreach (X509Certificate2 certificate in _keyStore) certificate.Dispose();
     }
 
-    private static ClientSecurity Read(string file, TextWriter? warnings, string folder)
+    private static ClientSecurity Read(string file, TextWriter? warnings, string? tokenFile, string folder)
     {
         try
         {
             ClientProperties properties = new(TextOf(File.ReadAllBytes(file)));
             return new ClientSecurity(
-                properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), folder);
+                properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), tokenFile, folder);
         }
         catch (Exception e) when (IsUnusableFile(e))
         {

@@ -19,15 +19,28 @@ internal static class HttpClients
         string url = address.Contains("://", StringComparison.Ordinal) ? address : $"{scheme}://{address}";
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) || uri.Scheme is not ("http" or "https"))
             throw CommandException.Usage($"{option} {address}: must be HOST:PORT");
-        if (security?.Login is not null && uri.Scheme != Uri.UriSchemeHttps && !uri.IsLoopback)
-            throw CommandException.Usage($"{url}: the password could be read on its way; use https://");
+        if (security?.HasLogin == true && uri.Scheme != Uri.UriSchemeHttps && !uri.IsLoopback)
+        {
+            string secret = security.Token is null ? "password" : "token";
+            throw CommandException.Usage($"{url}: the {secret} could be read on its way; use https://");
+        }
 
         SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTimeout, AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
         if (security?.HasTls == true) handler.SslOptions = security.TlsFor(uri.Host);
-        HttpClient http = new(handler) { BaseAddress = uri, Timeout = Timeout.InfiniteTimeSpan };
+        HttpMessageHandler sender = security?.Token is { } file ? new BearerHandler(file, handler) : handler;
+        HttpClient http = new(sender) { BaseAddress = uri, Timeout = Timeout.InfiniteTimeSpan };
         if (security?.Login is not { } login) return http;
         string token = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.User}:{login.Password}"));
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", token);
         return http;
+    }
+
+    private sealed class BearerHandler(TokenFile file, HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", file.Read());
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

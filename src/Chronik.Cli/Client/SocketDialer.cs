@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Chronik.Client;
+using Chronik.Protocol.Clients;
 
 namespace Chronik.Cli;
 
@@ -16,6 +17,8 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     private const string LoginAdvice = "If this port needs a login, store one with `chronik profile create`";
     private const string UnfitAdvice = "A broker that is unfit may close connections: `chronik cluster status` shows that";
     private const int AttemptsToConnect = 3; // Leaves time to try several brokers within the timeout.
+
+    private static readonly TimeSpan LoginPause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The profile in use, for messages.</summary>
     public Profile? Profile { get; init; }
@@ -62,24 +65,43 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
         {
             StartTls = Security?.HasTls == true ? (plain, host, limit) => SecureAsync(address, plain, Security.TlsFor(host), limit) : null,
             Login = Security?.Login,
+            GetLogin = Security?.Token is { } token ? _ => Task.FromResult(SaslClient.CredentialsOf(token.Read())) : null,
             BrokenLogin = problem => new CommandException($"{problem} Check security.protocol."),
             TimeoutOption = "a third of --timeout",
         };
         try
         {
-            (Stream stream, LoginSession? login) = await socket.OpenAsync(address, timeout / AttemptsToConnect, stop);
+            (Stream stream, LoginSession? login) = await OpenAsync(socket, address, timeout, stop);
             return new ClientConnection(address, ClientId, stream, stream, timeout, stop)
             {
                 Login = login,
                 Warn = problem => Warnings?.WriteLine($"chronik: note: {problem}"),
                 TimeoutOption = "--timeout",
-                AdviceIfUnanswered = Security?.Login is null ? $"{LoginAdvice}. {UnfitAdvice}" : UnfitAdvice,
+                AdviceIfUnanswered = Security?.HasLogin != true ? $"{LoginAdvice}. {UnfitAdvice}" : UnfitAdvice,
             };
         }
         catch (ClientException e)
         {
             string message = Profile is null || e.IsMisuse ? e.Message : $"{Profile}: {e.Message}";
             throw new CommandException(message, CommandException.ExitCodeOf(e));
+        }
+    }
+
+    /// <summary>Waits while the token's file is being replaced, or while the broker cannot judge the token.</summary>
+    private static async Task<(Stream, LoginSession?)> OpenAsync(
+        BrokerSocket socket, string address, TimeSpan timeout, CancellationToken stop)
+    {
+        Deadline end = Deadline.In(timeout);
+        while (true)
+        {
+            try
+            {
+                return await socket.OpenAsync(address, timeout / AttemptsToConnect, stop);
+            }
+            catch (ClientException e) when (e.IsTemporary && !end.HasPassed)
+            {
+                await Task.Delay(LoginPause, stop);
+            }
         }
     }
 

@@ -61,7 +61,7 @@ internal static class CommandTree
         ClusterCommands cluster = new(common, terminal);
         Command root = new("chronik", "Works with topics, records and consumer groups of any Kafka broker, and manages clusters")
         {
-            common.ProfileName, common.Config, common.Json, new HelpOption { Recursive = true },
+            common.ProfileName, common.Config, common.Token, common.Json, new HelpOption { Recursive = true },
             cluster.Create(), new ProfileCommands(common, terminal).Create(),
         };
         Command[] others =

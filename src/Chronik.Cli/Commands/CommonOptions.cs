@@ -41,6 +41,13 @@ internal sealed class CommonOptions(Terminal terminal)
         Recursive = true,
     };
 
+    public Option<string> Token { get; } = new(TokenFile.Option)
+    {
+        Description = "Log in with the OAuth access token in this file",
+        HelpName = "FILE",
+        Recursive = true,
+    };
+
     public Option<bool> Json { get; } = new("--json") { Description = "JSON instead of text", Recursive = true };
 
     /// <summary>Only commands that ask for confirmation have this option.</summary>
@@ -79,17 +86,23 @@ internal sealed class CommonOptions(Terminal terminal)
     public SocketDialer DialerOf(ParseResult parsed, TextWriter warnings) =>
         new(BrokersOrDefaultOf(parsed), SecurityOf(parsed, warnings)) { Profile = ProfileOf(parsed), Warnings = warnings };
 
-    /// <summary>The login and TLS of --command-config, or else of the profile.</summary>
+    /// <summary>The login and TLS of --command-config, or else of the profile. --token-file replaces the login.</summary>
     /// <exception cref="CommandException">The profile or the file cannot be used.</exception>
     public ClientSecurity? SecurityOf(ParseResult parsed, TextWriter warnings)
     {
         Profile? profile = ProfileOf(parsed);
         if (_mustReportSkippedProfile) warnings.WriteLine($"chronik: note: {LocalProfile.HasYielded}");
         _mustReportSkippedProfile = false; // Once is enough.
-        if (Use.Read(parsed, Config) is not { } file) return profile is null ? null : ClientSecurity.Of(profile, warnings);
+        string? token = Use.Read(parsed, Token);
+        if (Use.Read(parsed, Config) is not { } file)
+        {
+            if (profile is null) return token is null ? null : ClientSecurity.OfToken(token);
+            return ClientSecurity.Of(token is null ? profile : profile with { User = null, TokenFile = token }, warnings);
+        }
+
         try
         {
-            return ClientSecurity.Read(file, warnings);
+            return ClientSecurity.Read(file, warnings, token);
         }
         catch (FormatException e)
         {

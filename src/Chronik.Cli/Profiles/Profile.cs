@@ -19,6 +19,8 @@ internal sealed record Profile
 
     public string? Mechanism { get; init; }
 
+    public string? TokenFile { get; init; }
+
     public bool Tls { get; init; }
 
     public string? Ca { get; init; }
@@ -45,7 +47,7 @@ internal sealed record Selection(string Name, bool IsByLocalUp = false, string? 
 /// <summary>A profile as commands print it: without its password.</summary>
 internal sealed record ProfileRow(
     string Name, bool Selected, string Brokers, string? Http, string? User, string? Mechanism, bool Tls, string? Ca, string? Certificate,
-    string? CommandConfig);
+    string? CommandConfig, string? TokenFile);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(Profile))]

@@ -43,7 +43,7 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
 
     private static ProfileRow RowOf(Profile one, string? selected) => new(
         one.Name, one.Name == selected, one.Brokers, one.Http, one.User, one.Mechanism, one.Tls, one.Ca, one.Certificate,
-        one.CommandConfig);
+        one.CommandConfig, one.TokenFile);
 
     private Command Add()
     {
@@ -76,12 +76,14 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
             Tls = Get(parsed, _tls) || Get(parsed, _ca) is not null || Get(parsed, _certificate) is not null,
             Ca = Absolute(Get(parsed, _ca)),
             Certificate = Absolute(Get(parsed, _certificate)),
+            TokenFile = Absolute(Get(parsed, common.Token)),
             CommandConfig = config,
             WorkingFolder = config is null ? null : Environment.CurrentDirectory,
         };
         if (user is "" || profile.Http is "" || profile.Ca is "" || profile.Certificate is "") throw Usage("an option's value is empty");
         if (config is not null && (profile.Tls || user is not null))
             throw Usage("the file of --command-config has the login and TLS: leave out --user, --tls, --ca and --certificate");
+        if (user is not null && profile.TokenFile is not null) throw Usage($"log in with either --user or {TokenFile.Option}");
         if (user is null && (Get(parsed, _passwordFile) ?? Get(parsed, _mechanism)) is not null)
             throw Usage($"{Passwords.Option} and --mechanism need --user");
         if (profile.Http is { } http) new ClusterClient(http, security: null).Dispose(); // Checks the address.
@@ -139,7 +141,7 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
             [
                 ("name", profile.Name), ("brokers", profile.Brokers), ("http", profile.Http), ("user", profile.User),
                 ("mechanism", profile.Mechanism), ("tls", profile.Tls ? "yes" : null), ("ca", profile.Ca),
-                ("certificate", profile.Certificate), ("command-config", profile.CommandConfig),
+                ("certificate", profile.Certificate), ("command-config", profile.CommandConfig), ("token-file", profile.TokenFile),
             ];
             Table table = new("SETTING", "VALUE");
             foreach ((string setting, string? value) in lines.Where(line => line.Value is not null)) table.Add(setting, value!);

@@ -11,10 +11,26 @@ internal sealed class BrokerSocket(string clientId)
 {
     public const int DefaultPort = 9092;
 
+    // Firewalls and load balancers forget idle connections, Azure's after 4 minutes. The probes prevent that, and find a dead peer.
+    private static readonly (SocketOptionLevel Level, SocketOptionName Name, int Value)[] KeepAlive =
+    [
+        (SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1),
+        (SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60),
+        (SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10),
+        (SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3),
+    ];
+
     /// <summary>Starts TLS on a socket that is connected to the named host; null for no TLS.</summary>
     public Func<Socket, string, CancellationToken, Task<Stream>>? StartTls { get; init; }
 
     public SaslCredentials? Login { get; init; }
+
+    /// <summary>In place of <see cref="Login"/>, for one that changes. Throws a <see cref="ClientException"/> if it has none.</summary>
+    public Func<CancellationToken, Task<SaslCredentials>>? GetLogin
+    {
+        get => field ?? (Login is { } login ? _ => Task.FromResult(login) : null);
+        init;
+    }
 
     /// <summary>Makes the exception for a login that breaks off. A broker that stops causes that, and so does a wrong protocol.</summary>
     public Func<string, Exception> BrokenLogin { get; init; } = problem => new ConnectionLostException(null, problem);
@@ -49,7 +65,7 @@ internal sealed class BrokerSocket(string clientId)
 
     /// <param name="address">HOST:PORT, or HOST; may begin with PLAINTEXT://, or another protocol.</param>
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
-    /// <exception cref="ClientException">The broker refuses the login, or the address is not understood.</exception>
+    /// <exception cref="ClientException">The broker does not accept the login, or the address is not understood.</exception>
     public async Task<(Stream Stream, LoginSession? Login)> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
         (string host, int port) = Parse(address);
@@ -60,9 +76,10 @@ internal sealed class BrokerSocket(string clientId)
         try
         {
             await socket.ConnectAsync(host, port, limit.Token).ConfigureAwait(false);
+            KeepAliveOn(socket); // On Unix, a socket with these options could not try a host's several addresses.
             if (StartTls is null) stream = new NetworkStream(socket, ownsSocket: true);
             else stream = await StartTls(socket, host, limit.Token).ConfigureAwait(false);
-            LoginSession? session = Login is null ? null : new(address, clientId, stream, Login);
+            LoginSession? session = GetLogin is { } getLogin ? new(address, clientId, stream, getLogin) : null;
             if (session is not null) await LogInAsync(address, session, limit.Token).ConfigureAwait(false);
             return (stream, session);
         }
@@ -90,11 +107,26 @@ internal sealed class BrokerSocket(string clientId)
             : throw new ClientException($"{address}: write a broker as HOST:PORT") { IsMisuse = true };
     }
 
+    private static void KeepAliveOn(Socket socket)
+    {
+        foreach ((SocketOptionLevel level, SocketOptionName name, int value) in KeepAlive)
+        {
+            try
+            {
+                socket.SetSocketOption(level, name, value);
+            }
+            catch (Exception e) when (e is SocketException or PlatformNotSupportedException)
+            {
+                // This system lacks the option, so its own value applies.
+            }
+        }
+    }
+
     private async Task LogInAsync(string address, LoginSession session, CancellationToken stop)
     {
         try
         {
-            await session.LogInAsync(stop).ConfigureAwait(false);
+            await session.LogInFirstAsync(stop).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or ProtocolException)
         {

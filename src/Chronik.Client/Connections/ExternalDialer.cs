@@ -2,10 +2,6 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
-using System.Text;
-using Chronik.Security;
-using Chronik.Server.Configuration;
 
 namespace Chronik.Client;
 
@@ -13,11 +9,15 @@ namespace Chronik.Client;
 internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionOptions options) : IDialer
 {
     private readonly ConcurrentDictionary<int, string> _advertised = new();
-    private readonly ClientTls _tls = new(TrustedBy(options), CertificateOf(options), TrustOptionOf(options));
+    private readonly TrustedAuthorities _authorities = new(options);
+    private readonly SslStreamCertificateContext? _certificate = CertificateOf(options);
+    private LoginSource? _logins;
 
     public Action<string>? Warn { get; set; }
 
     public TimeSpan ConnectTimeout { get; init; } = IDialer.AnswerTimeout;
+
+    public RefusalGrace Grace { get; init; } = new(TimeProvider.System);
 
     /// <summary>
     /// The bootstrap servers, and the brokers from earlier metadata, because all bootstrap servers may be down. Shuffled, so that a retry
@@ -29,6 +29,9 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
 
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
+    private LoginSource Logins => LazyInitializer.EnsureInitialized(
+        ref _logins, () => new(options.GetLogin!, options.SaslMechanism, ConnectTimeout, problem => Warn?.Invoke(problem)));
+
     public string AddressOf(int id, string host, int port)
     {
         string address = $"{host}:{port}";
@@ -38,12 +41,7 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
 
     public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
-        BrokerSocket socket = new(options.ClientId)
-        {
-            StartTls = options.Tls ? SecureAsync : null,
-            Login = options.User is null ? null : new(options.SaslMechanism, options.User, options.Password!),
-        };
-        (Stream stream, LoginSession? login) = await socket.OpenAsync(address, ConnectTimeout, stop).ConfigureAwait(false);
+        (Stream stream, LoginSession? login) = await OpenSocketAsync(address, stop).ConfigureAwait(false);
         return new ClientConnection(address, options.ClientId, stream, stream, timeout, stop)
         {
             Login = login,
@@ -52,41 +50,37 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
         };
     }
 
-    private static string TrustOptionOf(ChronikConnectionOptions options) => options switch
-    {
-        { CaFile: { } path } => $"CaFile = {path}",
-        { CaPem: not null } => "CaPem",
-        _ => "CaPem or CaFile",
-    };
-
-    private static TrustStore? TrustedBy(ChronikConnectionOptions options)
-    {
-        if (options is { CaPem: null, CaFile: null }) return null;
-        if (options.CaPem?.Contains("-----BEGIN ", StringComparison.Ordinal) == false)
-            throw new ChronikStartException("CaPem has no certificate: set it to the text of a PEM file.");
-        try
-        {
-            byte[] content = options.CaPem is { } pem ? Encoding.UTF8.GetBytes(pem) : File.ReadAllBytes(options.CaFile!);
-            return CertificateFile.ReadTrusted(content, password: null, skipped =>
-            {
-                if (skipped.IsDamaged) throw new CryptographicException(skipped.Problem);
-            });
-        }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new ChronikStartException($"{TrustOptionOf(options)} cannot be used: {e.Message}", e);
-        }
-    }
-
     private static SslStreamCertificateContext? CertificateOf(ChronikConnectionOptions options) => options.ClientCertificate is { } own
         ? SslStreamCertificateContext.Create(own, options.ClientCertificateChain, offline: true)
         : null;
+
+    private async Task<(Stream, LoginSession?)> OpenSocketAsync(string address, CancellationToken stop)
+    {
+        BrokerSocket socket = new(options.ClientId)
+        {
+            StartTls = options.Tls ? SecureAsync : null,
+            Login = options is { User: { } user, Password: { } password } ? new(options.SaslMechanism, user, password) : null,
+            GetLogin = options.GetLogin is null ? null : Logins.GetAsync,
+        };
+        try
+        {
+            (Stream, LoginSession?) opened = await socket.OpenAsync(address, ConnectTimeout, stop).ConfigureAwait(false);
+            Grace.OnConnected();
+            return opened;
+        }
+        catch (ClientException e) when (!e.IsMisuse)
+        {
+            if (e.IsTemporary || Grace.AllowsRetry()) throw new ConnectionLostException(null, e.Message);
+            throw;
+        }
+    }
 
     private async Task<Stream> SecureAsync(Socket socket, string host, CancellationToken stop)
     {
         try
         {
-            return await BrokerSocket.StartTlsAsync(socket, _tls.OptionsFor(host), stop).ConfigureAwait(false);
+            ClientTls tls = new(_authorities.Read(Warn), _certificate, _authorities.Option);
+            return await BrokerSocket.StartTlsAsync(socket, tls.OptionsFor(host), stop).ConfigureAwait(false);
         }
         catch (AuthenticationException e)
         {

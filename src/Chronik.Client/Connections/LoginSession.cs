@@ -1,27 +1,70 @@
 using Chronik.Protocol.Clients;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
 
 /// <summary>The login of one connection. A broker closes a connection whose login has ended (KIP-368).</summary>
-internal sealed class LoginSession(string address, string clientId, Stream stream, SaslCredentials credentials)
+/// <param name="getLogin">Runs for each login. Throws a <see cref="ClientException"/> if it has none.</param>
+internal sealed class LoginSession(string address, string clientId, Stream stream, Func<CancellationToken, Task<SaslCredentials>> getLogin)
 {
+    private static readonly TimeSpan PauseWithoutLogin = TimeSpan.FromSeconds(1);
+
     private Deadline _nextLogin;
 
     /// <summary>True if it is time to log in again.</summary>
     public bool IsDue => _nextLogin.HasPassed;
 
-    /// <exception cref="ClientException">The broker refuses the login.</exception>
+    /// <exception cref="ClientException">There is no login, or the broker does not accept it.</exception>
+    public async Task LogInFirstAsync(CancellationToken stop) =>
+        await ExchangeAsync(await getLogin(stop).ConfigureAwait(false), stop).ConfigureAwait(false);
+
+    /// <summary>Logs in again, when that <see cref="IsDue"/>.</summary>
+    /// <exception cref="IOException">The connection cannot be used any more.</exception>
     public async Task LogInAsync(CancellationToken stop)
+    {
+        SaslCredentials credentials;
+        try
+        {
+            credentials = await getLogin(stop).ConfigureAwait(false);
+        }
+        catch (ClientException)
+        {
+            _nextLogin = Deadline.In(PauseWithoutLogin); // The former login is due after half of its time, so it may still be valid.
+            return;
+        }
+
+        try
+        {
+            await ExchangeAsync(credentials, stop).ConfigureAwait(false);
+        }
+        catch (ClientException e)
+        {
+            // A broker also refuses a right login here, if it names another user than before. A new connection decides.
+            throw new IOException(e.Message);
+        }
+    }
+
+    private async Task ExchangeAsync(SaslCredentials credentials, CancellationToken stop)
     {
         SaslLogin steps = new(credentials);
         byte[] lengthPrefix = new byte[sizeof(int)];
-        while (steps.NextFrame(clientId) is { } request)
+        try
         {
-            await stream.WriteAsync(request, stop).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(lengthPrefix, stop).ConfigureAwait(false);
-            byte[] answer = SaslLogin.BufferFor(lengthPrefix);
-            await stream.ReadExactlyAsync(answer, stop).ConfigureAwait(false);
-            steps.Read(answer);
+            while (steps.NextFrame(clientId) is { } request)
+            {
+                await stream.WriteAsync(request, stop).ConfigureAwait(false);
+                await stream.ReadExactlyAsync(lengthPrefix, stop).ConfigureAwait(false);
+                byte[] answer = SaslLogin.BufferFor(lengthPrefix);
+                await stream.ReadExactlyAsync(answer, stop).ConfigureAwait(false);
+                steps.Read(answer);
+            }
+        }
+        catch (IOException) when (credentials.Mechanism == SaslClient.Bearer && steps.Request is SaslAuthenticateRequest)
+        {
+            throw new ClientException($"{address} has closed the connection without judging the token. It may not know its key yet.")
+            {
+                IsTemporary = true,
+            };
         }
 
         if (steps.Refusal is { } refusal) throw new ClientException($"{address} refuses the login of {credentials}: {refusal}");

@@ -15,7 +15,14 @@ public abstract class ChronikConnectionOptions
     /// <summary>The user's password.</summary>
     public string? Password { get; set; }
 
-    /// <summary>SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.</summary>
+    /// <summary>
+    /// Returns a password or a token, in place of <see cref="User"/> and <see cref="Password"/>. It runs for each new connection, and
+    /// whenever a broker asks for the login again, so cache what is costly. If it throws, or does not return in the time for a connection
+    /// (at most 15 seconds), the client tries again.
+    /// </summary>
+    public Func<CancellationToken, Task<ChronikLogin>>? GetLogin { get; set; }
+
+    /// <summary>For passwords: SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN. A token always uses OAUTHBEARER.</summary>
     public string SaslMechanism { get; set; } = SaslClient.Sha512;
 
     /// <summary>Whether connections are encrypted. Each broker's certificate must be trusted, and must name its host.</summary>
@@ -24,7 +31,7 @@ public abstract class ChronikConnectionOptions
     /// <summary>The trusted authorities, roots or not, as PEM text; null for those of the operating system.</summary>
     public string? CaPem { get; set; }
 
-    /// <summary>In place of <see cref="CaPem"/>: the path of a file with these authorities. It is read once, at the start.</summary>
+    /// <summary>In place of <see cref="CaPem"/>: the path of a file with these authorities. Each new connection reads it.</summary>
     public string? CaFile { get; set; }
 
     /// <summary>The application's certificate with its private key, for brokers that ask for one.</summary>
@@ -54,11 +61,7 @@ public abstract class ChronikConnectionOptions
     internal void Check(string bootstrapServers)
     {
         WorkerNames.Check(WorkerName);
-        bool hasUser = User is not null;
-        bool hasPassword = Password is not null;
-        if (hasUser != hasPassword) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
-        if (SaslMechanism is not (SaslClient.Sha512 or SaslClient.Sha256 or SaslClient.Plain))
-            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism}: use SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.");
+        CheckLogin();
         if (!Tls && (CaPem is not null || ClientCertificate is not null))
             throw new ChronikStartException($"{nameof(CaPem)} and {nameof(ClientCertificate)} need {nameof(Tls)} = true.");
         if (!Tls && CaFile is not null) throw new ChronikStartException($"{nameof(CaFile)} needs {nameof(Tls)} = true.");
@@ -78,5 +81,15 @@ public abstract class ChronikConnectionOptions
         {
             throw new ChronikStartException(e.Message, e);
         }
+    }
+
+    private void CheckLogin()
+    {
+        bool isHalfLogin = (User is null) != (Password is null);
+        if (GetLogin is null && isHalfLogin) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
+        if (SaslMechanism == SaslClient.Bearer && GetLogin is null)
+            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism} needs {nameof(GetLogin)}, which returns the token.");
+        if (SaslMechanism is not (SaslClient.Sha512 or SaslClient.Sha256 or SaslClient.Plain or SaslClient.Bearer))
+            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism}: use SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.");
     }
 }

@@ -9,6 +9,7 @@ public static class ChronikClientExtensions
     /// <summary>
     /// Adds <see cref="IChronikClient"/> as a singleton, with a health check, metrics and traces. Its options are read when the host
     /// starts: from the configuration section with this name, then from the connection string, then from <paramref name="configure"/>.
+    /// Each login reads User and Password from the configuration again, unless code has set them.
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <param name="name">Names the connection string and the section. For several clusters, it is also the key of the service.</param>

@@ -1,10 +1,13 @@
 using Chronik.Model;
+using Chronik.Protocol.Clients;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 
@@ -73,12 +76,22 @@ internal sealed class ClientRegistration(string name)
         if (services.GetService<IHostEnvironment>()?.ApplicationName is { Length: > 0 } application) options.ClientId = application;
         if (SectionOf(services) is { } section) OptionTable.Of(options).WithSection(QueuesKey, RequireKnownGroups).Read(section);
         if (services.GetService<IConfiguration>()?.GetConnectionString(name) is { } text) ConnectionString.Read(text, options);
+        ConfiguredLogin.Values configured = new(options);
         foreach (Action<ChronikClientOptions> change in Changes) change(options);
+        FollowConfiguredLogin(services, configured, options);
         if (string.IsNullOrEmpty(options.BootstrapServers))
             throw new ChronikStartException($"The client {name} knows no broker: set ConnectionStrings:{name} to HOST:PORT.");
         ChronikClient client = new(options, services);
         foreach (Action<ClientValues> check in TypeChecks) check(client.Values);
         return client;
+    }
+
+    private void FollowConfiguredLogin(IServiceProvider services, ConfiguredLogin.Values configured, ChronikClientOptions options)
+    {
+        if (options is not { GetLogin: null, User: not null, Password: not null, SaslMechanism: not SaslClient.Bearer }) return;
+        if (services.GetService<IConfiguration>() is not { } configuration) return;
+        ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+        options.GetLogin = new ConfiguredLogin(configuration, name, configured, options, log.Warn).GetAsync;
     }
 
     private void RequireKnownGroups(IConfigurationSection queues)

@@ -23,7 +23,9 @@ internal static class BearerLogin
 
         services.LoginLog.Failed(client, $"HTTP: {steps[0].Failure}");
         await Task.Delay(HttpLogins.FailureDelay).ConfigureAwait(false);
-        return Challenge(context);
+        if (!steps.Any(step => step.IsUndecided)) return Challenge(context);
+        context.Response.Headers.RetryAfter = "1";
+        return new HttpRefusal(StatusCodes.Status503ServiceUnavailable, "the token cannot be checked at the moment: try again");
     }
 
     /// <summary>Sets the response header that asks for a Bearer token, and returns the refusal that goes with it.</summary>

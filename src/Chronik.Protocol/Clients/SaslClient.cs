@@ -7,17 +7,17 @@ namespace Chronik.Protocol.Clients;
 /// <summary>A client's SASL credentials.</summary>
 /// <param name="Mechanism">The name of the mechanism.</param>
 /// <param name="User">The name of the user, or the id of a delegation token.</param>
-/// <param name="Password">The password.</param>
+/// <param name="Password">The password, or the access token of OAUTHBEARER.</param>
 public sealed record SaslCredentials(string Mechanism, string User, string Password)
 {
     /// <summary>Whether it is a delegation token.</summary>
     public bool IsToken { get; init; }
 
     /// <summary>Shows no secret, so that a log cannot.</summary>
-    public override string ToString() => $"{User} with {Mechanism}";
+    public override string ToString() => $"{(Mechanism == SaslClient.Bearer ? "a token" : User)} with {Mechanism}";
 }
 
-/// <summary>The client's side of SCRAM (RFC 5802) and PLAIN (RFC 4616).</summary>
+/// <summary>The client's side of SCRAM (RFC 5802), PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628).</summary>
 /// <param name="credentials">The user.</param>
 /// <param name="nonce">Letters and digits that were never used before.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -27,12 +27,15 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
     public const string Sha512 = "SCRAM-SHA-512";
     public const string Plain = "PLAIN";
 
+    internal const string Bearer = "OAUTHBEARER";
+
     /// <summary>More would keep the client busy for long: a malicious server could ask for it.</summary>
     private const int IterationsMax = 1_000_000;
 
     private const int IterationsMin = 4096;
 
     private string? _serverSignature; // What the server has to answer at the end.
+    private bool _isTokenRefused;
 
     private HashAlgorithmName Hash => credentials.Mechanism == Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
 
@@ -42,14 +45,19 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
         + (credentials.IsToken ? ",tokenauth=true" : "");
 
     /// <summary>The first token.</summary>
-    public byte[] First() => Encoding.UTF8.GetBytes(
-        credentials.Mechanism == Plain ? $"\0{credentials.User}\0{credentials.Password}" : $"n,,{FirstBare}");
+    public byte[] First() => Encoding.UTF8.GetBytes(credentials.Mechanism switch
+    {
+        Plain => $"\0{credentials.User}\0{credentials.Password}",
+        Bearer => $"n,,\u0001auth=Bearer {credentials.Password}\u0001\u0001",
+        _ => $"n,,{FirstBare}",
+    });
 
     /// <summary>The token after an answer of the server; null when the login is complete.</summary>
     /// <exception cref="ProtocolException">The server does not know the password, or answers something else.</exception>
     public byte[]? Next(ReadOnlySpan<byte> answer)
     {
         if (credentials.Mechanism == Plain) return null;
+        if (credentials.Mechanism == Bearer) return NextForBearer(answer);
         string text = Encoding.UTF8.GetString(answer);
         if (text == _serverSignature) return null;
         if (_serverSignature is not null) throw new ProtocolException("the broker does not know the password, so it may be a false one");
@@ -73,6 +81,24 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
         for (int i = 0; i < proof.Length; i++) proof[i] ^= clientSignature[i];
         _serverSignature = $"v={Convert.ToBase64String(Hmac(Hmac(saltedPassword, "Server Key"u8), authMessage))}";
         return Encoding.UTF8.GetBytes($"{finalWithoutProof},p={Convert.ToBase64String(proof)}");
+    }
+
+    internal static SaslCredentials CredentialsOf(string accessToken) => new(Bearer, User: "", accessToken);
+
+    /// <summary>Null if the text can be sent as an access token. The result does not quote it.</summary>
+    internal static string? WhyNoToken(string text)
+    {
+        if (text.Length == 0) return "The token is empty.";
+        bool isOneWord = !text.AsSpan().ContainsAnyExceptInRange('!', '~') && !text.AsSpan().ContainsAny('"', '{');
+        return isOneWord ? null : "Give only the access token: one word, without Bearer, quotes or JSON around it.";
+    }
+
+    /// <summary>Kafka answers a wrong token with a challenge, and reports the failure only after the client has confirmed that.</summary>
+    private byte[]? NextForBearer(ReadOnlySpan<byte> answer)
+    {
+        if (_isTokenRefused) throw new ProtocolException("the broker goes on after it has refused the token");
+        _isTokenRefused = !answer.IsEmpty;
+        return _isTokenRefused ? [1] : null;
     }
 
     private static byte[] SaltOf(string text)

@@ -46,6 +46,14 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         }
     }
 
+    /// <summary>Why a token that has failed may still be valid; null if it is not.</summary>
+    private static string? DoubtAbout(JsonWebToken token, BearerKeys.Loaded known, Exception? failure)
+    {
+        if (known.Has(token.Kid ?? "")) return null;
+        bool mayBeNewKey = known.MayBeOutdated && failure is SecurityTokenInvalidSignatureException;
+        return known.Problem ?? (mayBeNewKey ? "the token is signed with an unknown key, and the issuer was asked a moment ago" : null);
+    }
+
     private SaslStep Check(string text, string authorizationId)
     {
         if (!Handler.CanReadToken(text)) return SaslStep.Fail(NoToken);
@@ -64,9 +72,9 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
         TokenValidationResult result = Handler.ValidateTokenAsync(token, wanted).GetAwaiter().GetResult();
         if (!result.IsValid)
         {
-            // If the issuer's keys could not be loaded, a token with an unknown key may still be valid.
-            bool lacksKey = !known.Keys.Any(key => key.KeyId == token.Kid);
-            return lacksKey && known.Problem is { } problem ? SaslStep.Undecided(problem) : SaslStep.Fail(WhyInvalid(result.Exception));
+            return DoubtAbout(token, known, result.Exception) is { } doubt
+                ? SaslStep.Undecided(doubt)
+                : SaslStep.Fail(WhyInvalid(result.Exception));
         }
 
         // The claim must be a string. Converting a list or an object to text would give many users the same name.

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Chronik.Storage;
 using Microsoft.Extensions.Logging;
@@ -72,19 +73,26 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     public Loaded GetOrWaitForKeys(string keyId)
     {
         Loaded before = _loaded;
-        if (before.Keys.Any(key => key.KeyId == keyId)) return before;
-        Task loading;
-        lock (_lock)
-        {
-            bool mayAsk = _unknownKeyLoadAt is not { } at || time.GetElapsedTime(at) > UnknownKeyInterval;
-            if (mayAsk) _unknownKeyLoadAt = time.GetTimestamp();
-            loading = mayAsk ? StartOrJoinLoad() : _loading;
-        }
+        if (before.Has(keyId)) return before;
 
         // Each waiting login blocks a thread, so logins do not wait if the last load has failed.
-        bool isDone = loading.Wait(before.Problem is null ? RequestTimeout : TimeSpan.Zero);
-        Loaded now = _loaded;
-        return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
+        TimeSpan patience = before.Problem is null ? RequestTimeout : TimeSpan.Zero;
+        long began = Stopwatch.GetTimestamp();
+        Task earlier;
+        lock (_lock) earlier = _loading;
+        if (!earlier.Wait(patience)) return Unanswered();
+        if (_loaded is var joined && joined.Has(keyId)) return joined;
+
+        // Only a load that begins after the token has arrived can prove that its key does not exist.
+        if (LoadUnlessRecent() is not { } later) return _loaded with { MayBeOutdated = true };
+        TimeSpan left = patience - Stopwatch.GetElapsedTime(began);
+        return later.Wait(left > TimeSpan.Zero ? left : TimeSpan.Zero) ? _loaded : Unanswered();
+
+        Loaded Unanswered()
+        {
+            Loaded now = _loaded;
+            return now with { Problem = now.Problem ?? $"{location} has not answered yet" };
+        }
     }
 
     /// <summary>
@@ -93,6 +101,17 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     /// </summary>
     private static bool ListsKeys(string text) =>
         JsonElement.Parse(text).TryGetProperty("keys", out JsonElement keys) && keys.ValueKind == JsonValueKind.Array;
+
+    /// <summary>Null if an unknown key has caused a load a short time ago.</summary>
+    private Task? LoadUnlessRecent()
+    {
+        lock (_lock)
+        {
+            if (_unknownKeyLoadAt is { } at && time.GetElapsedTime(at) <= UnknownKeyInterval) return null;
+            _unknownKeyLoadAt = time.GetTimestamp();
+            return StartOrJoinLoad();
+        }
+    }
 
     private Task StartOrJoinLoad()
     {
@@ -124,5 +143,11 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
 
     /// <param name="Keys">The keys that the issuer has listed last.</param>
     /// <param name="Problem">Why they may be incomplete; null if the last attempt was successful.</param>
-    internal sealed record Loaded(IReadOnlyList<SecurityKey> Keys, string? Problem);
+    internal sealed record Loaded(IReadOnlyList<SecurityKey> Keys, string? Problem)
+    {
+        /// <summary>True if the issuer was not asked for the wanted key, and may have published it since the last load.</summary>
+        public bool MayBeOutdated { get; init; }
+
+        public bool Has(string keyId) => Keys.Any(key => key.KeyId == keyId);
+    }
 }
