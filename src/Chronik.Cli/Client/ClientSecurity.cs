@@ -89,7 +89,7 @@ internal sealed class ClientSecurity : IDisposable
                 ssl.truststore.location={Escaped(profile.Ca)}
                 ssl.keystore.location={Escaped(profile.Certificate)}
                 """);
-            return new ClientSecurity(properties, problem => warnings.WriteLine($"chronik: warning: {profile}: {problem}"), profile.TokenFile)
+            return new(properties, problem => warnings.WriteLine($"chronik: warning: {profile}: {problem}"), profile.TokenFile)
             {
                 Login = profile.User is { } user ? new(profile.Mechanism ?? SaslClient.Sha512, user, profile.Password ?? "") : null,
             };

@@ -20,7 +20,8 @@ internal sealed class LoginSource(
         Task<Result> call;
         lock (_lock)
         {
-            if (_call is null or { IsCompleted: true }) _call = CallAsync(isFailing: _call?.Result is { Login: null });
+            bool isFailing = _call is { IsCompletedSuccessfully: true, Result.Login: null };
+            if (_call is null or { IsCompleted: true }) _call = CallAsync(isFailing);
             call = _call;
         }
 

@@ -88,7 +88,7 @@ public abstract class ChronikConnectionOptions
         bool isHalfLogin = (User is null) != (Password is null);
         if (GetLogin is null && isHalfLogin) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
         if (SaslMechanism == SaslClient.Bearer && GetLogin is null)
-            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism} needs {nameof(GetLogin)}, which returns the token.");
+            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism} needs {nameof(GetLogin)}, for the token.");
         if (SaslMechanism is not (SaslClient.Sha512 or SaslClient.Sha256 or SaslClient.Plain or SaslClient.Bearer))
             throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism}: use SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.");
     }

@@ -27,7 +27,7 @@ internal sealed class JsonValueReader(JsonSerializerOptions json, Type wanted)
             Type? actual = family.TypeOf(tag);
             if (actual?.IsAssignableTo(wanted) == true) return MetadataOf(actual, family);
 
-            // A type that its base does not list has no tag. The application may use it as a view of a listed ancestor, or of a foreign type.
+            // A type that its base does not list has no tag. It may be a view of a listed ancestor, or of a foreign type.
             bool isListed = family.Members.Any(member => member.TypeDiscriminator is not null && member.DerivedType.IsAssignableTo(wanted));
             if (!isListed && actual?.IsAssignableFrom(wanted) != false) continue;
             if (actual is not null) sibling = actual;
@@ -42,7 +42,7 @@ internal sealed class JsonValueReader(JsonSerializerOptions json, Type wanted)
     private static bool HasTag(JsonPolymorphismOptions options, string discriminator, object tag) =>
         options.TypeDiscriminatorPropertyName == discriminator && options.DerivedTypes.Any(one => tag.Equals(one.TypeDiscriminator));
 
-    /// <summary>A base refuses other names that begin with $, such as $schema. So it reads only for a type that cannot skip the tag.</summary>
+    /// <summary>A base refuses other names that begin with $, such as $schema. So it reads only if the type cannot skip the tag.</summary>
     private JsonTypeInfo MetadataOf(Type actual, TypeFamily family)
     {
         JsonTypeInfo info = actual == wanted ? _own : JsonTypes.Get(json, actual);

@@ -1,7 +1,9 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -70,7 +72,14 @@ internal static class LostMembers
     /// <summary>Goes by the names that the compiler and the usual conventions give to such a field.</summary>
     private static bool HasField(PropertyInfo property)
     {
-        string[] names = [$"<{property.Name}>k__BackingField", $"<{property.Name}>P", $"_{property.Name}", $"m_{property.Name}", property.Name];
-        return property.DeclaringType!.GetFields(Hidden).Any(field => names.Contains(field.Name, StringComparer.OrdinalIgnoreCase));
+        if (property is { CanRead: true, CanWrite: true }) return true;
+        FieldInfo[] fields = property.DeclaringType!.GetFields(Hidden);
+
+        // Native AOT hides private fields. There, a collection that can be changed is the best sign.
+        if (fields.Length == 0 && !RuntimeFeature.IsDynamicCodeSupported)
+            return property.PropertyType is { IsArray: false } type && type.IsAssignableTo(typeof(ICollection));
+        string name = property.Name;
+        string[] names = [$"<{name}>k__BackingField", $"<{name}>P", $"_{name}", $"m_{name}", name];
+        return fields.Any(field => names.Contains(field.Name, StringComparer.OrdinalIgnoreCase));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class QueueTypes
             if (_workers.Values.FirstOrDefault(one => one.Queue == queue && one.Type != type).Type is { } other)
             {
                 throw new ChronikStartException(
-                    $"The group {queue.Group} reads {queue.Topic} both as {other} and as {type}, but gives each record to only one handler. "
+                    $"The group {queue.Group} reads {queue.Topic} both as {other} and as {type}, but each record goes to one handler. "
                     + "Give each type its own group, or use one handler for their base type.");
             }
 

@@ -11,5 +11,6 @@ internal sealed class SiblingException(Type actual, Type wanted) : JsonException
     public Type Actual => actual;
 
     /// <summary>Casts what the serializer of a base type has returned.</summary>
-    public static T? ThrowUnless<T>(object? value) => value is null or T ? (T?)value : throw new SiblingException(value.GetType(), typeof(T));
+    public static T? ThrowUnless<T>(object? value) =>
+        value is null or T ? (T?)value : throw new SiblingException(value.GetType(), typeof(T));
 }

@@ -41,7 +41,8 @@ internal sealed class RecordFormat
     public RecordFormat(IServiceProvider services, JsonSerializerOptions? json)
     {
         _services = services;
-        _values = new(json) { Warn = problem => services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory).Warn(problem) };
+        ILogger? log = services.GetService<ILoggerFactory>()?.CreateLogger(QueueWorker.LogCategory);
+        _values = new(json) { Warn = problem => log?.Warn(problem) };
     }
 
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)

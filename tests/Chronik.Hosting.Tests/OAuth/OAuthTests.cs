@@ -53,7 +53,8 @@ public sealed class OAuthTests
             issuer.Configure(o);
             o.SchemaRegistry = true;
         });
-        await using ChronikClient client = new(broker.BootstrapServers, o => o.GetLogin = _ => Task.FromResult(ChronikLogin.WithToken(withdrawn)));
+        await using ChronikClient client =
+            new(broker.BootstrapServers, o => o.GetLogin = _ => Task.FromResult(ChronikLogin.WithToken(withdrawn)));
         ChronikException refusal = await Assert.ThrowsAsync<ChronikException>(() => client.SendAsync("orders", "x"));
         Assert.False(refusal.IsTransient);
         Assert.Contains("refuses the login of a token", refusal.Message);

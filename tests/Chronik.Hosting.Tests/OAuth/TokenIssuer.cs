@@ -35,7 +35,8 @@ internal sealed class TokenIssuer : IAsyncDisposable
             server.AddEventHandler<OpenIddictServerEvents.ValidateTokenRequestContext>(handler => handler.UseInlineHandler(_ => default));
             server.AddEventHandler<OpenIddictServerEvents.HandleTokenRequestContext>(handler => handler.UseInlineHandler(request =>
             {
-                request.SignIn(new ClaimsPrincipal(new ClaimsIdentity([new("sub", request.Request.ClientId!)], "test")).SetResources(Audience));
+                ClaimsIdentity client = new([new("sub", request.Request.ClientId!)], "test");
+                request.SignIn(new ClaimsPrincipal(client).SetResources(Audience));
                 return default;
             }));
         });
@@ -72,7 +73,8 @@ internal sealed class TokenIssuer : IAsyncDisposable
 
     public async Task<string> TokenAsync(CancellationToken cancel = default)
     {
-        using FormUrlEncodedContent form = new([new("grant_type", "client_credentials"), new("client_id", "shop"), new("client_secret", "x")]);
+        using FormUrlEncodedContent form =
+            new([new("grant_type", "client_credentials"), new("client_id", "shop"), new("client_secret", "x")]);
         using HttpResponseMessage answer = await _http.PostAsync(new Uri($"{Address}/token"), form, cancel);
         string text = await answer.Content.ReadAsStringAsync(cancel);
         Assert.True(answer.IsSuccessStatusCode, text);
