@@ -40,8 +40,9 @@ public sealed class SigningKeyTests : IDisposable
 
         SaslStep LogIn(ECDsa key, string? id, string audience = "chronik")
         {
+            long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
             string token = new JsonWebTokenHandler().CreateToken(
-                $$"""{"sub":"shop","iss":"issuer","aud":"{{audience}}"}""",
+                $$"""{"sub":"shop","iss":"issuer","aud":"{{audience}}","iat":{{now}},"exp":{{now + 300}}}""",
                 new SigningCredentials(new ECDsaSecurityKey(key) { KeyId = id }, SecurityAlgorithms.EcdsaSha256));
             return exchange.Next(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), null!);
         }
