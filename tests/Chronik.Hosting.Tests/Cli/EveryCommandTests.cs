@@ -108,7 +108,7 @@ public sealed class EveryCommandTests : IDisposable
     private static bool IsPromised((string Path, Option Option) one) => !one.Option.Hidden && one.Path.Split(' ')[0] switch
     {
         "completion" => false,
-        "profile" => one.Option.Name is not ("--profile" or "--command-config"),
+        "profile" => one.Option.Name is not ("--profile" or "--command-config" or "--token-file"),
         _ => true,
     };
 
