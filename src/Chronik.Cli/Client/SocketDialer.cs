@@ -72,18 +72,21 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
         try
         {
             (Stream stream, LoginSession? login) = await OpenAsync(socket, address, timeout, stop);
-            return new ClientConnection(address, ClientId, stream, stream, timeout, stop)
+            ClientConnection connection = new(address, ClientId, stream, stream, timeout, stop)
             {
                 Login = login,
+                DropUnsent = socket.DropUnsent,
                 Warn = problem => Warnings?.WriteLine($"chronik: note: {problem}"),
                 TimeoutOption = "--timeout",
                 AdviceIfUnanswered = Security?.HasLogin != true ? $"{LoginAdvice}. {UnfitAdvice}" : UnfitAdvice,
             };
+            if (First.Skip(1).Any()) await connection.GreetAsync(); // So the command can skip a server that is frozen, or no broker.
+            return connection;
         }
         catch (ClientException e)
         {
             string message = Profile is null || e.IsMisuse ? e.Message : $"{Profile}: {e.Message}";
-            throw new CommandException(message, CommandException.ExitCodeOf(e));
+            throw new CommandException(message, CommandException.ExitCodeOf(e)) { IsMisuse = e.IsMisuse, IsWrongLogin = e.IsWrongLogin };
         }
     }
 

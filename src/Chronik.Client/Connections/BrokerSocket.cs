@@ -20,6 +20,8 @@ internal sealed class BrokerSocket(string clientId)
         (SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3),
     ];
 
+    private Socket? _socket;
+
     /// <summary>Starts TLS on a socket that is connected to the named host; null for no TLS.</summary>
     public Func<Socket, string, CancellationToken, Task<Stream>>? StartTls { get; init; }
 
@@ -71,7 +73,7 @@ internal sealed class BrokerSocket(string clientId)
         (string host, int port) = Parse(address);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(timeout);
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket socket = _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         Stream? stream = null;
         try
         {
@@ -93,6 +95,19 @@ internal sealed class BrokerSocket(string clientId)
             string option = TimeoutOption is null ? "" : $" ({TimeoutOption})";
             throw new ConnectionLostException(
                 null, string.Create(CultureInfo.InvariantCulture, $"{address}: no connection within {timeout.TotalSeconds:0.#} s{option}"));
+        }
+    }
+
+    /// <summary>Lets the closing of the opened socket drop the bytes that have not arrived, which the system would send for minutes.</summary>
+    public void DropUnsent()
+    {
+        try
+        {
+            _socket!.LingerState = new(enable: true, seconds: 0);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class ClientCluster(ChronikClientOptions options, ILogger log, C
 
     private SharedResources StartSharing()
     {
-        SharedResources shared = new(Dialer, options.AnswerTimeout, maxBytes: null);
+        SharedResources shared = new(Dialer, options.AnswerTimeout, options.MaxBufferedBytes);
         stop.Register(shared.Dispose);
         return shared;
     }

@@ -26,6 +26,7 @@ internal sealed class ClientConnection(
     private long _lastUse = Stopwatch.GetTimestamp();
     private volatile string? _whyClosed;
     private bool _hasAnswered;
+    private bool _hasWritten;
     private Deadline _pauseEnd;
     private bool _hasWarned;
     private ApiVersionsResponse? _versions;
@@ -43,7 +44,7 @@ internal sealed class ClientConnection(
     /// <summary>Told once when a quota causes a long pause.</summary>
     public Action<string>? Warn { get; init; }
 
-    /// <summary>Keeps the operating system from sending a request after the client has given up on it, and closed the connection.</summary>
+    /// <summary>Keeps the operating system from sending a write after the client has given up on it, and closed the connection.</summary>
     public Action? DropUnsent { get; init; }
 
     /// <summary>True if the connection has many users. Set it before the first request.</summary>
@@ -62,7 +63,8 @@ internal sealed class ClientConnection(
     private TimeSpan IdleFor => _lastTurn is { Answered.Task.IsCompleted: false } ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastUse);
 
     /// <summary>Learns which requests the broker knows. That also proves that a broker is at this address, and that it answers.</summary>
-    public async ValueTask<ApiVersionsResponse> GreetAsync() => _versions ??= await AskAsync(new ApiVersionsRequest(), version: 0);
+    public async ValueTask<ApiVersionsResponse> GreetAsync(TimeSpan? patience = null) =>
+        _versions ??= await AskAsync(new ApiVersionsRequest(), version: 0, patience);
 
     /// <summary>Whether the broker serves a version of an API. A broker closes the connection at a request that it does not know.</summary>
     public async ValueTask<bool> ServesAsync(ApiKey api, short version) =>
@@ -113,7 +115,7 @@ internal sealed class ClientConnection(
     }
 
     /// <summary>Closes a connection that has failed. Requests that are still waiting fail with this reason.</summary>
-    public void GiveUp(string reason) => Close(reason, DropUnsent);
+    public void GiveUp(string reason) => Close(reason, _hasWritten ? DropUnsent : null);
 
     /// <summary>Completes when the connection is closed: by someone else, because nobody uses it, or because of the token.</summary>
     public async Task CloseWhenIdleAsync(TimeSpan maxIdle, CancellationToken end)
@@ -140,6 +142,8 @@ internal sealed class ClientConnection(
         if (logsIn && earlier is not null) await earlier.Answered.Task; // The login reads its own answers.
         ObjectDisposedException.ThrowIf(IsClosed, this);
         if (logsIn) await Login!.LogInAsync(limit);
+
+        _hasWritten |= request.ApiKey == ApiKey.Produce;
 
         // The writer is not a field, because disposing the connection during a request would then free a buffer that is in use.
         using KafkaWriter writer = new();

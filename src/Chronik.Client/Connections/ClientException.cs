@@ -14,6 +14,9 @@ internal class ClientException(string message) : Exception(message)
     /// <summary>True if the user's input is not understood.</summary>
     public bool IsMisuse { get; init; }
 
+    /// <summary>True if a broker has refused the user's password or token.</summary>
+    public bool IsWrongLogin { get; init; }
+
     /// <summary>True if the client has given up on a temporary problem.</summary>
     public bool IsTemporary { get; init; }
 }

@@ -41,27 +41,30 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
 
     public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
-        (Stream stream, LoginSession? login) = await OpenSocketAsync(address, stop).ConfigureAwait(false);
-        return new ClientConnection(address, options.ClientId, stream, stream, timeout, stop)
-        {
-            Login = login,
-            Warn = Warn,
-            AdviceIfUnanswered = "If this port needs a login or TLS, set User and Password, or Tls",
-        };
-    }
-
-    private static SslStreamCertificateContext? CertificateOf(ChronikConnectionOptions options) => options.ClientCertificate is { } own
-        ? SslStreamCertificateContext.Create(own, options.ClientCertificateChain, offline: true)
-        : null;
-
-    private async Task<(Stream, LoginSession?)> OpenSocketAsync(string address, CancellationToken stop)
-    {
         BrokerSocket socket = new(options.ClientId)
         {
             StartTls = options.Tls ? SecureAsync : null,
             Login = options is { User: { } user, Password: { } password } ? new(options.SaslMechanism, user, password) : null,
             GetLogin = options.GetLogin is null ? null : Logins.GetAsync,
         };
+        (Stream stream, LoginSession? login) = await OpenAsync(socket, address, stop).ConfigureAwait(false);
+        ClientConnection connection = new(address, options.ClientId, stream, stream, timeout, stop)
+        {
+            Login = login,
+            DropUnsent = socket.DropUnsent,
+            Warn = Warn,
+            AdviceIfUnanswered = "If this port needs a login or TLS, set User and Password, or Tls",
+        };
+        await connection.GreetAsync(ConnectTimeout).ConfigureAwait(false); // So a caller can skip a server that is frozen, or no broker.
+        return connection;
+    }
+
+    private static SslStreamCertificateContext? CertificateOf(ChronikConnectionOptions options) => options.ClientCertificate is { } own
+        ? SslStreamCertificateContext.Create(own, options.ClientCertificateChain, offline: true)
+        : null;
+
+    private async Task<(Stream, LoginSession?)> OpenAsync(BrokerSocket socket, string address, CancellationToken stop)
+    {
         try
         {
             (Stream, LoginSession?) opened = await socket.OpenAsync(address, ConnectTimeout, stop).ConfigureAwait(false);

@@ -71,7 +71,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         }
 
         // A login holds for the whole cluster. A bad certificate says nothing about a broker that is away.
-        if (failures.Find(one => one is ClientException { Error: KafkaError.SaslAuthenticationFailed }) is { } login) throw login;
+        if (failures.Find(one => one is ClientException { IsWrongLogin: true }) is { } login) throw login;
         if (failures is [var first, ..] && failures.TrueForAll(one => one is ClientException)) throw first;
         string reasons = string.Join("; ", failures.Select(one => one.Message.TrimEnd('.')));
         throw new ConnectionLostException(null, $"no broker answers. {reasons}. {dialer.AdviceForFirst}");

@@ -67,7 +67,8 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
             };
         }
 
-        if (steps.Refusal is { } refusal) throw new ClientException($"{address} refuses the login of {credentials}: {refusal}");
+        if (steps.Refusal is { } refusal)
+            throw new ClientException($"{address} refuses the login of {credentials}: {refusal}") { IsWrongLogin = true };
         _nextLogin = steps.RenewAfter is { } wait ? Deadline.In(wait) : Deadline.Never;
     }
 }

@@ -62,7 +62,7 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
 
     // An exception that is thrown again and again would collect all those stack traces.
     private static Exception CopyOf(Exception cause) => cause is ClientException refusal
-        ? new ClientException(refusal.Message) { Error = refusal.Error, IsTemporary = refusal.IsTemporary, IsMisuse = refusal.IsMisuse }
+        ? new ClientException(refusal.Message) { IsWrongLogin = refusal.IsWrongLogin, IsTemporary = refusal.IsTemporary }
         : new ConnectionLostException(null, cause.Message);
 
     private Dial StartDial(string address, Traffic traffic)

@@ -49,6 +49,12 @@ public abstract class ChronikConnectionOptions
     /// </summary>
     public string? WorkerName { get; set; }
 
+    /// <summary>
+    /// The most bytes of all records that wait for their answer. One topic may use three quarters of what the others leave. A send beyond
+    /// that fails at once. Null means half of the memory that the process may use.
+    /// </summary>
+    public long? MaxBufferedBytes { get; set; }
+
     /// <summary>Topics that the application creates at its start if they do not exist, with their number of partitions.</summary>
     public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>();
 
@@ -62,6 +68,7 @@ public abstract class ChronikConnectionOptions
     {
         WorkerNames.Check(WorkerName);
         CheckLogin();
+        if (MaxBufferedBytes < 1) throw new ChronikStartException($"{nameof(MaxBufferedBytes)} = {MaxBufferedBytes}: use 1 or more.");
         if (!Tls && (CaPem is not null || ClientCertificate is not null))
             throw new ChronikStartException($"{nameof(CaPem)} and {nameof(ClientCertificate)} need {nameof(Tls)} = true.");
         if (!Tls && CaFile is not null) throw new ChronikStartException($"{nameof(CaFile)} needs {nameof(Tls)} = true.");

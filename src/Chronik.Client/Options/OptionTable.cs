@@ -30,6 +30,7 @@ internal sealed class OptionTable
             [nameof(options.ClientId)] = text => options.ClientId = text.Value,
             [nameof(options.WorkerName)] = text => options.WorkerName = text.OrNull,
             [nameof(options.Timeout)] = text => options.Timeout = text.Time,
+            [nameof(options.MaxBufferedBytes)] = text => options.MaxBufferedBytes = text.Bytes,
             [nameof(options.Compression)] = text => options.Compression = text.OrNull,
             [nameof(options.Partitioner)] = text => options.Partitioner = text.Value,
         },
@@ -111,6 +112,8 @@ internal sealed class OptionTable
         public bool Switch => bool.TryParse(Value, out bool isOn) ? isOn : throw Wrong("true or false");
 
         public int Number => int.TryParse(Value, CultureInfo.InvariantCulture, out int number) ? number : throw Wrong("a whole number");
+
+        public long Bytes => long.TryParse(Value, CultureInfo.InvariantCulture, out long bytes) ? bytes : throw Wrong("a number of bytes");
 
         public TimeSpan Time => TimeSpan.TryParseExact(
             Value, [@"h\:mm\:ss", @"h\:mm\:ss\.FFFFFFF", @"d\.hh\:mm\:ss"], CultureInfo.InvariantCulture, out TimeSpan time)

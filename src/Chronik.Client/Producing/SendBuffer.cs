@@ -3,7 +3,7 @@ namespace Chronik.Client;
 /// <summary>Limits the bytes of all records that wait for their answer. Thread-safe.</summary>
 internal sealed class SendBuffer(long limit)
 {
-    private const string Option = "MaxBufferedBytes";
+    private const string Option = nameof(ChronikConnectionOptions.MaxBufferedBytes);
 
     private long _used;
 

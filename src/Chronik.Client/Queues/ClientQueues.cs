@@ -53,7 +53,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         await cluster.CreateTopicsAsync().WaitAsync(stop);
         using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
         GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn);
-        await TopicLookup.AutoCreateAsync(connections, share.Topic);
+        await cluster.TryCreateTopicAsync(connections, share.Topic, needsSettings: false);
         if (options.ConfigureGroup) await group.ApplyAsync(connections);
     }
 

@@ -38,7 +38,7 @@ internal sealed class ExternalCluster(string bootstrapServers, RemoteChronikOpti
         IActorCluster.RequireNone(system);
         _dialer.Warn = problem => system.Log.Warning("{0}", problem);
         await new StartTopics(options.Topics, options.TopicSettings).CreateAsync(Dialer, _dialer.Warn).ConfigureAwait(false);
-        Shared = new(_dialer, IDialer.AnswerTimeout, maxBytes: null);
+        Shared = new(_dialer, IDialer.AnswerTimeout, options.MaxBufferedBytes);
         system.RegisterOnTermination(Shared.Dispose);
         system.RegisterExtension(new Id(this));
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);

@@ -34,6 +34,6 @@ internal sealed class HostedDialer(ChronikHost host) : IDialer
             Login = host.InterBrokerLogin,
         };
         (Stream stream, LoginSession? login) = await socket.OpenAsync(address, IDialer.AnswerTimeout, stop).ConfigureAwait(false);
-        return new ClientConnection(address, ClientId, stream, stream, timeout, stop) { Login = login };
+        return new ClientConnection(address, ClientId, stream, stream, timeout, stop) { Login = login, DropUnsent = socket.DropUnsent };
     }
 }

@@ -1,8 +1,11 @@
+using System.Net;
+using System.Net.Sockets;
 using Akka.Actor;
 using Chronik.Cli.Tests;
 using Chronik.Hosting;
 using Chronik.Hosting.Tests;
 using Chronik.Protocol;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Client.Tests;
 
@@ -53,5 +56,25 @@ public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFix
         await network.DeliverLateAsync();
 
         Assert.Equal("later\n", await broker.OutputAsync("consume heir"));
+    }
+
+    [Fact]
+    public async Task A_write_that_was_given_up_resets_its_connection()
+    {
+        using TcpListener silent = new(IPAddress.Loopback, 0);
+        silent.Start();
+        BrokerSocket socket = new("test");
+        (Stream stream, _) = await socket.OpenAsync($"{silent.LocalEndpoint}", Eventually.Timeout, default);
+        using Socket accepted = await silent.AcceptSocketAsync();
+        using ClientConnection connection =
+            new("silent", "test", stream, stream, TimeSpan.FromMilliseconds(50), default) { DropUnsent = socket.DropUnsent };
+
+        // The request is larger than the buffers of both sockets.
+        ProduceRequest.PartitionProduceData large = new() { Records = new MemoryRecords(new byte[64 << 20]) };
+        ProduceRequest request = new() { TopicData = [new() { Name = "t", PartitionData = [large] }] };
+        await Assert.ThrowsAsync<ConnectionLostException>(() => connection.AskAsync(request, version: 8));
+
+        await using NetworkStream received = new(accepted);
+        await Assert.ThrowsAsync<IOException>(() => received.CopyToAsync(Stream.Null));
     }
 }

@@ -66,6 +66,26 @@ public sealed class SendLimitTests(BrokerFixture broker) : IClassFixture<BrokerF
         Assert.Equal("first\n", await broker.OutputAsync("consume away"));
     }
 
+    [Fact]
+    public async Task A_stalled_topic_is_refused_at_the_limit_and_leaves_room_for_others()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        network.Treat(_ => Fate.Dropped);
+        await using ChronikClient client = new($"{network.Address};MaxBufferedBytes=100000;Timeout=01:00:00");
+
+        Task[] stalled = [.. Enumerable.Range(0, 10).Select(_ => client.SendAsync("large", new byte[10_000]))];
+        Task other = client.SendAsync("small", new byte[10_000]);
+
+        Assert.Equal(3, stalled.Count(send => send.IsFaulted));
+        ChronikException full = await Assert.ThrowsAsync<ChronikException>(() => stalled[^1]);
+        ChronikException huge = await Assert.ThrowsAsync<ChronikException>(() => client.SendAsync("small", new byte[80_000]));
+        Assert.Contains("MaxBufferedBytes = 100000", full.Message);
+        Assert.Equal((true, false, false), (full.IsTransient, full.MayBeWritten, huge.IsTransient));
+        network.Treat(_ => Fate.Passed);
+        await Task.WhenAll([other, .. stalled[..7]]);
+        await client.SendAsync("large", new byte[10_000]);
+    }
+
     // A client with such a timeout would also give up on a silent broker sooner.
     private static TopicWriter HastyWriter(ChronikClient client, string topic, TimeSpan timeout) =>
         new(client.Cluster, topic, client.Cluster.Options.ForWriters with { DeliveryTimeout = timeout });
