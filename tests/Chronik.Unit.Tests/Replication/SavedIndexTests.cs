@@ -218,6 +218,31 @@ public sealed class SavedIndexTests : RecordRig
     }
 
     [Fact]
+    public void An_index_that_cannot_go_on_keeps_no_file_with_deleted_records()
+    {
+        Config = Config with { KeyIndex = KeyIndexMode.On };
+        FillAndSave();
+        Node.KeyMemory.AddForVersions("other", Node.KeyMemory.Limit);
+        Finish();
+        Assert.NotNull(_replica.View.Keys!.Problem);
+        Assert.True(_disk.FileExists(KeysFile));
+
+        DeleteBefore(Keys);
+        Finish();
+        Assert.False(_disk.FileExists(KeysFile));
+    }
+
+    [Fact]
+    public void An_erasure_deletes_the_file_of_a_header_that_waits_for_the_keys()
+    {
+        FillAndSave();
+        Mark(key: 5);
+        Erase(meanwhile: OutrunKeys);
+        Assert.True(_replica.View.Keys!.End < _replica.View.HighWatermark);
+        Assert.DoesNotContain("header.saved", SavedFiles);
+    }
+
+    [Fact]
     public void A_small_log_gets_no_file()
     {
         LeadAlone();
@@ -241,6 +266,16 @@ public sealed class SavedIndexTests : RecordRig
         Fill();
         Finish();
         Assert.Equal(["header.saved", "keys.saved"], SavedFiles);
+    }
+
+    /// <summary>The key index needs several steps for these batches, and gets only the first.</summary>
+    private void OutrunKeys()
+    {
+        Answers answers = new();
+        byte[] batch = new RecordBatchBuilder().Add(NowMs, "plain"u8.ToArray(), [1]).Build();
+        for (int slot = 0; slot < 100; slot++) _replica.Append(new BatchAppend(_buffers.Copy(batch), RequiredAcks.All, answers, slot));
+        RunTasks();
+        CompleteWrites();
     }
 
     private void WriteRound() => Write([.. Enumerable.Range(0, Keys)]);
@@ -267,11 +302,12 @@ public sealed class SavedIndexTests : RecordRig
         Assert.Equal(KafkaError.None, Produce(new RecordBatchBuilder().Add(NowMs, Encoding.ASCII.GetBytes($"k{key}"), null, mark)));
     }
 
-    private void Erase()
+    private void Erase(Action? meanwhile = null)
     {
         _replica.CloseSegment();
         CompleteCheckpoints();
         using CleaningPass pass = _replica.View.Log.Clean(_replica.FindCleaningTerms()!);
+        meanwhile?.Invoke();
         foreach (RewrittenSegments rewritten in pass.Run()) _replica.ReplaceSegments(rewritten);
         _replica.CompactionEnded(pass.Result!);
     }
