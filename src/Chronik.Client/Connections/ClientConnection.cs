@@ -60,7 +60,9 @@ internal sealed class ClientConnection(
 
     private string ClosedByClient => $"{Address}: the client has closed the connection";
 
-    private TimeSpan IdleFor => _lastTurn is { Answered.Task.IsCompleted: false } ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastUse);
+    private bool IsAwaited => _lastTurn is { Answered.Task.IsCompleted: false };
+
+    private TimeSpan IdleFor => IsAwaited ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastUse);
 
     /// <summary>Learns which requests the broker knows. That also proves that a broker is at this address, and that it answers.</summary>
     public async ValueTask<ApiVersionsResponse> GreetAsync(TimeSpan? patience = null) =>
@@ -111,24 +113,24 @@ internal sealed class ClientConnection(
     /// <summary>Closes the connection, unless it is shared.</summary>
     public void Dispose()
     {
-        if (!IsShared) Close(ClosedByClient, before: null);
+        if (!IsShared) Close(ClosedByClient, IsAwaited);
     }
 
     /// <summary>Closes a connection that has failed. Requests that are still waiting fail with this reason.</summary>
-    public void GiveUp(string reason) => Close(reason, _hasWritten ? DropUnsent : null);
+    public void GiveUp(string reason) => Close(reason, mayHaveUnsent: true);
 
     /// <summary>Completes when the connection is closed: by someone else, because nobody uses it, or because of the token.</summary>
     public async Task CloseWhenIdleAsync(TimeSpan maxIdle, CancellationToken end)
     {
         while (!IsClosed && !end.IsCancellationRequested && maxIdle - IdleFor is { Ticks: > 0 } left)
             await ((Task)Closed.WaitAsync(left, end)).Quietly();
-        Close(ClosedByClient, before: null);
+        Close(ClosedByClient, IsAwaited);
     }
 
-    private void Close(string reason, Action? before)
+    private void Close(string reason, bool mayHaveUnsent)
     {
         if (Interlocked.CompareExchange(ref _whyClosed, reason, null) is not null) return;
-        before?.Invoke();
+        if (mayHaveUnsent && _hasWritten) DropUnsent?.Invoke();
         requests.Dispose();
         answers.Dispose();
         _closed.SetResult(reason);

@@ -39,6 +39,7 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
         return address;
     }
 
+    /// <summary>Waits for a first answer, so that the caller can skip a server that is frozen, or is no broker.</summary>
     public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
         BrokerSocket socket = new(options.ClientId)
@@ -55,7 +56,7 @@ internal sealed class ExternalDialer(string bootstrapServers, ChronikConnectionO
             Warn = Warn,
             AdviceIfUnanswered = "If this port needs a login or TLS, set User and Password, or Tls",
         };
-        await connection.GreetAsync(ConnectTimeout).ConfigureAwait(false); // So a caller can skip a server that is frozen, or no broker.
+        await connection.GreetAsync(timeout < ConnectTimeout ? timeout : ConnectTimeout).ConfigureAwait(false);
         return connection;
     }
 

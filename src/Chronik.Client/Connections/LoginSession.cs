@@ -8,8 +8,10 @@ namespace Chronik.Client;
 internal sealed class LoginSession(string address, string clientId, Stream stream, Func<CancellationToken, Task<SaslCredentials>> getLogin)
 {
     private static readonly TimeSpan PauseWithoutLogin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LoginPatience = TimeSpan.FromMilliseconds(500);
 
     private Deadline _nextLogin;
+    private Task<SaslCredentials>? _nextCredentials; // A call that was too slow for the last attempt.
 
     /// <summary>True if it is time to log in again.</summary>
     public bool IsDue => _nextLogin.HasPassed;
@@ -22,20 +24,19 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
     /// <exception cref="IOException">The connection cannot be used any more.</exception>
     public async Task LogInAsync(CancellationToken stop)
     {
-        SaslCredentials credentials;
-        try
+        // The former login is due after half of its time, so it may still be valid. A request need not wait for a slow vault.
+        Task<SaslCredentials> next = _nextCredentials ?? GetLoginAsync();
+        await ((Task)next.WaitAsync(LoginPatience, stop)).Quietly();
+        _nextCredentials = next.IsCompleted ? null : next;
+        if (!next.IsCompletedSuccessfully)
         {
-            credentials = await getLogin(stop).ConfigureAwait(false);
-        }
-        catch (ClientException)
-        {
-            _nextLogin = Deadline.In(PauseWithoutLogin); // The former login is due after half of its time, so it may still be valid.
+            _nextLogin = Deadline.In(PauseWithoutLogin);
             return;
         }
 
         try
         {
-            await ExchangeAsync(credentials, stop).ConfigureAwait(false);
+            await ExchangeAsync(await next.ConfigureAwait(false), stop).ConfigureAwait(false);
         }
         catch (ClientException e)
         {
@@ -43,6 +44,8 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
             throw new IOException(e.Message);
         }
     }
+
+    private async Task<SaslCredentials> GetLoginAsync() => await getLogin(CancellationToken.None).ConfigureAwait(false);
 
     private async Task ExchangeAsync(SaslCredentials credentials, CancellationToken stop)
     {

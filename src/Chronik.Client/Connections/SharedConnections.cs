@@ -55,7 +55,10 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
         if (outage is null) return await dial!.Result.WaitAsync(stop);
         if (dial is not null) await ((Task)dial.Result.WaitAsync(dial.PatienceEnd.Left, stop)).Quietly();
         stop.ThrowIfCancellationRequested();
-        return dial?.Open ?? throw CopyOf(dial?.Result.Exception?.InnerException ?? outage.Cause);
+        if (dial is null) throw CopyOf(outage.Cause);
+
+        // While the dial goes on, the last refusal is not final.
+        return dial.Open ?? throw CopyOf(dial.Result.Exception?.InnerException ?? new IOException(outage.Cause.Message));
     }
 
     public void Dispose() => _disposed.Cancel();

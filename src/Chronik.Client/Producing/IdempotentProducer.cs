@@ -53,10 +53,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     {
         if (current.Id != Topic.Id)
         {
-            // The whole cluster may be a new one, which has given these ids to other producers.
             _identity = null;
-            foreach (PartitionBatch batch in _batches.Values)
-                batch.SetIdentity(batch.Fence is { } fence ? fence with { IsOfOldTopic = true } : null);
+            foreach (PartitionBatch batch in _batches.Values) batch.ChangeTopic(current.Id);
         }
 
         Topic = current;
@@ -82,7 +80,8 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
     /// <summary>Takes the result of a predecessor's <see cref="AbandonAll"/>, before the first record.</summary>
     public void Inherit(Dictionary<int, ProducerIdentity> fences)
     {
-        foreach ((int partition, ProducerIdentity fence) in fences) BatchOf(partition).Inherit(fence);
+        foreach ((int partition, ProducerIdentity fence) in fences.Where(one => one.Value.Topic == Topic.Id))
+            BatchOf(partition).Inherit(fence);
     }
 
     /// <summary>Asks for a new producer id, without retries. <see cref="SendAsync"/> does that by itself when it needs one.</summary>
@@ -92,7 +91,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
         InitProducerIdResponse answer = await AskAsync(await ConnectAsync(leader: null, Traffic.Changes), request, InitVersion);
         if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
-        _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp());
+        _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp()) { Topic = Topic.Id };
         foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
         return KafkaError.None;
     }

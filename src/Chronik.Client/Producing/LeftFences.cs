@@ -8,7 +8,7 @@ internal sealed class LeftFences
 {
     private static readonly TimeSpan Retention = TimeSpan.FromDays(1); // Then a broker forgets an id (chronik.producer-expiration).
 
-    private readonly List<(string Topic, Task<Dictionary<int, ProducerIdentity>> Fences, Deadline Expiry)> _left = [];
+    private readonly List<Left> _left = [];
 
     /// <param name="fences">Completes when the writer has stopped.</param>
     public void Leave(string topic, Task<Dictionary<int, ProducerIdentity>> fences)
@@ -16,27 +16,30 @@ internal sealed class LeftFences
         lock (_left)
         {
             _left.RemoveAll(one => one.Expiry.HasPassed || one.Fences is { IsCompleted: true, Result.Count: 0 });
-            _left.Add((topic, fences, Deadline.In(Retention)));
+            _left.Add(new(topic, fences, Deadline.In(Retention)));
         }
     }
 
     /// <summary>Returns the fences of the last stopped writer that has any, by partition.</summary>
-    public async ValueTask<Dictionary<int, ProducerIdentity>> TakeAsync(string topic)
+    /// <param name="stop">Of the caller. It may be one of the stopping writers, and must not wait for itself.</param>
+    public async ValueTask<Dictionary<int, ProducerIdentity>> TakeAsync(string topic, CancellationToken stop)
     {
-        while (TakeLast(topic) is { } stopping)
-            if (await stopping is { Count: > 0 } fences) return fences;
+        while (FindLast(topic) is { } left)
+        {
+            Dictionary<int, ProducerIdentity> fences = await left.Fences.WaitAsync(stop);
+            lock (_left)
+            {
+                if (_left.Remove(left) && fences.Count > 0) return fences;
+            }
+        }
+
         return [];
     }
 
-    private Task<Dictionary<int, ProducerIdentity>>? TakeLast(string topic)
+    private Left? FindLast(string topic)
     {
-        lock (_left)
-        {
-            int index = _left.FindLastIndex(one => one.Topic == topic);
-            if (index < 0) return null;
-            Task<Dictionary<int, ProducerIdentity>> fences = _left[index].Fences;
-            _left.RemoveAt(index);
-            return fences;
-        }
+        lock (_left) return _left.FindLast(one => one.Topic == topic);
     }
+
+    private sealed record Left(string Topic, Task<Dictionary<int, ProducerIdentity>> Fences, Deadline Expiry);
 }

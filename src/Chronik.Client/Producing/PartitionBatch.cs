@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 
@@ -20,6 +21,7 @@ internal sealed class PartitionBatch(int partition, ProducerIdentity? identity)
 
     private readonly RecordBatchBuilder _builder = new() { BaseSequence = 0 };
     private ProducerIdentity? _identity = identity;
+    private ProducerIdentity? _formerFence; // For the topic before the last change.
     private byte[]? _sealedBytes;
     private bool _mustFence; // True from the end of a batch that may be on its way until a later one is written.
     private long _notBefore; // The end of a backoff.
@@ -107,6 +109,15 @@ internal sealed class PartitionBatch(int partition, ProducerIdentity? identity)
     {
         SetIdentity(fence);
         _mustFence = true;
+    }
+
+    /// <summary>Forgets the producer id. A write names its topic's id, so the new topic needs no fence against the earlier ones.</summary>
+    public void ChangeTopic(TopicId topic)
+    {
+        ProducerIdentity? former = _formerFence;
+        (_formerFence, _mustFence) = (Fence, false);
+        SetIdentity(null);
+        if (former?.Topic == topic) Inherit(former); // The last change has come from a broker with old metadata.
     }
 
     /// <summary>Returns the bytes to send.</summary>

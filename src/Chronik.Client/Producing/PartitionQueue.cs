@@ -7,7 +7,7 @@ namespace Chronik.Client;
 /// in smaller batches until the bad one is found.
 /// </summary>
 /// <remarks>From oldest to newest, the records are in the batch in flight, requeued after a refusal, or waiting.</remarks>
-/// <param name="timeout">The time of each record. It counts only while writes fail, so a backlog that shrinks fails no record.</param>
+/// <param name="timeout">The time of each record, from its arrival or the last progress. So a backlog that shrinks fails no record.</param>
 internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeout, TopicHealth health)
 {
     private const int RecordsMax = 1 << 20;
@@ -18,6 +18,7 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
     private readonly Queue<PendingRecord> _waiting = new();
     private int _batchRecordsMax = RecordsMax;
     private bool _requeuedMayBeWritten; // True if an attempt before the refusal may have written the requeued records.
+    private long _progressAt;
     private long? _failingSince;
     private WriteFailure? _lastFailure; // Null unless the last attempt has met a temporary problem.
 
@@ -45,16 +46,15 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
     /// <summary>Takes the result of sending the batch. Unless the producer retries, confirms, requeues or fails each record.</summary>
     public void OnBatchResult(BatchResult result)
     {
-        bool isTemporary = result.Outcome is BatchOutcome.Retrying or BatchOutcome.TimedOut;
-        _lastFailure = isTemporary ? new(WriteFailureKind.TimedOut, ProblemOf(result)) { Error = result.Error } : null;
         if (result.Outcome == BatchOutcome.Retrying)
         {
+            _lastFailure = new(WriteFailureKind.TimedOut, ProblemOf(result)) { Error = result.Error };
             _failingSince ??= Stopwatch.GetTimestamp();
             if (IsStuck) health.OnStuck(partition, ProblemOf(result));
             return;
         }
 
-        _failingSince = null;
+        (_failingSince, _lastFailure, _progressAt) = (null, null, Stopwatch.GetTimestamp());
         if (result.Outcome == BatchOutcome.Written) Confirm(result.Offset);
         else if (result is { IsAboutRecords: true, MayResend: true, Count: > 1 }) RequeueGoodRecords(result);
         else FailBatch(result);
@@ -67,14 +67,14 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
     public void FailOverdue(WriteFailure? outage, IdempotentProducer? idleProducer)
     {
         if ((outage ?? _lastFailure) is not { } failure) return;
-        if (idleProducer is not null && _batch is [var oldest, ..] && oldest.IsOlderThan(timeout))
+        if (idleProducer is not null && _batch is [var oldest, ..] && IsOverdue(oldest))
         {
             health.OnStuck(partition, failure.Problem);
             AbandonBatch(idleProducer, failure);
         }
 
-        while (_requeued.TryPeek(out PendingRecord? next) && next.IsOlderThan(timeout)) FailRequeued(failure);
-        while (_waiting.TryPeek(out PendingRecord? next) && next.IsOlderThan(timeout)) _waiting.Dequeue().Fail(failure);
+        while (_requeued.TryPeek(out PendingRecord? next) && IsOverdue(next)) FailRequeued(failure);
+        while (_waiting.TryPeek(out PendingRecord? next) && IsOverdue(next)) _waiting.Dequeue().Fail(failure);
     }
 
     public void DropCancelled() => _waiting.DropCancelled(topic);
@@ -92,9 +92,13 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
         return unwritten;
     }
 
+    private long StartOf(PendingRecord record) => Math.Max(record.ArrivedAt, _progressAt);
+
+    private bool IsOverdue(PendingRecord record) => Stopwatch.GetElapsedTime(StartOf(record)) > timeout;
+
     // A batch fails with its oldest record, and would take much of a young record's time.
     private bool IsTooYoungForBatch(PendingRecord record) => _lastFailure is not null && _batch is [var oldest, ..]
-        && Stopwatch.GetElapsedTime(oldest.ArrivedAt, record.ArrivedAt) > timeout / BatchesPerTimeout;
+        && Stopwatch.GetElapsedTime(StartOf(oldest), StartOf(record)) > timeout / BatchesPerTimeout;
 
     private void AbandonBatch(IdempotentProducer producer, WriteFailure failure)
     {
@@ -148,17 +152,12 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
     private void Fail(List<PendingRecord> records, BatchResult result)
     {
         WriteFailure failure = FailureOf(result) with { Conflict = records.Count == 1 ? result.Conflict : null };
-        if (result.Outcome == BatchOutcome.TimedOut) health.OnStuck(partition, failure.Problem);
-        else if (!result.IsAboutRecords) health.OnUnusable(partition, failure);
+        if (!result.IsAboutRecords) health.OnUnusable(partition, failure);
         foreach (PendingRecord record in records) record.Fail(failure);
     }
 
     private WriteFailure FailureOf(BatchResult result) =>
-        new(result.Outcome == BatchOutcome.Refused ? WriteFailureKind.Refused : WriteFailureKind.TimedOut, ProblemOf(result))
-        {
-            Error = result.Error,
-            MayBeWritten = result.MayBeWritten || result.WasSentBefore,
-        };
+        new(WriteFailureKind.Refused, ProblemOf(result)) { Error = result.Error, MayBeWritten = result.WasSentBefore };
 
     private string ProblemOf(BatchResult result)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Chronik.Model;
 
 namespace Chronik.Client;
 
@@ -9,10 +10,10 @@ internal sealed record ProducerIdentity(long Id, short Epoch, long AssignedAt)
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     /// <summary>True if a new id is due. Half of the epochs are left for a partition that must keep the id until it has written.</summary>
-    public bool IsWornOut => IsOfOldTopic || Epoch > short.MaxValue / 2 || Stopwatch.GetElapsedTime(AssignedAt) > Lifetime;
+    public bool IsWornOut => Epoch > short.MaxValue / 2 || Stopwatch.GetElapsedTime(AssignedAt) > Lifetime;
 
-    /// <summary>True if the topic was created again since the id was assigned.</summary>
-    public bool IsOfOldTopic { get; init; }
+    /// <summary>Another topic with the same name may be in another cluster, which has given this id to another producer.</summary>
+    public TopicId Topic { get; init; }
 
     /// <summary>Null if the epochs are used up.</summary>
     public ProducerIdentity? WithNextEpoch() => Epoch < short.MaxValue - 1 ? this with { Epoch = (short)(Epoch + 1) } : null;

@@ -23,6 +23,7 @@ internal sealed class TopicWriter : IAsyncDisposable
         Backoff = TimeSpan.FromMilliseconds(200),
         RequestBytes = 512 << 10,
         ResendsGoodRecords = true,
+        DeliveryTimeout = TimeSpan.MaxValue, // PartitionQueue decides when to give up.
     };
 
     private readonly IProducerCluster _cluster;
@@ -148,9 +149,8 @@ internal sealed class TopicWriter : IAsyncDisposable
     {
         if (_producer is null)
         {
-            ProducerOptions options = Defaults with { DeliveryTimeout = _options.DeliveryTimeout };
-            _producer = new(_connections, topic, options) { Shared = _cluster.Shared.Connections };
-            _producer.Inherit(await _cluster.Shared.Fences.TakeAsync(_topic));
+            _producer = new(_connections, topic, Defaults) { Shared = _cluster.Shared.Connections };
+            _producer.Inherit(await _cluster.Shared.Fences.TakeAsync(_topic, _stop.Token));
         }
 
         // The new topic may have other partitions, and may lack a setting that a record needs.

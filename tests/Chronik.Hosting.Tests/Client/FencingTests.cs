@@ -59,6 +59,26 @@ public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFix
     }
 
     [Fact]
+    public async Task A_writer_that_stops_during_its_first_lookup_does_not_wait_for_its_own_fences()
+    {
+        using FaultyNetwork network = new(broker.Broker.BootstrapServers);
+        await broker.Broker.CreateTopicAsync("brief");
+        await using ChronikClient client = new(network.Address);
+        TopicWriter writer = new(client.Cluster, "brief", client.Cluster.Options.ForWriters);
+        TaskCompletionSource<Task> stopping = new();
+        network.Treat(request =>
+        {
+            if (request.Api == ApiKey.DescribeConfigs) stopping.TrySetResult(writer.DisposeAsync().AsTask());
+            return Fate.Passed;
+        });
+
+        Task send = new AwaitedRecord("", new(), new(null), default).SendAsync("x", client.Values, writer, client.Cluster.TracesOf(""));
+
+        await stopping.Task.Unwrap().WaitAsync(Eventually.Timeout);
+        Assert.False((await Assert.ThrowsAsync<ChronikException>(() => send)).MayBeWritten);
+    }
+
+    [Fact]
     public async Task A_write_that_was_given_up_resets_its_connection()
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);

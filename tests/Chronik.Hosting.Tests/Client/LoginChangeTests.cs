@@ -124,6 +124,27 @@ public sealed class LoginChangeTests(SecuredFixture broker)
     }
 
     [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_request_does_not_wait_for_a_hanging_GetLogin_while_its_session_is_valid()
+    {
+        await using ChronikBroker own = await ChronikBroker.StartAsync(o =>
+        {
+            o.Users["blue"] = "1";
+            o.Settings["chronik.broker.connections.max.reauth.ms"] = "16000";
+        });
+        TaskCompletionSource<ChronikLogin> hanging = new();
+        int calls = 0;
+        ChronikClientOptions options =
+            new() { GetLogin = _ => ++calls == 1 ? Task.FromResult(ChronikLogin.WithPassword("blue", "1")) : hanging.Task };
+        using ClientConnection connection = await OpenAsync(new(own.BootstrapServers, options), own.BootstrapServers);
+        await Eventually.TrueAsync(() => connection.Login!.IsDue);
+
+        Assert.Single((await connection.AskAsync(new MetadataRequest { Topics = [] }, KafkaCluster.MetadataVersion)).Brokers);
+
+        Assert.Equal(2, calls);
+    }
+
+    [Fact]
     public async Task A_changed_CaFile_is_used_and_a_damaged_one_is_not()
     {
         await using ChronikBroker first = await ChronikBroker.StartAsync(o => o.Tls = true);

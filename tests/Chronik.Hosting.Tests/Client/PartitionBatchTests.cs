@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Client.Tests;
@@ -45,6 +46,22 @@ public sealed class PartitionBatchTests
         _batch.Seal();
         _batch.Complete();
         Assert.True(_batch.NeedsIdentity);
+    }
+
+    [Fact]
+    public void A_fence_belongs_to_its_topic()
+    {
+        TopicId first = new(Guid.NewGuid());
+        _batch.SetIdentity(Identity(7) with { Topic = first });
+        Add(1);
+        _batch.Seal();
+        _batch.IsInDoubt = true;
+        _batch.Abandon();
+
+        _batch.ChangeTopic(new(Guid.NewGuid()));
+        Assert.True(_batch.NeedsIdentity);
+        _batch.ChangeTopic(first);
+        Assert.True(_batch.Fence is { Id: 7, Epoch: 1 });
     }
 
     [Fact]

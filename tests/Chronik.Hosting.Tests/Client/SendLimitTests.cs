@@ -27,22 +27,25 @@ public sealed class SendLimitTests(BrokerFixture broker) : IClassFixture<BrokerF
     }
 
     [Fact]
-    public async Task A_backlog_that_shrinks_may_last_longer_than_the_timeout()
+    [Trait("Tier", "2")]
+    public async Task A_backlog_that_shrinks_may_last_longer_than_the_timeout_and_survives_a_failure()
     {
         using FaultyNetwork network = new(broker.Broker.BootstrapServers);
         await broker.Broker.CreateTopicAsync("backlog", 1, ("max.message.bytes", "1000"));
         await using ChronikClient client = new(network.Address, o => o.Timeout = Eventually.Timeout);
-        await using TopicWriter writer = HastyWriter(client, "backlog", TimeSpan.FromMilliseconds(50));
+        await using TopicWriter writer = HastyWriter(client, "backlog", TimeSpan.FromSeconds(4));
         await WarmUpAsync(client, writer);
-        network.Decide = async _ =>
+        int writes = 0;
+        network.Decide = async request =>
         {
+            if (request.Api != ApiKey.Produce) return Fate.Passed;
             await Task.Delay(250);
-            return Fate.Passed;
+            return ++writes == 18 ? Fate.Dropped : Fate.Passed;
         };
 
-        RecordPosition[] written = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => SendAsync(client, writer)));
+        RecordPosition[] written = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => SendAsync(client, writer)));
 
-        Assert.Equal(2, written[2].Offset - written[0].Offset);
+        Assert.Equal(19, written[^1].Offset - written[0].Offset);
     }
 
     [Fact]

@@ -34,15 +34,17 @@ public sealed class SigningKeyTests : IDisposable
 
         Publish(_next, "next");
         Assert.True(LogIn(_next, "next").IsUndecided);
+        Assert.False(LogIn(_next, "next", issuer: "another").IsUndecided);
+        Assert.False(LogIn(_next, "next", age: 3_600).IsUndecided);
         Assert.NotNull(LogIn(_known, "known").Identity); // So the file was not read again.
         time.Advance(TimeSpan.FromSeconds(11));
         Assert.NotNull(LogIn(_next, "next").Identity);
 
-        SaslStep LogIn(ECDsa key, string? id, string audience = "chronik")
+        SaslStep LogIn(ECDsa key, string? id, string audience = "chronik", string issuer = "issuer", int age = 0)
         {
-            long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+            long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - age;
             string token = new JsonWebTokenHandler().CreateToken(
-                $$"""{"sub":"shop","iss":"issuer","aud":"{{audience}}","iat":{{now}},"exp":{{now + 300}}}""",
+                $$"""{"sub":"shop","iss":"{{issuer}}","aud":"{{audience}}","iat":{{now}},"exp":{{now + 300}}}""",
                 new SigningCredentials(new ECDsaSecurityKey(key) { KeyId = id }, SecurityAlgorithms.EcdsaSha256));
             return exchange.Next(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), null!);
         }

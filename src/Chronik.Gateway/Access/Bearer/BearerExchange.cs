@@ -47,10 +47,11 @@ internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISasl
     }
 
     /// <summary>Why a token that has failed may still be valid; null if it is not.</summary>
-    private static string? DoubtAbout(JsonWebToken token, BearerKeys.Loaded known, Exception? failure)
+    private string? DoubtAbout(JsonWebToken token, BearerKeys.Loaded known, Exception? failure)
     {
         if (known.Has(token.Kid ?? "")) return null;
-        bool mayBeNewKey = known.MayBeOutdated && failure is SecurityTokenInvalidSignatureException;
+        bool isOursAndFresh = token.Issuer == rules.Issuer && token.ValidTo + rules.ClockSkew > DateTime.UtcNow; // No key cures these.
+        bool mayBeNewKey = isOursAndFresh && known.MayBeOutdated && failure is SecurityTokenInvalidSignatureException;
         return known.Problem ?? (mayBeNewKey ? "the token is signed with an unknown key, and the issuer was asked a moment ago" : null);
     }
 
