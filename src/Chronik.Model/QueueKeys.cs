@@ -4,6 +4,9 @@ namespace Chronik.Model;
 internal static class QueueKeys
 {
     public const string Reset = "share.auto.offset.reset";
+    public const string DeliveryLimit = "share.delivery.count.limit";
+    public const string Isolation = "share.isolation.level";
+    public const string ReadCommitted = "read_committed";
     public const string Backoff = "share.retry.backoff.ms";
     public const string LetterTopic = "errors.deadletterqueue.topic.name";
     public const string LetterCopies = "errors.deadletterqueue.copy.record.enable";

@@ -53,6 +53,13 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
         NextRefresh = default;
     }
 
+    /// <summary>Lets the next call ask for the leaders, but not this one, which does not answer.</summary>
+    public void Invalidate(int silentLeader)
+    {
+        cluster.AvoidBroker(silentLeader);
+        NextRefresh = default;
+    }
+
     public void OnSuccess(int partition) => _failingSince.Remove(partition);
 
     /// <summary>Forgets the leaders of the partitions, and brings the next refresh forward.</summary>

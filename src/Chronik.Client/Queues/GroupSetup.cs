@@ -5,8 +5,8 @@ using static Chronik.Model.QueueKeys;
 namespace Chronik.Client;
 
 /// <summary>
-/// Gives a queue's group the settings without which it would skip or drop jobs. A setting that the group has stays, because an operator
-/// may have chosen it. Many workers may do this at once.
+/// Gives a queue's group the settings without which it would skip or drop jobs, or run aborted ones. A setting that the group has stays,
+/// because an operator may have chosen it. Many workers may do this at once.
 /// </summary>
 /// <param name="own">The application's settings, which replace the defaults.</param>
 /// <param name="user">For the commands in an error; null without a login.</param>
@@ -21,20 +21,46 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
     /// <exception cref="ClientException">The broker refuses. Without a permission, the message has the commands to run.</exception>
     public async Task ApplyAsync(KafkaCluster cluster)
     {
-        await AddMissingAsync(cluster);
+        IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
+        await AddMissingAsync(cluster, known);
+        bool lacksIsolation = !OwnIn(known).ContainsKey(Isolation) && !own.ContainsKey(Isolation);
+        bool hasAddedIsolation = lacksIsolation && await TryAddIsolationAsync(cluster, known);
 
-        // The coordinator chooses the group's start when the first worker joins, so it must know the setting by then.
+        // The coordinator chooses the group's start when the first worker joins, so it must know the settings by then.
+        string lastAdded = hasAddedIsolation ? Isolation : Reset;
         RetryTimeout retries = cluster.NewRetryTimeout();
-        while (!OwnIn(await _group.ReadAtCoordinatorAsync(cluster)).ContainsKey(Reset))
+        while (!OwnIn(await _group.ReadAtCoordinatorAsync(cluster)).ContainsKey(lastAdded))
         {
-            retries.ThrowIfExpired($"the group's coordinator does not know its {Reset} yet");
+            retries.ThrowIfExpired($"the group's coordinator does not know its {lastAdded} yet");
             await Task.Delay(RetryTimeout.Backoff, cluster.Stop);
         }
     }
 
-    private async Task AddMissingAsync(KafkaCluster cluster)
+    // A group works without this setting, and an administrator may have prepared it without. So a refusal must not stop the worker.
+    private async Task<bool> TryAddIsolationAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
     {
-        IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
+        string effect = $"The group {group} also gets records of aborted transactions, because";
+        if (known.All(row => row.Name != Isolation))
+        {
+            warn($"{effect} the brokers do not know {Isolation}. With newer ones, run: {KnownGroupSettings.IsolationCommand(group)}");
+            return false;
+        }
+
+        try
+        {
+            await _group.AlterAsync(cluster, [(Isolation, ReadCommitted)]);
+            return true;
+        }
+        catch (ClientException e) when (e.Error != KafkaError.None && !e.IsRetriable())
+        {
+            warn($"{effect} this user cannot add {Isolation} ({e.Error}). "
+                + $"Let an administrator run: {KnownGroupSettings.IsolationCommand(group)}");
+            return false;
+        }
+    }
+
+    private async Task AddMissingAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
+    {
         Dictionary<string, string?> present = OwnIn(known);
         WarnOfOtherValues(present);
         Dictionary<string, string> missing = MissingBeside(present);
@@ -50,7 +76,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         {
             throw new ClientException(
                 $"The group {group} lacks settings, and this user may not add them ({e.Error}). Let an administrator run:"
-                + CommandsFor(missing));
+                + CommandsFor(missing, present));
         }
     }
 
@@ -100,7 +126,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
             string allow = ShellCommand.LineWithName(["acl", "allow"], user ?? "USER", "--operation", "DescribeConfigs", "--group", group);
             throw new ClientException(
                 $"This user may not read the settings of the group {group}. Let an administrator run:{OnNewLine(allow)}"
-                + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]))}");
+                + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]), present: [])}");
         }
     }
 
@@ -137,8 +163,10 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
             : $"The brokers do not know the setting {unknown}. Configure the group {group} yourself, and set ConfigureGroup = false.");
     }
 
-    private string CommandsFor(Dictionary<string, string> settings)
+    private string CommandsFor(Dictionary<string, string> missing, Dictionary<string, string?> present)
     {
+        Dictionary<string, string> settings = new(missing);
+        if (!present.ContainsKey(Isolation)) settings.TryAdd(Isolation, ReadCommitted);
         string configure = OnNewLine(CommandFor(settings));
         if (LetterTopicIn(settings) is not { } letters) return configure;
         return OnNewLine(StartTopics.CommandFor(letters, LetterPartitions, LetterTopicSettings)) + configure;

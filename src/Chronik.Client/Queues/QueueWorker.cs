@@ -26,12 +26,15 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
 
     public ClientTelemetry? Telemetry { get; init; }
 
-    /// <summary>Null while the queue is read.</summary>
-    public string? FindProblem()
+    /// <summary>Null while the queue is read, and its jobs get done.</summary>
+    public QueueProblem? FindProblem()
     {
+        QueueMember? member = _member;
         string? cause = _failed.Task.Exception?.InnerException?.Message
-            ?? (_member is { } member ? member.Problem : _whyUnprepared ?? "the worker is not running");
-        return cause is null ? null : $"{share.Topic} cannot be read in the group {share.Group}: {cause}";
+            ?? (member is null ? _whyUnprepared ?? "the worker is not running" : member.Problem);
+        return cause is null
+            ? member?.Jobs.FindProblem()?.In(share)
+            : new QueueProblem($"{share.Topic} cannot be read in the group {share.Group}: {cause}", IsStopped: true);
     }
 
     /// <summary>Ends when it is stopped, or throws an error that no retry cures. Either way, waits for the running jobs.</summary>
@@ -68,23 +71,19 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
     private async Task RunJobsAsync(QueueMember member, CancellationToken stop, CancellationToken abort)
     {
         _member = member;
-        List<Task> running = [];
         while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
         {
-            if (member.Jobs.TryTake(out Task changed) is { } job) running.Add(Task.Run(() => RunJobAsync(member, job, abort), abort));
+            Job? job = member.Jobs.TryTake(out Task changed);
+            if (job is not null) _ = Task.Run(() => RunJobAsync(member, job, abort), CancellationToken.None);
             else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop).Quietly();
-
-            // Removing the finished tasks after each job would take quadratic time. So they are removed only when the list is over twice as
-            // long as the number of jobs that may run, or when its oldest task has finished.
-            bool isSweepDue = running.Count / 2 > share.MaxJobs || running is [{ IsCompleted: true }, ..];
-            if (isSweepDue) running.RemoveAll(task => task.IsCompleted);
         }
 
         member.Jobs.Close();
 
         // Waits until the jobs end or are aborted. Aborted jobs then get a short time to react.
-        await Task.WhenAll(running).WaitAsync(abort).Quietly();
-        await Task.WhenAll(running).WaitAsync(CancelTimeout, CancellationToken.None).Quietly();
+        await member.Jobs.WaitForRunningAsync(abort).Quietly();
+        using CancellationTokenSource reaction = new(CancelTimeout);
+        await member.Jobs.WaitForRunningAsync(reaction.Token).Quietly();
         await member.StopAsync();
         _member = null;
     }
@@ -96,10 +95,10 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         limit.CancelAfter(share.MaxLockTime);
         JobCall call = await read(job);
         Exception? failure = call.Failure ?? await HandleAsync(job, call, limit.Token, abort);
+        Telemetry?.OnJobEnded(share, began, failure);
         if (failure is null) member.Jobs.FinishJob(job, JobAnswer.Accept);
         else if (failure == call.Failure) member.RetryUnreadable(job, failure);
         else member.Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
-        Telemetry?.OnJobEnded(share, began, failure);
     }
 
     /// <summary>Returns why the job has failed; null if it is done.</summary>

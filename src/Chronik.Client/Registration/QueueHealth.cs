@@ -9,7 +9,7 @@ internal sealed class QueueHealth : IHealthCheck
 {
     private const string Name = "chronik-queues";
 
-    private readonly ConcurrentQueue<Func<string?>> _queues = new();
+    private readonly ConcurrentQueue<Func<QueueProblem?>> _queues = new();
 
     /// <summary>The check runs only if the application calls AddHealthChecks, before or after this.</summary>
     public static void AddOnce(IServiceCollection services)
@@ -19,12 +19,16 @@ internal sealed class QueueHealth : IHealthCheck
             options.Registrations.Add(new(Name, provider => provider.GetRequiredService<QueueHealth>(), failureStatus: null, ["ready"])));
     }
 
-    /// <param name="findProblem">Returns null while the queue is read.</param>
-    public void Watch(Func<string?> findProblem) => _queues.Enqueue(findProblem);
+    /// <param name="findProblem">Returns null while the queue is read, and its jobs get done.</param>
+    public void Watch(Func<QueueProblem?> findProblem) => _queues.Enqueue(findProblem);
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        string problems = string.Join("; ", _queues.Select(findProblem => findProblem()).OfType<string>());
-        return Task.FromResult(problems.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, problems));
+        QueueProblem[] problems = [.. _queues.Select(findProblem => findProblem()).OfType<QueueProblem>()];
+        if (problems.Length == 0) return Task.FromResult(HealthCheckResult.Healthy());
+
+        // Failing jobs usually have their cause elsewhere. A service that still takes requests must not lose them for that.
+        HealthStatus status = problems.Any(problem => problem.IsStopped) ? context.Registration.FailureStatus : HealthStatus.Degraded;
+        return Task.FromResult(new HealthCheckResult(status, string.Join("; ", problems.Select(problem => problem.Cause))));
     }
 }

@@ -45,6 +45,9 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     /// <summary>True if the record was delivered again while the job ran.</summary>
     public bool HasComeAgain { get; set; }
 
+    /// <summary>True if the job must run alone. See <see cref="Suspects"/>.</summary>
+    public bool IsSuspect { get; set; }
+
     /// <summary>When the member gives the job back, or forgets an answer that it could not send.</summary>
     public Deadline GiveUpAt { get; set; }
 

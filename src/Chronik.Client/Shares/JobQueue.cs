@@ -11,33 +11,38 @@ namespace Chronik.Client;
 /// </remarks>
 internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 {
-    private const int PostponedMax = 1000;
+    private static readonly TimeSpan SuspectExtraWait = 2 * SuspectTurn.LengthMax; // Giving a suspect up would use up its last delivery.
 
     private readonly Lock _lock = new();
     private readonly Signal _changed = new();
     private readonly Dictionary<JobKey, Job> _jobs = [];
     private readonly Queue<Job> _waiting = new();
+    private readonly Suspects _suspects = new(SuspectTurn.OfProcess, TimeProvider.System);
+    private readonly HungJobs _hung = new(options, warn);
+    private readonly PostponedJobs _postponed = new(options, warn);
+    private readonly FailureStreak _failures = new(TimeProvider.System);
+    private Job? _lastSuspect; // The last one that was admitted.
     private Deadline _nextBeginDeadline; // MaxLockTime after a job last began. Until then, no waiting job is given up.
     private long _acquired; // The jobs that count against MaxTotal.
-    private int _running;
-    private int _postponed;
+    private int _running; // The jobs that have a place. Abandoned ones have none.
+    private int _openFetches;
     private bool _wantsJobs; // True while the application waits for a job.
     private bool _isClosed;
-
-    /// <summary>How many records a reader should acquire. Other members can do the jobs that this one cannot begin.</summary>
-    public int Room
-    {
-        get
-        {
-            lock (_lock) return _wantsJobs && _waiting.Count == 0 && _postponed < PostponedMax ? FreePlaces : 0;
-        }
-    }
 
     public bool HasJobs
     {
         get
         {
-            lock (_lock) return _waiting.Count + _postponed + _running > 0;
+            lock (_lock) return _waiting.Count + _postponed.Count + _running > 0;
+        }
+    }
+
+    /// <summary>How many jobs have begun and not ended, including the abandoned ones.</summary>
+    public int Handlers
+    {
+        get
+        {
+            lock (_lock) return _running + _hung.Abandoned;
         }
     }
 
@@ -68,6 +73,58 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         }
     }
 
+    private bool IsSuspectWaiting => _lastSuspect is { IsSuspect: true, State: JobState.Waiting, Answer: null };
+
+    /// <summary>Returns how many records a reader should acquire. If any, the reader calls <see cref="EndFetch"/> afterwards.</summary>
+    public int BeginFetch()
+    {
+        lock (_lock)
+        {
+            // Other members can do the jobs that this one cannot begin.
+            if (!_wantsJobs || _waiting.Count > 0 || _postponed.IsFull || FreePlaces <= 0) return 0;
+            if (_suspects.IsOneRunning || _suspects.IsMakingRoom(_running)) return 0;
+            _openFetches++;
+            return FreePlaces;
+        }
+    }
+
+    public void EndFetch()
+    {
+        lock (_lock)
+        {
+            _openFetches--;
+            if (IsSuspectWaiting) _changed.Set();
+        }
+    }
+
+    /// <summary>Lets last deliveries run alone from now on.</summary>
+    public void SetDeliveryLimit(int limit)
+    {
+        lock (_lock) _suspects.DeliveryLimit = limit;
+    }
+
+    /// <summary>Why the member gets no work done; null if it does, or has none.</summary>
+    public QueueProblem? FindProblem()
+    {
+        lock (_lock) return PostponedJobs.FindProblem(_jobs.Values) ?? _hung.FindProblem() ?? _failures.FindProblem(HasJobs);
+    }
+
+    /// <summary>Completes when no job runs. Abandoned jobs do not count.</summary>
+    public async Task WaitForRunningAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            Task changed;
+            lock (_lock)
+            {
+                if (_running == 0) return;
+                changed = _changed.Next;
+            }
+
+            await changed.WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Begins the next job. If there is none, asks the readers for more.</summary>
     /// <param name="changed">If there is no job: completes when another call makes sense.</param>
     public Job? TryTake(out Task changed)
@@ -75,9 +132,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         lock (_lock)
         {
             int waitingBefore = _waiting.Count;
-            Job? job = _running < options.MaxJobs ? BeginNext() : null;
+            Job? job = _running < options.MaxJobs && !_suspects.IsOneRunning ? BeginNext() : null;
 
-            // Wake the readers only if Room may have grown: the application has just begun to wait, or BeginNext has dropped waiting jobs.
+            // Wake the readers only if they may fetch now: the application has just begun to wait, or BeginNext has dropped waiting jobs.
             if (job is null && (!_wantsJobs || waitingBefore > _waiting.Count)) _changed.Set();
             _wantsJobs = job is null;
             changed = _changed.Next;
@@ -113,7 +170,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         string? exception = cause is null ? null : ShareAnswer.TextOf(cause);
         lock (_lock)
         {
-            _running--;
+            FreePlace(job);
+            if (job.Answer is null) NoteResult(job, answer, exception); // Otherwise it was overdue, and has counted as failed.
+
             // The failure belongs to the earlier delivery, so it must not use up the new one.
             if (answer == JobAnswer.Release && job is { HasComeAgain: true, Lock.IsHeld: true, Answer: null })
             {
@@ -132,14 +191,15 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     }
 
     /// <summary>Lets a running job wait again after a pause. It keeps its lock, and other jobs take its place.</summary>
-    public async Task PostponeAsync(Job job, TimeSpan pause)
+    /// <param name="cause">Why the job cannot begin; null if nothing has failed.</param>
+    public async Task PostponeAsync(Job job, TimeSpan pause, Exception? cause = null)
     {
+        string? exception = cause is null ? null : ShareAnswer.TextOf(cause);
         lock (_lock)
         {
-            _running--;
-            _postponed++;
-            if (_postponed == PostponedMax && job.PostponedFor == TimeSpan.Zero)
-                warn($"{options.Topic}: {PostponedMax} records cannot be deserialized at the moment, so this member takes no more");
+            FreePlace(job);
+            _postponed.Add(job);
+            if (exception is not null) _failures.OnFailed(job.Key, $"an error of the deserializer: {exception}");
             job.State = JobState.Postponed;
             job.PostponedFor += pause;
             if (!job.Lock.IsHeld) LoseLock(job);
@@ -149,18 +209,21 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         await Task.Delay(pause).ConfigureAwait(false);
         lock (_lock)
         {
-            _postponed--;
+            _postponed.Remove(job);
             Enqueue(job);
         }
     }
 
-    /// <summary>Takes the records that a reader has acquired. Returns them to a leader that allows it, if the member is full.</summary>
+    /// <summary>Takes the records that a reader has acquired. Returns them to a leader that allows it, if they cannot begin.</summary>
     /// <returns>False if it returns any.</returns>
-    public bool Add(ShareLeaderReader holder, IEnumerable<Job> acquired, ShareFetcher session)
+    public bool Add(ShareLeaderReader holder, List<Job> acquired, ShareFetcher session)
     {
         lock (_lock)
         {
             bool keepsAll = true;
+
+            // A suspect comes first, so that its neighbours are returned in its place.
+            if (acquired.FindIndex(_suspects.Includes) is > 0 and int at) (acquired[0], acquired[at]) = (acquired[at], acquired[0]);
             foreach (Job fresh in acquired)
             {
                 bool isKnown = _jobs.TryGetValue(fresh.Key, out Job? known) && !IsGivenBack(known);
@@ -173,17 +236,7 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 job.Lock.Delivery = fresh.DeliveryCount;
                 job.HasComeAgain = job.State == JobState.Running;
                 job.Lock.Extend(holder, session.LockTime);
-                if (isKnown) continue;
-                if (session.KeepsLocks && FreePlaces <= 0)
-                {
-                    job.Answer = JobAnswer.Return;
-                    job.GiveUpAt = job.Lock.End;
-                    keepsAll = false;
-                    continue;
-                }
-
-                _acquired++;
-                Enqueue(job);
+                if (!isKnown) keepsAll &= Admit(job, mayReturn: session.KeepsLocks);
             }
 
             return keepsAll;
@@ -233,6 +286,10 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
                 if (job.GiveUpAt.HasPassed) GiveUp(job);
                 if (job.State == JobState.Running && job.Lock.End.HasPassed) job.Cancel();
             }
+
+            int abandoned = _hung.Abandon();
+            _running -= abandoned;
+            if (abandoned > 0 || IsSuspectWaiting) _changed.Set();
         }
     }
 
@@ -296,10 +353,41 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 
     private static bool IsGivenBack(Job job) => job.Answer is JobAnswer.Release or JobAnswer.Return;
 
+    /// <summary>Returns false if the job goes back to its leader.</summary>
+    private bool Admit(Job job, bool mayReturn)
+    {
+        job.GiveUpAt = job.Lock.End;
+        if (_hung.HangsAlways(job.Key))
+        {
+            Fail(job, $"Earlier deliveries still run after MaxLockTime = {options.MaxLockTime}.");
+            return false;
+        }
+
+        job.IsSuspect = _suspects.Includes(job);
+        if (mayReturn && !CanBeginSoon(job))
+        {
+            job.Answer = JobAnswer.Return;
+            return false;
+        }
+
+        if (job.IsSuspect) _lastSuspect = job;
+        _acquired++;
+        Enqueue(job);
+        return true;
+    }
+
+    // A crash also costs the waiting jobs a delivery. So neither a suspect nor its neighbours should wait in the member.
+    private bool CanBeginSoon(Job job)
+    {
+        if (_suspects.IsOneRunning || IsSuspectWaiting) return false;
+        if (job.IsSuspect && _suspects.MustMakeRoom(job, _running + _waiting.Count)) return false;
+        return FreePlaces > 0;
+    }
+
     private void Enqueue(Job job)
     {
         job.State = JobState.Waiting;
-        job.GiveUpAt = Deadline.In(options.MaxLockTime);
+        job.GiveUpAt = Deadline.In(job.IsSuspect ? options.MaxLockTime + SuspectExtraWait : options.MaxLockTime);
         if (_isClosed) job.Answer = JobAnswer.Return;
         _waiting.Enqueue(job);
         _wantsJobs = false;
@@ -308,8 +396,10 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
 
     private Job? BeginNext()
     {
-        while (_waiting.TryDequeue(out Job? job))
+        while (_waiting.TryPeek(out Job? job))
         {
+            if (job is { IsSuspect: true, Answer: null } && !CanRunAlone(job)) return null;
+            _waiting.Dequeue();
             if (job.Lock.End.HasPassed) LoseLock(job);
             if (!job.Lock.IsHeld || job.Lock.Holder != job.Lock.ConfirmedBy) // The leader may have released the record.
             {
@@ -318,7 +408,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
             }
 
             if (job.Answer is not null) continue;
+            if (_running == 0) _failures.OnIdleEnded();
             _running++;
+            _suspects.OnBegun(job);
             job.State = JobState.Running;
             job.GiveUpAt = Deadline.In(options.MaxLockTime);
             _nextBeginDeadline = job.GiveUpAt;
@@ -328,6 +420,39 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         return null;
     }
 
+    private bool CanRunAlone(Job suspect)
+    {
+        if (_suspects.MustMakeRoom(suspect, _running)) return false;
+        bool hasOpenRequests = _openFetches > 0 || HasAnswers;
+        return !hasOpenRequests || !_suspects.MayAwaitRequests();
+    }
+
+    private void FreePlace(Job job)
+    {
+        if (!_hung.OnEnded(job)) _running--;
+        _suspects.OnStopped(job);
+    }
+
+    private void NoteResult(Job job, JobAnswer answer, string? exception)
+    {
+        if (answer == JobAnswer.Accept)
+        {
+            _failures.OnDone();
+            _suspects.OnDone();
+            return;
+        }
+
+        _failures.OnFailed(job.Key, exception);
+        if (answer == JobAnswer.Release) _suspects.OnFailed(job);
+    }
+
+    private void Fail(Job job, string timeout)
+    {
+        job.Answer = JobAnswer.Release;
+        job.Exception = ShareAnswer.TextOf(new TimeoutException(timeout));
+        NoteResult(job, JobAnswer.Release, job.Exception);
+    }
+
     // For an overdue job: forgets it if no reader has it, and releases its record unless it has an answer or may still begin.
     private void GiveUp(Job job)
     {
@@ -335,8 +460,9 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
         if (job.Answer is not null) return;
         bool mayStillBegin = job.State != JobState.Running && !_nextBeginDeadline.HasPassed;
         if (mayStillBegin) return;
-        job.Answer = JobAnswer.Release;
-        job.Exception = ShareAnswer.TextOf(new TimeoutException($"The job has no answer after MaxLockTime = {options.MaxLockTime}."));
+        Fail(job, $"The job has no answer after MaxLockTime = {options.MaxLockTime}.");
+        if (job.State == JobState.Running) _hung.OnOverdue(job);
+        _suspects.OnStopped(job);
         warn($"{options.Topic}-{job.Record.Partition}: the record at offset {job.Record.Offset} has no answer after "
             + $"MaxLockTime = {options.MaxLockTime}, so its delivery has failed");
     }

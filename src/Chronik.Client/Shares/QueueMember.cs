@@ -19,6 +19,7 @@ internal sealed class QueueMember
         _consumer = new(dialer, IDialer.AnswerTimeout, options, text => Problems.Warn(text), failure => Problems.Report(failure))
         {
             WarnsOfSkippedRecords = true,
+            IsolatesSuspects = true,
         };
         _running = Task.Run(RunAsync);
     }
@@ -54,16 +55,25 @@ internal sealed class QueueMember
             Problems.Warn($"{Options.Topic}-{job.Key.Partition}: offset {job.Key.Offset} is unreadable, so {result}: {failure.Message}");
 
         // PostponedFor is the sum of the job's pauses so far. Using it as the next pause gives an exponential backoff.
+        TimeSpan pause = TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks));
         if (givesUp) Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
-        else _ = Jobs.PostponeAsync(job, TimeSpan.FromTicks(Math.Clamp(job.PostponedFor.Ticks, PauseMin.Ticks, PauseMax.Ticks)));
+        else _ = Jobs.PostponeAsync(job, pause, failure);
     }
 
     private async Task RunAsync()
     {
         using CancellationTokenSource stop = new();
-        Task running = _consumer.RunAsync(stop.Token);
-        await _stopRequested.Task;
-        await stop.CancelAsync();
-        await running;
+        SpareThreads.Watch(Jobs);
+        try
+        {
+            Task running = _consumer.RunAsync(stop.Token);
+            await _stopRequested.Task;
+            await stop.CancelAsync();
+            await running;
+        }
+        finally
+        {
+            SpareThreads.Unwatch(Jobs);
+        }
     }
 }

@@ -4,27 +4,34 @@ namespace Chronik.Client;
 /// Keeps a member in its share group, and runs a reader for each leader of its partitions. The readers put the acquired records into <see
 /// cref="Jobs"/>, from which the application takes its work.
 /// </summary>
+/// <remarks>Heartbeats have a loop of their own: a silent coordinator must not keep locks from their new leader.</remarks>
 /// <param name="timeout">How long to wait for an answer.</param>
 /// <param name="report">Gets each failure, on any thread. The member always tries again, so the caller decides when to stop.</param>
 internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptions options, Action<string> warn, Action<Exception> report)
 {
-    private static readonly TimeSpan HeartbeatPauseMax = TimeSpan.FromSeconds(1); // Short, because heartbeats bring new partitions.
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan DeadlineInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProblemDelay = TimeSpan.FromSeconds(10); // Longer than a change of leaders.
 
     private readonly Dictionary<(int Leader, Guid Topic), (ShareLeaderReader Reader, Task Running)> _readers = [];
+    private readonly Rounds _lookups = new();
     private volatile ShareLeaderReader[] _readersIfComplete = []; // All readers; empty while a partition has no reader.
-    private volatile TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously); // Renewed in each round.
+    private volatile ShareAssignment? _assignment; // Null until the member has joined, and may fetch.
     private volatile string? _lastFailure;
+    private volatile bool _hasHeartbeatFailed;
+    private Deadline _heartbeatMissedAt = Deadline.In(ProblemDelay);
     private Deadline _problemAt = Deadline.In(ProblemDelay);
-    private volatile ShareGroupMember? _member;
 
     public ShareOptions Options => options;
 
     public bool WarnsOfSkippedRecords { get; init; }
 
-    public bool HasJoined => _member is { HasJoined: true };
+    /// <summary>True if the application's code runs the jobs, and so may crash the process. See <see cref="Suspects"/>.</summary>
+    public bool IsolatesSuspects { get; init; }
+
+    public bool HasJoined => _assignment is not null;
+
+    public KnownGroupSettings GroupSettings { get; } = new(options, warn);
 
     public JobQueue Jobs { get; } = new(options, warn);
 
@@ -40,7 +47,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     public string NameOf(int partition) => $"{options.Topic}-{partition}";
 
     /// <summary>Lets the member look up the leaders soon.</summary>
-    public void FindLeaders() => _failed.TrySetResult();
+    public void FindLeaders() => _lookups.OnFailure();
 
     public void Warn(string problem) => warn(problem);
 
@@ -58,24 +65,19 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         await using CancellationTokenRegistration leaving = stop.Register(() => abort.CancelAfter(LeaveTimeout));
         using KafkaCluster cluster = new(dialer, timeout, abort.Token);
         NewGroupCheck? check = WarnsOfSkippedRecords ? new(dialer, options, warn) : null;
-        ShareGroupMember member = _member = new(cluster, options.Group, options.Topic, options.WorkerName, check);
-        TopicLeaders leaders = new(cluster, options.Topic, timeout);
+        ShareGroupMember member = new(cluster, options.Group, options.Topic, options.WorkerName, check);
+        using LeaderLookup leaders = new(dialer, options.Topic, timeout, abort.Token);
         await using Timer deadlines = new(_ => Jobs.CheckDeadlines(), null, DeadlineInterval, DeadlineInterval);
-        TimeSpan backoff = RetryTimeout.Backoff;
+        Task heartbeats = StayInGroupAsync(cluster, member, stop);
         while (!stop.IsCancellationRequested)
         {
-            // The second step runs even if the heartbeat fails, because leaders serve a member also while its coordinator is away.
-            TimeSpan pause = HeartbeatPauseMax;
-            await AttemptAsync(async () => pause = Shorter(await member.HeartbeatAsync(), pause), stop);
             await AttemptAsync(FollowLeadersAsync, stop);
+            if (await _lookups.PauseAsync(Rounds.PauseMax, stop)) leaders.Invalidate();
+            else NoteGoodRound();
 
-            // A failure ends the pause early, but less so with each further one.
-            await Task.WhenAll(_failed.Task, Task.Delay(backoff, stop)).WaitAsync(pause, stop).Quietly();
-            bool hasFailed = _failed.Task.IsCompleted;
-            _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            backoff = hasFailed ? Shorter(backoff * 2, HeartbeatPauseMax) : RetryTimeout.Backoff;
-            if (hasFailed) leaders.Invalidate();
-            else NoteGoodRound(member);
+            // A frozen leader closes no connection. Its successor may be known long before a request to it times out.
+            foreach (((int leader, _), (ShareLeaderReader reader, Task running)) in _readers)
+                if (reader.IsSilent && !running.IsCompleted) leaders.Invalidate(leader);
         }
 
         await Task.WhenAll(_readers.Values.Select(one => one.Running));
@@ -88,34 +90,63 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         }
 
         if (Jobs.HasAnswers) WarnOfLastAnswers();
+        await heartbeats;
         await member.LeaveAsync().Quietly(); // If this fails, the coordinator removes the member after its session timeout.
 
         async Task FollowLeadersAsync()
         {
-            ILookup<int, int> byLeader = await leaders.GroupByLeaderAsync([.. member.Partitions.Union(Jobs.LockedPartitions)]);
-            foreach (int partition in byLeader.SelectMany(led => led)) leaders.OnSuccess(partition); // It no longer counts as failing.
-            UpdateReaders(cluster, member, leaders.TopicId, byLeader, stop);
+            if (_assignment is not { } assignment) return;
+            ILookup<int, int> byLeader = await leaders.GroupByLeaderAsync([.. assignment.Partitions.Union(Jobs.LockedPartitions)]);
+            UpdateReaders(cluster.Pool, member, assignment, leaders, byLeader, stop);
         }
     }
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private async Task StayInGroupAsync(KafkaCluster cluster, ShareGroupMember member, CancellationToken stop)
+    {
+        Rounds rounds = new();
+        while (!stop.IsCancellationRequested)
+        {
+            TimeSpan pause = Rounds.PauseMax;
+            _hasHeartbeatFailed = !await AttemptAsync(async () => pause = await HeartbeatAsync(cluster, member), stop);
+            if (_hasHeartbeatFailed) rounds.OnFailure();
+            await rounds.PauseAsync(pause, stop);
+        }
+    }
+
+    private async Task<TimeSpan> HeartbeatAsync(KafkaCluster cluster, ShareGroupMember member)
+    {
+        TimeSpan pause = await member.HeartbeatAsync();
+        _heartbeatMissedAt = Deadline.In(ProblemDelay);
+        if (!member.HasJoined) return pause;
+
+        // Before the first fetch, which may already bring a suspect.
+        await GroupSettings.RefreshAsync(cluster);
+        if (IsolatesSuspects) Jobs.SetDeliveryLimit(GroupSettings.DeliveryLimit);
+        if (ReferenceEquals(_assignment, member.Assignment)) return pause;
+        _assignment = member.Assignment;
+        _lookups.Wake();
+        return pause;
+    }
 
     private void WarnOfLastAnswers() =>
         warn($"{options.Topic}: the last answers have not reached their leader, so their records may come again");
 
-    private void NoteGoodRound(ShareGroupMember member)
+    private void NoteGoodRound()
     {
-        bool lacksLeader = member.Partitions.Count > 0 && _readersIfComplete.Length == 0;
+        if (_hasHeartbeatFailed || _assignment is not { } assignment) return;
+        bool lacksLeader = assignment.Partitions.Count > 0 && _readersIfComplete.Length == 0;
         if (lacksLeader || _readersIfComplete.Any(reader => reader.IsSilent)) return;
-        _problemAt = Deadline.In(ProblemDelay);
+        _problemAt = _heartbeatMissedAt;
         _lastFailure = null;
     }
 
-    private async Task AttemptAsync(Func<Task> step, CancellationToken stop)
+    /// <summary>Returns false if the step has failed.</summary>
+    private async Task<bool> AttemptAsync(Func<Task> step, CancellationToken stop)
     {
         try
         {
             await step();
+            return true;
         }
         catch (TopicRecreatedException e)
         {
@@ -125,13 +156,17 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         {
             if (!stop.IsCancellationRequested) Report(e);
         }
+
+        return false;
     }
 
     /// <param name="byLeader">The assigned partitions, and those in which the member still has locks.</param>
     private void UpdateReaders(
-        KafkaCluster cluster, ShareGroupMember member, Guid topicId, ILookup<int, int> byLeader, CancellationToken stop)
+        ConnectionPool pool, ShareGroupMember member, ShareAssignment assignment, LeaderLookup leaders, ILookup<int, int> byLeader,
+        CancellationToken stop)
     {
-        HashSet<int> assigned = member.TopicId == topicId ? [.. member.Partitions] : [];
+        Guid topicId = leaders.TopicId;
+        HashSet<int> assigned = assignment.TopicId == topicId ? [.. assignment.Partitions] : [];
         foreach (((int Leader, Guid Topic) key, (ShareLeaderReader reader, Task running)) in _readers)
         {
             if (key.Topic != topicId || !byLeader.Contains(key.Leader)) reader.Partitions = [];
@@ -161,7 +196,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             ClientConnection? connection = null;
             try
             {
-                connection = await cluster.Pool.BorrowAsync(cluster.AddressOf(leader));
+                connection = await pool.BorrowAsync(leaders.AddressOf(leader));
                 await reader.RunAsync(new ShareFetcher(connection, member, topicId), stop);
             }
             catch when (stop.IsCancellationRequested && Jobs.TakeDue(reader, out _, out _).Exists(one => !one.Job.Lock.IsMovable))
@@ -172,7 +207,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             {
                 Turns.Remove(reader);
                 Jobs.OnLeaderLost(reader);
-                if (connection is not null) cluster.Pool.Close(connection);
+                if (connection is not null) pool.Close(connection);
             }
         }
     }

@@ -3,6 +3,9 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Client;
 
+/// <summary>The partitions that a member of a share group reads.</summary>
+internal sealed record ShareAssignment(Guid TopicId, IReadOnlyList<int> Partitions);
+
 /// <summary>A member of a share group (KIP-932) that reads one topic. Handles one call at a time.</summary>
 internal sealed class ShareGroupMember(KafkaCluster cluster, string group, string topic, string? name, NewGroupCheck? check)
 {
@@ -11,24 +14,21 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
 
     private readonly CoordinatorConnection _coordinator = new(cluster, group);
     private int _epoch;
-    private volatile bool _hasJoined;
 
     public string Group => group;
 
     public string Id { get; } = MemberIds.Create(name);
 
-    /// <summary>True once the coordinator has accepted the member. Any thread may read it.</summary>
-    public bool HasJoined => _hasJoined;
+    /// <summary>True once the coordinator has accepted the member.</summary>
+    public bool HasJoined { get; private set; }
 
-    public Guid TopicId { get; private set; }
-
-    public IReadOnlyList<int> Partitions { get; private set; } = [];
+    public ShareAssignment Assignment { get; private set; } = new(default, []);
 
     /// <summary>Joins the group, or stays in it. Returns the longest time until the next heartbeat.</summary>
     /// <exception cref="ClientException">The coordinator refuses the member.</exception>
     public async Task<TimeSpan> HeartbeatAsync()
     {
-        if (check is not null && !_hasJoined) await check.BeforeJoinAsync(_coordinator, cluster.Stop);
+        if (check is not null && !HasJoined) await check.BeforeJoinAsync(_coordinator, cluster.Stop);
         ShareGroupHeartbeatRequest request = new() { GroupId = group, MemberId = Id, MemberEpoch = _epoch };
         if (_epoch == 0) request.SubscribedTopicNames = [topic];
         _epoch = 0; // After a failure the member joins again, because a lost answer may have had an assignment.
@@ -38,14 +38,10 @@ internal sealed class ShareGroupMember(KafkaCluster cluster, string group, strin
         if ((KafkaError)answer.ErrorCode is KafkaError.UnknownMemberId or KafkaError.FencedMemberEpoch) return RetryTimeout.Backoff;
         _coordinator.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
         _epoch = answer.MemberEpoch;
-        _hasJoined = true;
+        HasJoined = true;
         if (answer.Assignment is { } assignment)
-        {
-            TopicId = assignment.TopicPartitions.FirstOrDefault()?.TopicId ?? default;
-            Partitions = assignment.TopicPartitions.FirstOrDefault()?.Partitions ?? [];
-        }
-
-        if (check is not null && Partitions.Count > 0) await check.BeforeFetchAsync(_coordinator, cluster.Stop);
+            Assignment = assignment.TopicPartitions is [var first, ..] ? new(first.TopicId, first.Partitions) : new(default, []);
+        if (check is not null && Assignment.Partitions.Count > 0) await check.BeforeFetchAsync(_coordinator, cluster.Stop);
         return TimeSpan.FromMilliseconds(answer.HeartbeatIntervalMs);
     }
 

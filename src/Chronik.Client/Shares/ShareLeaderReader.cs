@@ -52,7 +52,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
                 due.Clear();
             }
 
-            if (!isStopping && MayFetch(fetcher, out int waitMs) && _jobs.Room is > 0 and int room)
+            if (!isStopping && MayFetch(fetcher, out int waitMs) && _jobs.BeginFetch() is > 0 and int room)
                 await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, BusyWaitMs) : waitMs);
             else if (due.Count > 0) await sender.SendAsync(due);
             else if (isStopping || (Partitions.Length == 0 && !holdsLocks)) break;
@@ -72,17 +72,28 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 
     private async Task FetchAsync(ShareFetcher fetcher, AnswerSender sender, List<DueAnswer> due, int room, int waitMs)
     {
-        // A slow reader usually loses its turn. With MaxTotal it must keep it: two fetches at once could acquire too many records.
-        if (consumer.Options.MaxTotal is not null && !fetcher.KeepsLocks) consumer.Turns.Hold(this);
-        ShareFetchResponse response = await fetcher.FetchAsync(Partitions, room, waitMs, due.Select(one => one.Answer));
-        ShareFetchResponse.PartitionData[] all = [.. response.Responses.SelectMany(topic => topic.Partitions)];
+        ShareFetchResponse response;
+        ShareFetchResponse.PartitionData[] all;
         List<ShareAnswer> gaps = [];
-        List<Job> jobs = [.. all.Where(one => one.AcquiredRecords.Count > 0).SelectMany(one => JobsOf(one, gaps))];
+        List<Job> jobs;
+        bool keepsAll;
+        try
+        {
+            // A slow reader usually loses its turn. With MaxTotal it must keep it: two fetches at once could acquire too many records.
+            if (consumer.Options.MaxTotal is not null && !fetcher.KeepsLocks) consumer.Turns.Hold(this);
+            response = await fetcher.FetchAsync(Partitions, room, waitMs, due.Select(one => one.Answer));
+            all = [.. response.Responses.SelectMany(topic => topic.Partitions)];
+            jobs = [.. all.Where(one => one.AcquiredRecords.Count > 0).SelectMany(one => JobsOf(one, gaps))];
 
-        // The results come first, because a released record may be among the new jobs.
-        await sender.HandleResultsAsync(due, all.Where(one => one.AcknowledgeErrorCode != 0).ToDictionary(
-            one => one.PartitionIndex, one => new AnswerError(Refusal.OfLeader(one.AcknowledgeErrorCode), one.AcknowledgeErrorMessage)));
-        bool keepsAll = _jobs.Add(this, jobs, fetcher);
+            // The results come first, because a released record may be among the new jobs.
+            await sender.HandleResultsAsync(due, AnswerErrorsIn(all));
+            keepsAll = _jobs.Add(this, jobs, fetcher);
+        }
+        finally
+        {
+            _jobs.EndFetch();
+        }
+
         bool hasJobs = jobs.Count + gaps.Count > 0;
         _hasBacklog = jobs.Count >= room || !keepsAll;
         if (_hasBacklog && keepsAll) await LingerAsync(jobs);
@@ -90,6 +101,10 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
         if (gaps.Count > 0) await fetcher.AcknowledgeAsync(gaps);
         PlanNextFetch(all, hasJobs, response.ThrottleTimeMs, isPolling: waitMs == 0 && !fetcher.KeepsLocks);
     }
+
+    private static Dictionary<int, AnswerError> AnswerErrorsIn(ShareFetchResponse.PartitionData[] all) =>
+        all.Where(one => one.AcknowledgeErrorCode != 0).ToDictionary(
+            one => one.PartitionIndex, one => new AnswerError(Refusal.OfLeader(one.AcknowledgeErrorCode), one.AcknowledgeErrorMessage));
 
     private async Task LingerAsync(List<Job> jobs)
     {
@@ -121,12 +136,15 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             for (long offset = range.FirstOffset; offset <= range.LastOffset; offset++)
                 deliveryCounts[offset] = range.DeliveryCount;
         List<Job> jobs = [];
-        new FetchedPartition(partition, From: 0, (data.Records as MemoryRecords)?.Memory ?? default).Read((in _, in record) =>
+        bool hasTransactions = false;
+        new FetchedPartition(partition, From: 0, (data.Records as MemoryRecords)?.Memory ?? default).Read((in batch, in record) =>
         {
+            hasTransactions |= batch.IsTransactional;
             if (deliveryCounts.Remove(record.Offset.Value, out int count))
                 jobs.Add(new Job(topicId, ReadRecord.Of(partition, record), count));
             return deliveryCounts.Count > 0;
         });
+        if (hasTransactions) consumer.GroupSettings.OnTransactionalRecord();
         gaps.AddRange(deliveryCounts.Keys.Select(offset => new ShareAnswer(partition, offset, JobAnswer.Gap)));
         return jobs;
     }

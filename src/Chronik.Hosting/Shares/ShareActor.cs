@@ -22,6 +22,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     private readonly UnansweredJobs _unanswered;
     private Job? _jobAtParent; // The job whose message the parent handles at the moment.
     private Job? _jobBeingRead; // The job that is being deserialized.
+    private Deadline _parentOverdueAt;
     private bool _isDraining;
 
     public ShareActor(ShareOptions options, MessageFactory messages)
@@ -45,10 +46,8 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         });
         Receive<QueueChanged>(next => next.Incarnation == _incarnation, _ => TakeNext());
         Receive<ActorIdentity>(handled => _incarnation.Equals(handled.MessageId), _ => TakeNext());
-        Receive<JobRead>(read => read.Incarnation == _incarnation, read => Deliver(read.Message));
-
-        // Forgets the jobs that the queue has answered by itself, because the parent took longer than MaxLockTime.
-        Receive<Tick>(_ => _unanswered.Release(job => job.Answer is not null));
+        Receive<JobRead>(read => read.Incarnation == _incarnation, OnRead);
+        Receive<Tick>(_ => OnTick());
         Receive<Drain>(_ =>
         {
             _isDraining = true;
@@ -103,7 +102,32 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         else ReadAsync(_jobBeingRead).PipeTo(Self);
     }
 
-    private async Task<JobRead> ReadAsync(Job job) => new(_incarnation, await _messages.ReadAsync(job.Record, job.DeliveryCount));
+    private void OnTick()
+    {
+        // Forgets the jobs that the queue has answered by itself, because the parent took longer than MaxLockTime.
+        _unanswered.Release(job => job.Answer is not null);
+        if (_jobBeingRead is { Answer: not null }) TakeNext(); // Its deserializer hangs.
+        if (FindProblem()?.In(_member.Options) is { } problem) IActorCluster.Of(Context.System).Health.OnReadFailed(problem.Cause);
+    }
+
+    private QueueProblem? FindProblem() => _jobAtParent is not null && _parentOverdueAt.HasPassed
+        ? new($"{Context.Parent.Path} hangs in one message for longer than maxLockTime = {_member.Options.MaxLockTime}", IsStopped: true)
+        : _member.Jobs.FindProblem();
+
+    private async Task<JobRead> ReadAsync(Job job) => new(_incarnation, job, await _messages.ReadAsync(job.Record, job.DeliveryCount));
+
+    private void OnRead(JobRead read)
+    {
+        if (read.Job == _jobBeingRead)
+        {
+            Deliver(read.Message);
+            return;
+        }
+
+        // The deserializer took longer than MaxLockTime, so this delivery has failed.
+        if (read.Message.Failure is null) Traces.EndSpan(read.Message.Span, SpanError.NotAcknowledged);
+        _member.Jobs.FinishJob(read.Job, JobAnswer.Release);
+    }
 
     private void Deliver(ReadMessage read)
     {
@@ -118,6 +142,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
         _unanswered.Add(job, read.Span);
         _jobAtParent = job;
+        _parentOverdueAt = Deadline.In(_member.Options.MaxLockTime);
         _parentErrors.TakeLastException(); // Discards any earlier exception, which is not about this job.
         Context.Parent.Tell(read.Message);
         Context.Parent.Tell(new Identify(_incarnation));
@@ -130,7 +155,8 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
 
     private sealed record QueueChanged(Guid Incarnation) : IDeadLetterSuppression;
 
-    private sealed record JobRead(Guid Incarnation, ReadMessage Message) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+    private sealed record JobRead(Guid Incarnation, Job Job, ReadMessage Message)
+        : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     private sealed record Tick;
 

@@ -9,17 +9,17 @@ namespace Chronik.Metadata;
 public static class GroupConfigs
 {
     internal const string ShareLockDuration = "share.record.lock.duration.ms";
-    internal const string ShareDeliveryCount = "share.delivery.count.limit";
+    internal const string ShareDeliveryCount = QueueKeys.DeliveryLimit;
     internal const string ShareMaxLocks = "share.partition.max.record.locks";
     internal const string ShareReset = QueueKeys.Reset;
-    internal const string ShareIsolation = "share.isolation.level";
+    internal const string ShareIsolation = QueueKeys.Isolation;
     internal const string ShareRenewal = "share.renew.acknowledge.enable";
     internal const string ShareBackoff = QueueKeys.Backoff;
     internal const string ShareBackoffMax = "share.retry.backoff.max.ms";
     internal const string StreamsStandbys = "streams.num.standby.replicas";
     internal const string StreamsDelay = "streams.initial.rebalance.delay.ms";
     internal const string Latest = "latest";
-    internal const string ReadCommitted = "read_committed";
+    internal const string ReadCommitted = QueueKeys.ReadCommitted;
     private const string Earliest = "earliest";
     private const string ByDuration = "by_duration:";
     private const int HeartbeatsPerSession = 3; // The minimum. With fewer, one lost heartbeat could end the session.

@@ -36,7 +36,7 @@ public sealed class ClientQueueTests(BrokerFixture broker)
     public async Task The_settings_of_a_group_stay()
     {
         await broker.OutputAsync("group config tuned share.auto.offset.reset=latest share.retry.backoff.ms=0");
-        await broker.OutputAsync("group config tuned errors.deadletterqueue.topic.name=dlq.own");
+        await broker.OutputAsync("group config tuned errors.deadletterqueue.topic.name=dlq.own share.isolation.level=read_uncommitted");
         Dictionary<string, string?> before = await SettingsOfAsync("tuned");
         await using WorkerApp app = await ClientApp.StartAsync(
             Servers, one => one.AddQueue<Mail, MailHandler>("tuned", "tuned", o => o.GroupSettings["share.retry.backoff.ms"] = "5s"));

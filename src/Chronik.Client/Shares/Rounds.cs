@@ -1,0 +1,31 @@
+namespace Chronik.Client;
+
+/// <summary>The pauses between the rounds of one loop. Any thread may end a pause.</summary>
+internal sealed class Rounds
+{
+    public static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1); // Short, because a round may bring new partitions or leaders.
+
+    private volatile TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TimeSpan _backoff = RetryTimeout.Backoff;
+
+    /// <summary>Ends the pause early, but less so with each further failure.</summary>
+    public void OnFailure() => _failed.TrySetResult();
+
+    /// <summary>Ends the pause at once.</summary>
+    public void Wake() => _woken.TrySetResult();
+
+    /// <summary>Returns true if something has failed since the last pause.</summary>
+    public async Task<bool> PauseAsync(TimeSpan longest, CancellationToken stop)
+    {
+        Task retry = Task.WhenAll(_failed.Task, Task.Delay(_backoff, stop));
+        await Task.WhenAny(retry, _woken.Task).WaitAsync(Shorter(longest, PauseMax), stop).Quietly();
+        bool hasFailed = _failed.Task.IsCompleted;
+        if (hasFailed) _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _backoff = hasFailed ? Shorter(_backoff * 2, PauseMax) : RetryTimeout.Backoff;
+        return hasFailed;
+    }
+
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+}

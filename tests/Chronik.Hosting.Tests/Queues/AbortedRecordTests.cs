@@ -1,0 +1,108 @@
+using System.Net;
+using System.Net.Sockets;
+using Chronik.Cli.Tests;
+using Chronik.Hosting.Tests;
+using Confluent.Kafka;
+
+namespace Chronik.Client.Tests;
+
+public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    private readonly TestQueue _queue = new(broker);
+
+    [Theory]
+    [InlineData("", "committed")]
+    [InlineData("share.isolation.level=read_uncommitted", "aborted")]
+    public async Task An_aborted_record_is_a_job_only_if_the_group_asks_for_it(string setting, string expected)
+    {
+        await FillAsync(setting);
+        await using ChronikClient client = new(_queue.Servers);
+        using CancellationTokenSource stop = new(Eventually.Timeout);
+        string? first = null;
+        await client.ProcessAsync<string>(_queue.Name, _queue.Name, (job, _) =>
+        {
+            first ??= job.Value;
+            return stop.CancelAsync();
+        }, cancellationToken: stop.Token);
+        Assert.Equal(expected, first);
+    }
+
+    [Fact]
+    public async Task A_worker_that_changes_no_group_warns_once_when_it_meets_a_transaction()
+    {
+        await FillAsync(setting: "");
+        await using WorkerApp app = await _queue.StartAsync(_ => Task.CompletedTask, places: 1);
+        await Eventually.TrueAsync(() => _queue.Runs == "aborted1 committed1");
+        Assert.Single(app.Log.Lines, line => line.Contains(KnownGroupSettings.IsolationCommand(_queue.Name), StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", "aborted\n", true)]
+    [InlineData("share.isolation.level=read_uncommitted", "aborted\n", false)]
+    [InlineData("share.isolation.level=read_committed", "committed\n", false)]
+    public async Task The_command_warns_unless_the_group_has_chosen(string setting, string first, bool warns)
+    {
+        await FillAsync(setting);
+        Answer answer = await broker.RunAsync($"consume {_queue.Name} --share-group {_queue.Name} -n 1 --follow");
+        Assert.Equal((0, first, warns), (answer.Code, answer.Output, answer.Errors.Contains("share.isolation.level=read_committed")));
+    }
+
+    [Fact]
+    public async Task A_broker_that_does_not_know_the_isolation_level_gets_the_other_settings()
+    {
+        List<string> warnings = [];
+        using KafkaCluster cluster = new(new OlderDialer(_queue.Servers), Eventually.Timeout, default);
+        await new GroupSetup(_queue.Name, _queue.Name, new Dictionary<string, string>(), user: null, warnings.Add).ApplyAsync(cluster);
+        Assert.Contains("the brokers do not know share.isolation.level", Assert.Single(warnings));
+        string settings = await broker.OutputAsync($"group config {_queue.Name}");
+        Assert.Matches(@"share.auto.offset.reset\s+earliest", settings);
+        Assert.Matches(@"share.isolation.level\s+read_uncommitted", settings);
+    }
+
+    private async Task FillAsync(string setting)
+    {
+        await _queue.CreateAsync(setting);
+        ProducerConfig config = new() { BootstrapServers = _queue.Servers, TransactionalId = _queue.Name };
+        using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
+        producer.InitTransactions(Eventually.Timeout);
+        foreach (string end in (string[])["aborted", "committed"])
+        {
+            producer.BeginTransaction();
+            await producer.ProduceAsync(_queue.Name, new() { Value = end });
+            if (end == "aborted") producer.AbortTransaction();
+            else producer.CommitTransaction();
+        }
+    }
+
+    /// <summary>In this broker's answers, the setting has another name.</summary>
+    private sealed class OlderDialer(string server) : IDialer
+    {
+        public IEnumerable<string> First => [server];
+
+        public string AdviceForFirst => "";
+
+        public string AdviceForNamed => "";
+
+        public string AddressOf(int id, string host, int port) => server;
+
+        public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
+        {
+            Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            await socket.ConnectAsync(IPEndPoint.Parse(address), stop);
+            RenamingStream stream = new(socket);
+            return new ClientConnection(address, "worker", stream, stream, timeout, stop);
+        }
+    }
+
+    /// <summary>The client asks for an answer's whole body at once.</summary>
+    private sealed class RenamingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+    {
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            await using NetworkStream plain = new(Socket, ownsSocket: false);
+            await plain.ReadExactlyAsync(buffer, cancellationToken);
+            if (buffer.Span.IndexOf("share.isolation.level"u8) is >= 0 and int at) buffer.Span[at] = (byte)'x';
+            return buffer.Length;
+        }
+    }
+}
