@@ -48,6 +48,12 @@ internal sealed class QueueMember
     /// </summary>
     public void RetryUnreadable(Job job, Exception failure)
     {
+        if (failure is SiblingException)
+        {
+            Jobs.FinishJob(job, JobAnswer.Accept);
+            return;
+        }
+
         bool areBytesWrong = failure is FormatException or JsonException or InvalidDataException or RejectRecordException;
         bool givesUp = areBytesWrong || job.PostponedFor >= Options.MaxLockTime;
         string result = givesUp ? $"its delivery {job.DeliveryCount} has failed" : "it is tried again";

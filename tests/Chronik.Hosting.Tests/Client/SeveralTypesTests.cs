@@ -85,6 +85,20 @@ public sealed class SeveralTypesTests(BrokerFixture broker)
     }
 
     [Fact]
+    public async Task A_queue_of_Hosting_accepts_siblings_without_its_handler()
+    {
+        await using ChronikClient client = ClientApp.Connect(Servers, "hosted-mixed", 1);
+        await broker.Broker.ConfigureGroupAsync("hosted-mixed", ("share.auto.offset.reset", "earliest"));
+        await client.SendAsync("hosted-mixed", new OrderCancelled("sibling"));
+        await client.SendAsync("hosted-mixed", new OrderPlaced("own"));
+        TaskCompletionSource<OrderPlaced?> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using WorkerApp app = await WorkerApp.StartAsync(services => services.AddChronikQueue<OrderPlaced>(
+            Servers, "hosted-mixed", "hosted-mixed", (job, _, _) => Task.FromResult(first.TrySetResult(job.Value))));
+        Assert.Equal(new("own"), await first.Task.WaitAsync(Eventually.Timeout));
+        Assert.DoesNotContain(app.Log.Lines, line => line.Contains("unreadable", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_queue_of_Hosting_names_a_lost_member_at_its_start()
     {
         await using WorkerApp app = await WorkerApp.StartAsync(services =>
