@@ -143,8 +143,11 @@ public static class ChronikHostingExtensions
         ChronikQueueOptions options = new();
         configure?.Invoke(options);
         options.Check(bootstrapServers);
-        ShareOptions share =
-            new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = options.Connection.EffectiveWorkerName };
+        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime)
+        {
+            WorkerName = options.Connection.EffectiveWorkerName,
+            AddsIsolation = true,
+        };
         services.TryAddSingleton<QueueTypes>();
         return QueueService.Add(services, provider =>
         {

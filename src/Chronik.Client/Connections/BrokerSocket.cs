@@ -98,7 +98,7 @@ internal sealed class BrokerSocket(string clientId)
         }
     }
 
-    /// <summary>Lets the closing of the opened socket drop the bytes that have not arrived, which the system would send for minutes.</summary>
+    /// <summary>Lets the socket drop its unsent bytes when it is closed. The system would go on sending them for minutes.</summary>
     public void DropUnsent()
     {
         try

@@ -72,7 +72,7 @@ internal sealed class ClientConnection(
     public async ValueTask<bool> ServesAsync(ApiKey api, short version) =>
         (await GreetAsync()).ApiKeys.Exists(one => one.ApiKey == (short)api && one.MinVersion <= version && version <= one.MaxVersion);
 
-    /// <summary>Sends a request, and returns the answer. Unless the connection is shared, its bytes are valid until the next request.</summary>
+    /// <summary>Sends a request, and returns the answer. Without sharing, its bytes are valid until the next request.</summary>
     /// <param name="patience">How long to wait for this answer, after the earlier ones; null for the connection's timeout.</param>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
     /// <exception cref="ClientException">The answer is not that of a Kafka broker.</exception>

@@ -33,7 +33,7 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
     /// <summary>An unused connection is closed after this time, before the broker does so (connections.max.idle.ms).</summary>
     public TimeSpan MaxIdle { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Opens connections that the caller owns. They, too, are closed when idle, and not tried while their broker is away.</summary>
+    /// <summary>Opens connections that the caller owns. They, too, are closed when idle, and not tried during an outage.</summary>
     public IDialer Own => new Dialer(dialer, OpenOwnAsync);
 
     public IDialer For(Traffic traffic) => new Dialer(dialer, (address, stop) => GetAsync(address, traffic, stop).AsTask());
@@ -49,7 +49,8 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
             dial = _dials.GetValueOrDefault((address, traffic));
             if (dial?.Open is { } open) return open;
             outage = _outages.GetValueOrDefault(address);
-            if (dial is null or { Result.IsCompleted: true }) dial = outage is { End.HasPassed: false } ? null : StartDial(address, traffic);
+            if (dial is null or { Result.IsCompleted: true })
+                dial = outage is { End.HasPassed: false } ? null : StartDial(address, traffic);
         }
 
         if (outage is null) return await dial!.Result.WaitAsync(stop);

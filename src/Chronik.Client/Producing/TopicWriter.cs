@@ -200,7 +200,7 @@ internal sealed class TopicWriter : IAsyncDisposable
             await ((Task)step.WaitAsync(SweepInterval)).Quietly();
             if (step.IsCompleted) break;
             if (isLookup) _stop.Token.ThrowIfCancellationRequested(); // A send notices that itself, and must end before its batches do.
-            if (isLookup && silentAt.HasPassed) _lookupFailure ??= FailureOf(new ConnectionLostException(null, "no broker answers in time"));
+            if (isLookup && silentAt.HasPassed) _lookupFailure ??= FailureOf(new ConnectionLostException(null, "no broker answers"));
             Sweep(isLookup ? _producer : null);
         }
 

@@ -15,10 +15,14 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
     private readonly SettingsOwner _group = new(ConfigResourceKind.Group, options.Group);
     private volatile IReadOnlyList<SettingRow>? _rows;
     private Deadline _nextRead;
+    private bool _mayAddIsolation = options.AddsIsolation;
     private int _hasWarned;
 
     public int DeliveryLimit =>
         int.TryParse(Find(QueueKeys.DeliveryLimit)?.Value, CultureInfo.InvariantCulture, out int limit) ? limit : DefaultDeliveryLimit;
+
+    private bool HasChosenIsolation =>
+        Find(QueueKeys.Isolation) is { } isolation && (isolation.Source == _group.OwnSource || isolation.Value == QueueKeys.ReadCommitted);
 
     public static string IsolationCommand(string group) =>
         ShellCommand.Line(["group", "config", group, $"{QueueKeys.Isolation}={QueueKeys.ReadCommitted}"]);
@@ -30,6 +34,8 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
         try
         {
             _rows = await _group.ReadAsync(cluster);
+            if (_mayAddIsolation && Find(QueueKeys.Isolation) is not null && !HasChosenIsolation) await AddIsolationAsync(cluster);
+            _mayAddIsolation = false;
             _nextRead = Deadline.In(MaxAge);
         }
         catch (Exception e)
@@ -43,12 +49,29 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
     /// <summary>The member has got a record of a transaction. Warns once, unless the group has chosen its isolation. Thread-safe.</summary>
     public void OnTransactionalRecord()
     {
-        SettingRow? isolation = Find(QueueKeys.Isolation);
-        if (isolation?.Source == _group.OwnSource || isolation?.Value == QueueKeys.ReadCommitted) return;
-        if (Interlocked.Exchange(ref _hasWarned, 1) == 1) return;
+        if (HasChosenIsolation || Interlocked.Exchange(ref _hasWarned, 1) == 1) return;
         warn($"{options.Topic} has records of transactions. The group {options.Group} also gets the aborted ones, "
-            + $"{(isolation is null ? "if" : "because")} it has no {QueueKeys.Isolation}. "
+            + $"{(Find(QueueKeys.Isolation) is null ? "if" : "because")} it has no {QueueKeys.Isolation}. "
             + $"To skip them, run: {IsolationCommand(options.Group)}");
+    }
+
+    private async Task AddIsolationAsync(KafkaCluster cluster)
+    {
+        try
+        {
+            await _group.AlterAsync(cluster, [(QueueKeys.Isolation, QueueKeys.ReadCommitted)]);
+        }
+        catch (ClientException e) when (!e.IsRetriable())
+        {
+            return; // Most topics have no transactions, so the warning waits for the first one.
+        }
+
+        // The brokers learn of the change at about the same time, and the first fetch must come after that.
+        for (RetryTimeout retries = cluster.NewRetryTimeout(); ; await Task.Delay(RetryTimeout.Backoff, cluster.Stop))
+        {
+            _rows = await _group.ReadAtCoordinatorAsync(cluster);
+            if (HasChosenIsolation || !retries.AllowsRetry()) return;
+        }
     }
 
     private SettingRow? Find(string name) => _rows?.FirstOrDefault(row => row.Name == name);

@@ -7,7 +7,7 @@ internal sealed class Rounds
 
     private volatile TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TimeSpan _backoff = RetryTimeout.Backoff;
+    private int _failures;
 
     /// <summary>Ends the pause early, but less so with each further failure.</summary>
     public void OnFailure() => _failed.TrySetResult();
@@ -18,12 +18,12 @@ internal sealed class Rounds
     /// <summary>Returns true if something has failed since the last pause.</summary>
     public async Task<bool> PauseAsync(TimeSpan longest, CancellationToken stop)
     {
-        Task retry = Task.WhenAll(_failed.Task, Task.Delay(_backoff, stop));
+        Task retry = Task.WhenAll(_failed.Task, Task.Delay(RetryTimeout.BackoffAfter(_failures + 1), stop));
         await Task.WhenAny(retry, _woken.Task).WaitAsync(Shorter(longest, PauseMax), stop).Quietly();
         bool hasFailed = _failed.Task.IsCompleted;
         if (hasFailed) _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _backoff = hasFailed ? Shorter(_backoff * 2, PauseMax) : RetryTimeout.Backoff;
+        _failures = hasFailed ? _failures + 1 : 0;
         return hasFailed;
     }
 

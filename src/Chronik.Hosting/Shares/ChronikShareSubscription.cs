@@ -37,7 +37,7 @@ public static class ChronikShareSubscription
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxLockTime, TimeSpan.FromSeconds(1));
-        ShareOptions options = new(topic, group, maxRecords, maxLockTime);
+        ShareOptions options = new(topic, group, maxRecords, maxLockTime) { AddsIsolation = true };
         return Akka.Actor.Props.Create(() => new ShareActor(options, messages));
     }
 }

@@ -28,7 +28,8 @@ public sealed class FaultyNetworkTests(BrokerFixture broker) : IClassFixture<Bro
     public async Task Each_key_keeps_its_order_and_each_answer_is_true()
     {
         List<Outcome[]> outcomes = [];
-        foreach (int[] together in Enumerable.Range(1, Seeds).Chunk(SeedsAtOnce)) outcomes.AddRange(await Task.WhenAll(together.Select(RunAsync)));
+        foreach (int[] together in Enumerable.Range(1, Seeds).Chunk(SeedsAtOnce))
+            outcomes.AddRange(await Task.WhenAll(together.Select(RunAsync)));
         Assert.Equal(Enum.GetValues<Outcome>(), outcomes.SelectMany(one => one).Distinct().Order()); // The faults have had their effect.
     }
 
@@ -104,7 +105,8 @@ public sealed class FaultyNetworkTests(BrokerFixture broker) : IClassFixture<Bro
         async Task SendOneAsync(string topic, string? key, int number, int limitMs)
         {
             using CancellationTokenSource limit = new(limitMs);
-            outcomes[number] = await Record.ExceptionAsync(() => client.SendAsync(topic, $"{key} {number}", new() { Key = key }, limit.Token)) switch
+            Task send = client.SendAsync(topic, $"{key} {number}", new() { Key = key }, limit.Token);
+            outcomes[number] = await Record.ExceptionAsync(() => send) switch
             {
                 null => Outcome.Written,
                 ChronikException { MayBeWritten: false } => Outcome.NotWritten,
@@ -131,6 +133,6 @@ public sealed class FaultyNetworkTests(BrokerFixture broker) : IClassFixture<Bro
         }
 
         foreach ((int number, Outcome outcome) in outcomes.Where(one => one.Value != Outcome.InDoubt))
-            Assert.True(stored.Contains(number) == (outcome == Outcome.Written), $"seed {seed}: the answer {outcome} to send {number} is wrong");
+            Assert.True(stored.Contains(number) == (outcome == Outcome.Written), $"seed {seed}: send {number} is not {outcome}");
     }
 }

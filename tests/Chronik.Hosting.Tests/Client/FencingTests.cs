@@ -32,7 +32,8 @@ public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFix
         await SendUntilWrittenAsync("2");
         await network.DeliverLateAsync();
 
-        Assert.Equal(["1", "2"], (await broker.OutputAsync($"consume {topic}")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
+        string stored = await broker.OutputAsync($"consume {topic}");
+        Assert.Equal(["1", "2"], stored.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct());
 
         async Task<ChronikException?> FailureOfAsync(string value) =>
             (ChronikException?)await Record.ExceptionAsync(() => client.SendAsync(topic, value));
@@ -52,7 +53,8 @@ public sealed class FencingTests(BrokerFixture broker) : IClassFixture<BrokerFix
         first.Tell(new Produce<string>(Key: null, "abandoned"));
         await Eventually.TrueAsync(() => network.LateRequests > 0);
         await first.GracefulStop(Eventually.Timeout);
-        await app.System.ActorOf(ChronikProducer<string>.Props("heir")).Ask<Produced>(new Produce<string>(Key: null, "later"), Eventually.Timeout);
+        IActorRef second = app.System.ActorOf(ChronikProducer<string>.Props("heir"));
+        await second.Ask<Produced>(new Produce<string>(Key: null, "later"), Eventually.Timeout);
         await network.DeliverLateAsync();
 
         Assert.Equal("later\n", await broker.OutputAsync("consume heir"));

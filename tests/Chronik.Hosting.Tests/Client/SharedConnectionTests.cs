@@ -111,9 +111,11 @@ public sealed class SharedConnectionTests(BrokerFixture broker) : IClassFixture<
         ClientConnection lookups = await shared.GetAsync(network.Address, Traffic.Lookups, default);
         network.Decide = _ => new TaskCompletionSource<Fate>().Task;
 
-        Task[] asked = [writes.AskAsync(new ApiVersionsRequest(), 0, TimeSpan.FromMilliseconds(50)), writes.AskAsync(new ApiVersionsRequest(), 0)];
+        ApiVersionsRequest request = new();
+        Task[] asked = [writes.AskAsync(request, version: 0, TimeSpan.FromMilliseconds(50)), writes.AskAsync(request, version: 0)];
 
-        foreach (Task one in asked) Assert.Contains("no answer within", (await Assert.ThrowsAsync<ConnectionLostException>(() => one)).Message);
+        foreach (Task one in asked)
+            Assert.Contains("no answer within", (await Assert.ThrowsAsync<ConnectionLostException>(() => one)).Message);
         Assert.Contains("no answer within", await lookups.Closed.WaitAsync(Eventually.Timeout));
     }
 

@@ -1,5 +1,4 @@
 using Chronik.Cli.Tests;
-using Chronik.Hosting.Tests;
 
 namespace Chronik.Client.Tests;
 

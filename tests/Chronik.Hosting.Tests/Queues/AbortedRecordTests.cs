@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Chronik.Cli.Tests;
 using Chronik.Hosting.Tests;
 using Confluent.Kafka;
+using Microsoft.Extensions.Logging;
 
 namespace Chronik.Client.Tests;
 
@@ -27,12 +28,24 @@ public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<Bro
         Assert.Equal(expected, first);
     }
 
+    [Theory]
+    [InlineData("", "committed1")]
+    [InlineData("share.isolation.level=read_uncommitted", "aborted1 committed1")]
+    public async Task A_queue_of_Hosting_does_the_same(string setting, string runs)
+    {
+        await FillAsync(setting);
+        await using WorkerApp app = await _queue.StartAsync(_ => Task.CompletedTask, places: 1);
+        await Eventually.TrueAsync(() => _queue.Runs.Contains("committed", StringComparison.Ordinal));
+        Assert.Equal(runs, _queue.Runs);
+    }
+
     [Fact]
     public async Task A_worker_that_changes_no_group_warns_once_when_it_meets_a_transaction()
     {
         await FillAsync(setting: "");
-        await using WorkerApp app = await _queue.StartAsync(_ => Task.CompletedTask, places: 1);
-        await Eventually.TrueAsync(() => _queue.Runs == "aborted1 committed1");
+        await using WorkerApp app = await ClientApp.StartAsync(
+            _queue.Servers, chronik => chronik.AddQueue<string, Counter>(_queue.Name, _queue.Name, queue => queue.ConfigureGroup = false));
+        await Eventually.TrueAsync(() => app.Log.Lines.Count(line => line.Contains(Counter.Done, StringComparison.Ordinal)) == 2);
         Assert.Single(app.Log.Lines, line => line.Contains(KnownGroupSettings.IsolationCommand(_queue.Name), StringComparison.Ordinal));
     }
 
@@ -71,6 +84,17 @@ public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<Bro
             await producer.ProduceAsync(_queue.Name, new() { Value = end });
             if (end == "aborted") producer.AbortTransaction();
             else producer.CommitTransaction();
+        }
+    }
+
+    private sealed class Counter(ILogger<Counter> log) : IJobHandler<string>
+    {
+        public const string Done = "a job is done";
+
+        public Task HandleAsync(Job<string> job, CancellationToken cancellationToken)
+        {
+            log.Warn(Done);
+            return Task.CompletedTask;
         }
     }
 
