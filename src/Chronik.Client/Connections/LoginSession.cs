@@ -41,7 +41,7 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
         catch (ClientException e)
         {
             // A broker also refuses a right login here, if it names another user than before. A new connection decides.
-            throw new IOException(e.Message);
+            throw new IOException($"a login cannot be renewed with another user or a wrong secret, so it needs a new one ({e.Message})");
         }
     }
 

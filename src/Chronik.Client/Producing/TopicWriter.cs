@@ -57,6 +57,8 @@ internal sealed class TopicWriter : IAsyncDisposable
 
     public WriteFailure Stopped => new(WriteFailureKind.Disconnected, $"{_topic}: the producer has stopped");
 
+    private WriteFailure Deleted => new(WriteFailureKind.TimedOut, $"{_topic}: the topic was deleted during the write");
+
     public void Add(PendingRecord record)
     {
         if (record.Reserve(_buffer) is { } full) record.Fail(full);
@@ -134,9 +136,9 @@ internal sealed class TopicWriter : IAsyncDisposable
 
     private async Task<TopicInfo?> CreateTopicAsync()
     {
-        // Records that have a partition were meant for a topic that was deleted since, and whose settings are unknown.
-        bool needsSettings = _waiting.HasAssigned || _waiting.NeedSettings;
-        Task<bool> creating = _cluster.TryCreateTopicAsync(ConnectionsFor(Traffic.Changes), _topic, needsSettings);
+        // The records in the partitions of a deleted topic also decide whether a topic without settings would do.
+        if (!_cluster.IsConfigured(_topic)) _waiting.Unassign(_producer, Deleted);
+        Task<bool> creating = _cluster.TryCreateTopicAsync(ConnectionsFor(Traffic.Changes), _topic, _waiting.NeedSettings);
         if (!await SweepUntilAsync(creating, isLookup: true)) return null;
         return await SweepUntilAsync(_cluster.FindTopicAsync(_connections, _topic), isLookup: true)
             ?? throw new ClientException($"{_topic}: a broker does not know this topic") { IsTemporary = true };
@@ -154,8 +156,7 @@ internal sealed class TopicWriter : IAsyncDisposable
         }
 
         // The new topic may have other partitions, and may lack a setting that a record needs.
-        if (topic.Id != _producer.Topic.Id)
-            _waiting.Unassign(_producer, new(WriteFailureKind.TimedOut, $"{_topic} was deleted and created again"));
+        if (topic.Id != _producer.Topic.Id) _waiting.Unassign(_producer, Deleted);
         _producer.Update(topic);
         _producer.Compression = _options.CodecFor(topic);
         return _producer;

@@ -13,8 +13,6 @@ internal sealed class WaitingRecords(string topic, WriteOptions options, TopicHe
 
     public bool IsEmpty => _unassigned.Count + _partitions.Count == 0;
 
-    public bool HasAssigned => _partitions.Count > 0;
-
     public bool NeedSettings => _unassigned.Any(record => record.NeedsSettings);
 
     /// <summary>Takes the records for the next lookup or request.</summary>

@@ -73,11 +73,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
                 Timestamp = record.Time,
                 DeliveryCount = acquired.DeliveryCount,
             };
-            return new JobCall(span, Failure: null, async stop =>
-            {
-                await handler(job, stop);
-                stop.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
-            });
+            return new JobCall(span, Failure: null, stop => handler(job, stop));
         }
         catch (SiblingException sibling)
         {
@@ -88,7 +84,8 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
                     share.Group, typeof(T), share.Topic, sibling.Actual);
             }
 
-            return new JobCall(span, Failure: null, _ => Task.CompletedTask);
+            Traces.EndSpan(span);
+            return new JobCall(span, sibling, Handle: null);
         }
         catch (Exception e)
         {

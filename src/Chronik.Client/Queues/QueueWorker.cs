@@ -95,7 +95,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         limit.CancelAfter(share.MaxLockTime);
         JobCall call = await read(job);
         Exception? failure = call.Failure ?? await HandleAsync(job, call, limit.Token, abort);
-        Telemetry?.OnJobEnded(share, began, failure);
+        Telemetry?.OnJobEnded(share, began, failure is SiblingException ? null : failure);
         if (failure is null) member.Jobs.FinishJob(job, JobAnswer.Accept);
         else if (failure == call.Failure) member.RetryUnreadable(job, failure);
         else member.Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);
@@ -108,7 +108,8 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         try
         {
             await call.Handle!(limit);
-            job.LockLost.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
+            limit.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
+            job.LockLost.ThrowIfCancellationRequested(); // Its cancellation reaches the other token a moment later.
             Traces.EndSpan(call.Span);
             return null;
         }

@@ -16,9 +16,10 @@ internal static class BaseTypes
     }
 
     /// <summary>The types whose serializer may serve a value, in that order. Strings and byte arrays take only their own.</summary>
+    /// <remarks>Only the serializer of an abstract type surely knows the derived ones. Another may drop their members.</remarks>
     public static IEnumerable<Type> ForSerializer(Type type)
     {
-        IEnumerable<Type> bases = type == typeof(string) || type == typeof(byte[]) ? [] : Of(type);
+        IEnumerable<Type> bases = type == typeof(string) || type == typeof(byte[]) ? [] : Of(type).Where(one => one.IsAbstract);
         return bases.Prepend(type).Where(one => !one.IsValueType); // Native AOT shares generic code only among reference types.
     }
 }

@@ -27,16 +27,21 @@ internal sealed class JsonValueReader(JsonSerializerOptions json, Type wanted)
             Type? actual = family.TypeOf(tag);
             if (actual?.IsAssignableTo(wanted) == true) return MetadataOf(actual, family);
 
-            // A type that its base does not list has no tag. It may be a view of a listed ancestor, or of a foreign type.
-            bool isListed = family.Members.Any(member => member.TypeDiscriminator is not null && member.DerivedType.IsAssignableTo(wanted));
-            if (!isListed && actual?.IsAssignableFrom(wanted) != false) continue;
+            if (IsViewOf(actual, family)) continue;
             if (actual is not null) sibling = actual;
-            else if (family is { IgnoresUnknown: true, Base: { } root }) sibling = root.Type;
             else unknown = $"The value's {family.Discriminator} is \"{tag}\", which no [JsonDerivedType] on a base of {wanted} names.";
         }
 
         if (sibling is not null) throw new SiblingException(sibling, wanted);
         return unknown is null ? _own : throw new JsonException(unknown);
+    }
+
+    /// <summary>A type that its base does not list has no tag. It is a view of its listed ancestor, or without one, of any type.</summary>
+    private bool IsViewOf(Type? actual, TypeFamily family)
+    {
+        Type[] tagged = [.. family.Members.Where(member => member.TypeDiscriminator is not null).Select(member => member.DerivedType)];
+        if (tagged.Any(one => one.IsAssignableTo(wanted))) return false;
+        return actual is null || actual.IsAssignableFrom(wanted) || !tagged.Any(one => one.IsAssignableFrom(wanted));
     }
 
     private static bool HasTag(JsonPolymorphismOptions options, string discriminator, object tag) =>

@@ -69,6 +69,12 @@ internal static class LostMembers
     private static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always;
 
+    /// <summary>True for a read-only view of a private collection that no property is named after.</summary>
+    private static bool MayExpose(PropertyInfo property, FieldInfo field) =>
+        property.PropertyType is { IsInterface: true } type && type.IsAssignableTo(typeof(IEnumerable))
+        && field.FieldType.IsAssignableTo(type)
+        && !property.DeclaringType!.GetProperties(Public).Any(other => field.Name.Contains(other.Name, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>Goes by the names that the compiler and the usual conventions give to such a field.</summary>
     private static bool HasField(PropertyInfo property)
     {
@@ -80,6 +86,6 @@ internal static class LostMembers
             return property.PropertyType is { IsArray: false } type && type.IsAssignableTo(typeof(ICollection));
         string name = property.Name;
         string[] names = [$"<{name}>k__BackingField", $"<{name}>P", $"_{name}", $"m_{name}", name];
-        return fields.Any(field => names.Contains(field.Name, StringComparer.OrdinalIgnoreCase));
+        return fields.Any(field => names.Contains(field.Name, StringComparer.OrdinalIgnoreCase) || MayExpose(property, field));
     }
 }

@@ -7,7 +7,7 @@ namespace Chronik.Client;
 
 /// <summary>A polymorphic base, with the derived types that its discriminator names.</summary>
 /// <param name="Base">Null if the options have metadata only for the derived types.</param>
-internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, JsonDerivedType[] Members, bool IgnoresUnknown)
+internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, JsonDerivedType[] Members)
 {
     /// <summary>Null if the type is not polymorphic.</summary>
     public static TypeFamily? Of(JsonSerializerOptions json, Type type)
@@ -16,7 +16,7 @@ internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, Json
         {
             if (!json.TryGetTypeInfo(type, out JsonTypeInfo? info)) return FromAttributes(type);
             return info.PolymorphismOptions is { } own
-                ? new(info, own.TypeDiscriminatorPropertyName, [.. own.DerivedTypes], own.IgnoreUnrecognizedTypeDiscriminators)
+                ? new(info, own.TypeDiscriminatorPropertyName, [.. own.DerivedTypes])
                 : null;
         }
         catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
@@ -61,7 +61,7 @@ internal sealed record TypeFamily(JsonTypeInfo? Base, string Discriminator, Json
         JsonDerivedType[] members = [.. type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(MemberOf)];
         if (members.Length == 0) return null;
         JsonPolymorphicAttribute? own = type.GetCustomAttribute<JsonPolymorphicAttribute>(inherit: false);
-        return new(null, own?.TypeDiscriminatorPropertyName ?? "$type", members, own?.IgnoreUnrecognizedTypeDiscriminators == true);
+        return new(null, own?.TypeDiscriminatorPropertyName ?? "$type", members);
     }
 
     private static JsonDerivedType MemberOf(JsonDerivedTypeAttribute attribute) => attribute.TypeDiscriminator switch

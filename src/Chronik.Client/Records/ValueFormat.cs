@@ -18,6 +18,7 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
     private readonly JsonSerializerOptions _json = customJson is null ? Web : Freeze(customJson);
     private readonly ConcurrentDictionary<Type, JsonValueReader> _readers = new();
     private readonly ConcurrentDictionary<Type, bool> _checked = new();
+    private readonly ConcurrentDictionary<Type, bool> _untagged = new();
     private readonly ConcurrentDictionary<string, bool> _named = new();
 
     /// <summary>Whether a value gets its type discriminator even if the caller has not named its base class.</summary>
@@ -35,6 +36,7 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
         if (value is byte[] bytes) return bytes;
         JsonTypeInfo type = JsonTypeOf<T>(value);
         WarnOfLossesOnce(type.Type);
+        if (type.PolymorphismOptions is null) WarnIfUntagged(type.Type);
         return JsonSerializer.SerializeToUtf8Bytes(value, type);
     }
 
@@ -50,7 +52,7 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
             JsonTypeInfo type = _readers.GetOrAdd(typeof(T), static (wanted, json) => new(json, wanted), _json).MetadataFor(bytes);
             return type is JsonTypeInfo<T> own ? JsonSerializer.Deserialize(bytes, own) : (T?)JsonSerializer.Deserialize(bytes, type);
         }
-        catch (Exception e) when (e is not (JsonException or RejectRecordException or OutOfMemoryException))
+        catch (Exception e) when (e is not (JsonException or RejectRecordException) && !MayBeTemporary(e))
         {
             // The same bytes would fail again, for example in the type's constructor. A queue must not wait for that to change.
             throw new JsonException(e.Message, e);
@@ -86,6 +88,20 @@ internal sealed class ValueFormat(JsonSerializerOptions? customJson)
         Warn?.Invoke(
             $"Values of the type {type} may lose data as JSON: {string.Join("; ", losses)}. "
             + "Mark a member that need not arrive with [JsonIgnore].");
+    }
+
+    // A converter may call a service, such as a vault.
+    private static bool MayBeTemporary(Exception failure) =>
+        failure is OutOfMemoryException or IOException or HttpRequestException or TimeoutException or OperationCanceledException;
+
+    private void WarnIfUntagged(Type type)
+    {
+        if (_untagged.ContainsKey(type) || !_untagged.TryAdd(type, true)) return;
+        if (BaseTypes.Of(type).FirstOrDefault(one => TypeFamily.Of(_json, one) is not null) is not { } root) return;
+        string cure = customJson is null ? "Call WithChronikJson, and send it" : "Name it with [JsonDerivedType] there, and send it";
+        Warn?.Invoke(
+            $"Values of the type {type} are written without a discriminator, so a reader of another {root.Name} takes them for its own "
+            + $"type. {cure} as {root.Name}.");
     }
 
     private static bool IsRaw(Type type) => type == typeof(string) || type == typeof(byte[]);

@@ -167,11 +167,13 @@ internal sealed class JobQueue(ShareOptions options, Action<string> warn)
     /// <param name="cause">Why the job has failed. If this was its last delivery, its dead letter says that.</param>
     public void FinishJob(Job job, JobAnswer answer, Exception? cause = null)
     {
-        string? exception = cause is null ? null : ShareAnswer.TextOf(cause);
+        string? exception = cause is null or SiblingException ? null : ShareAnswer.TextOf(cause);
         lock (_lock)
         {
             FreePlace(job);
-            if (job.Answer is null) NoteResult(job, answer, exception); // Otherwise it was overdue, and has counted as failed.
+
+            // An overdue job has counted as failed, and a record of another type says nothing about the handler.
+            if (job.Answer is null && cause is not SiblingException) NoteResult(job, answer, exception);
 
             // The failure belongs to the earlier delivery, so it must not use up the new one.
             if (answer == JobAnswer.Release && job is { HasComeAgain: true, Lock.IsHeld: true, Answer: null })

@@ -50,7 +50,7 @@ internal sealed class QueueMember
     {
         if (failure is SiblingException)
         {
-            Jobs.FinishJob(job, JobAnswer.Accept);
+            Jobs.FinishJob(job, JobAnswer.Accept, failure);
             return;
         }
 

@@ -18,8 +18,11 @@ internal sealed class Rounds
     /// <summary>Returns true if something has failed since the last pause.</summary>
     public async Task<bool> PauseAsync(TimeSpan longest, CancellationToken stop)
     {
-        Task retry = Task.WhenAll(_failed.Task, Task.Delay(RetryTimeout.BackoffAfter(_failures + 1), stop));
-        await Task.WhenAny(retry, _woken.Task).WaitAsync(Shorter(longest, PauseMax), stop).Quietly();
+        // Each wait ends, and so leaves nothing behind on a signal that outlives it.
+        Task end = Task.Delay(Shorter(longest, PauseMax), stop);
+        Task backoff = Task.Delay(RetryTimeout.BackoffAfter(_failures + 1), stop);
+        await Task.WhenAny(_failed.Task, _woken.Task, end);
+        await Task.WhenAny(backoff, _woken.Task, end);
         bool hasFailed = _failed.Task.IsCompleted;
         if (hasFailed) _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -52,6 +52,7 @@ internal sealed class Suspects(SuspectTurn turn, TimeProvider time)
     public bool IsMakingRoom(int otherJobs)
     {
         if (!_isMakingRoom) return false;
+        if (otherJobs > 0) _waitsSince ??= time.GetTimestamp(); // A job may have begun while another queue had the turn.
         bool isStrict = !IsRecent(_lenientSince, LenientTime);
         if (isStrict && otherJobs > 0 && HasWaitedEnough) _lenientSince = time.GetTimestamp();
         int neighbours = IsRecent(_lenientSince, LenientTime) ? _lastDeliveries.Count : otherJobs;

@@ -22,6 +22,20 @@ public sealed class TopicLifeTests(BrokerFixture broker) : IClassFixture<BrokerF
     }
 
     [Fact]
+    public async Task The_first_send_after_a_deletion_treats_the_topic_as_any_missing_one()
+    {
+        await broker.Broker.CreateTopicAsync("versioned", 1, ("key.index", "versions"));
+        await using ChronikClient client = new(Servers);
+        await Task.WhenAll(client.SendAsync("plain", "old"), client.PutAsync("versioned", "k", "old", 0));
+        await broker.OutputAsync("topic delete plain versioned --yes");
+
+        Assert.Equal(0, (await client.SendAsync("plain", "new")).Offset);
+
+        ChronikException failure = await Assert.ThrowsAsync<ChronikException>(() => client.PutAsync("versioned", "k", "new", 1));
+        Assert.Contains("not written. There is no topic versioned", failure.Message);
+    }
+
+    [Fact]
     public async Task A_topic_that_was_created_again_without_versions_takes_no_write_with_one()
     {
         await broker.Broker.CreateTopicAsync("stock", 4, ("key.index", "versions"));

@@ -37,6 +37,33 @@ internal sealed class PaymentSerializer : IRecordSerializer<Payment>
     };
 }
 
+internal sealed record OrderView(string Order) : OrderEvent(Order);
+
+internal record Note(string Text);
+
+internal sealed record UrgentNote(string Text, int Level) : Note(Text);
+
+internal sealed class NoteSerializer : IRecordSerializer<Note>
+{
+    public byte[] Serialize(Note value) => Encoding.UTF8.GetBytes(value.Text);
+
+    public Note Deserialize(ReadOnlySpan<byte> bytes) => new(Encoding.UTF8.GetString(bytes));
+}
+
+internal sealed class SealedNotes : JsonConverter<Note>
+{
+    public override Note Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => throw new TimeoutException();
+
+    public override void Write(Utf8JsonWriter writer, Note value, JsonSerializerOptions options) => throw new TimeoutException();
+}
+
+internal sealed class Shelf
+{
+    private readonly List<int> _items = [];
+
+    public IReadOnlyList<int> Books => _items;
+}
+
 internal sealed class Invoice
 {
     public int Total { get; private set; }
@@ -109,6 +136,33 @@ public sealed partial class ValueTypeTests
         Assert.Equal(new("7"), Read<CardPayment>(values, """{"number":"7"}"""));
         Assert.Throws<IOException>(() => Read<CardPayment>(values, """{"sealed":"Nw=="}"""));
     }
+
+    [Fact]
+    public void The_serializer_of_a_concrete_base_is_not_trusted_with_a_derived_type()
+    {
+        ServiceProvider services = new ServiceCollection().AddSingleton<IRecordSerializer<Note>, NoteSerializer>().BuildServiceProvider();
+        ClientValues values = new(new(JsonSerializerDefaults.Web), services);
+        Assert.True(values.TryRead(values.Write(new UrgentNote("call", 3)), out UrgentNote? read));
+        Assert.Equal(new("call", 3), read);
+    }
+
+    [Fact]
+    public void A_type_that_its_base_does_not_list_reads_records_as_a_view_but_its_sender_is_warned()
+    {
+        Assert.Equal(new("1"), Read<OrderView>(Values(), """{"$type":"placed","order":"1"}"""));
+        List<string> warnings = [];
+        ValueFormat format = new(new(JsonSerializerDefaults.Web)) { FindsBaseClass = true, Warn = warnings.Add };
+        foreach (object value in (object[])[new OrderPlaced("1"), new OrderView("2"), new OrderView("3")]) format.Write(value);
+        Assert.Contains($"{typeof(OrderView)} are written without a discriminator", Assert.Single(warnings));
+    }
+
+    [Fact]
+    public void A_converter_whose_service_is_away_makes_no_record_wrong() =>
+        Assert.Throws<TimeoutException>(() => Read<Note>(Values(json => json.Converters.Add(new SealedNotes())), "{}"));
+
+    [Fact]
+    public void A_view_of_a_private_list_is_named() => Assert.Contains(
+        "Shelf.Books is not read", Assert.Single(JsonTypes.LossesOf(JsonSerializerOptions.Web, typeof(Shelf))));
 
     [Theory]
     [InlineData(typeof(Invoice), "Invoice.Total is not read")]
