@@ -43,6 +43,7 @@ public sealed class ConnectionTests(BrokerFixture broker) : IClassFixture<Broker
             ClientCertificateRequired = true,
             CertificateChainPolicy = new Security.TrustStore([clients.RootCertificate]).NewPolicy(),
         });
+        await server.WriteAsync((byte[])[0, 0, 0, 10, .. new byte[10]]); // An empty answer to ApiVersions, for which the dialer waits.
         using ClientConnection connection = await opening;
         Assert.Equal("CN=shop", server.RemoteCertificate!.Subject);
     }
