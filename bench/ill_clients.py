@@ -23,6 +23,7 @@ from questions import Connection
 LIBRDKAFKA, JAVA, DOTNET = "librdkafka", "Java", "Chronik.Client"
 CLIENTS = [LIBRDKAFKA, JAVA, DOTNET]
 INTERVAL_SECONDS = 0.1
+KCAT_CONSUMER = "kcat-consumer"
 KCAT_LINE_BYTES = 1024  # kcat reads its input in pieces of this size, and would hold shorter lines back.
 KCAT_DELIVERY = re.compile(r"% Message delivered to partition (\d+) \(offset (\d+)\)")
 
@@ -71,6 +72,7 @@ class Clients:
         self.transactions = Flow(1)
         self.groups = {name: cluster.name_at_patient(name.lower()) for name in CLIENTS}
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.kcat_consumer: list[str] = []
         self.threads: list[threading.Thread] = []
         self.stopped = threading.Event()
 
@@ -90,6 +92,7 @@ class Clients:
             self.start(DOTNET, DOTNET, [*steady, self.cluster.name, str(jobs_at_once)])
             for partition in range(PARTITIONS):
                 self.in_background(self.write_to_leader, partition)
+            until("kcat reads", self.kcat_reads)
             for name, flow in flows.items():
                 self.await_flow(name, flow, since=0)
             started = time.monotonic()
@@ -131,7 +134,15 @@ class Clients:
         producer = self.start(LIBRDKAFKA, "kcat-producer", [*kcat, "-P", "-vv", "-K:", "-t", BUSY, "-X", "enable.idempotence=true"])
         self.in_background(self.feed_kcat, producer)
         reading = ["-u", "-X", "auto.offset.reset=earliest", "-f", r"read %p %o %s\n", "-G", self.groups[LIBRDKAFKA], BUSY]
-        self.start(LIBRDKAFKA, "kcat-consumer", [*kcat, *reading])
+        self.kcat_consumer = [*kcat, *reading]
+        self.start(LIBRDKAFKA, KCAT_CONSUMER, self.kcat_consumer)
+
+    def kcat_reads(self) -> bool:
+        """The start of the clients can cause elections. If its coordinator changes just as it gets its partitions, kcat gives up."""
+        has_ended = self.processes[KCAT_CONSUMER].poll() is not None
+        if has_ended and "Not coordinator" in (self.cluster.folder / f"{KCAT_CONSUMER}.txt").read_text():
+            self.start(LIBRDKAFKA, KCAT_CONSUMER, self.kcat_consumer)
+        return self.read[LIBRDKAFKA].count_since(0) > 0
 
     def start_java(self, with_transactions: bool) -> None:
         java = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
