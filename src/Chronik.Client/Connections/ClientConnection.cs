@@ -73,7 +73,7 @@ internal sealed class ClientConnection(
         (await GreetAsync()).ApiKeys.Exists(one => one.ApiKey == (short)api && one.MinVersion <= version && version <= one.MaxVersion);
 
     /// <summary>Sends a request, and returns the answer. Without sharing, its bytes are valid until the next request.</summary>
-    /// <param name="patience">How long to wait for this answer, after the earlier ones; null for the connection's timeout.</param>
+    /// <param name="patience">The time limit, from the answer to the previous request; null for the connection's timeout.</param>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
     /// <exception cref="ClientException">The answer is not that of a Kafka broker.</exception>
     public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version, TimeSpan? patience = null)
@@ -119,7 +119,7 @@ internal sealed class ClientConnection(
     /// <summary>Closes a connection that has failed. Requests that are still waiting fail with this reason.</summary>
     public void GiveUp(string reason) => Close(reason, mayHaveUnsent: true);
 
-    /// <summary>Completes when the connection is closed: by someone else, because nobody uses it, or because of the token.</summary>
+    /// <summary>Closes the connection when it is idle for too long, or the token is cancelled. Completes once it is closed.</summary>
     public async Task CloseWhenIdleAsync(TimeSpan maxIdle, CancellationToken end)
     {
         while (!IsClosed && !end.IsCancellationRequested && maxIdle - IdleFor is { Ticks: > 0 } left)

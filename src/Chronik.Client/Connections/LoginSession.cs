@@ -21,7 +21,7 @@ internal sealed class LoginSession(string address, string clientId, Stream strea
         await ExchangeAsync(await getLogin(stop).ConfigureAwait(false), stop).ConfigureAwait(false);
 
     /// <summary>Logs in again, when that <see cref="IsDue"/>.</summary>
-    /// <exception cref="IOException">The connection cannot be used any more.</exception>
+    /// <exception cref="IOException">The broker has refused the login, or has closed the connection.</exception>
     public async Task LogInAsync(CancellationToken stop)
     {
         // The former login is due after half of its time, so it may still be valid. A request need not wait for a slow vault.

@@ -58,7 +58,7 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
         stop.ThrowIfCancellationRequested();
         if (dial is null) throw CopyOf(outage.Cause);
 
-        // While the dial goes on, the last refusal is not final.
+        // The broker may accept a dial that has not ended, so its earlier refusal is reported as temporary.
         return dial.Open ?? throw CopyOf(dial.Result.Exception?.InnerException ?? new IOException(outage.Cause.Message));
     }
 
@@ -122,17 +122,9 @@ internal sealed class SharedConnections(IDialer dialer, TimeSpan answerTimeout) 
         return connection;
     }
 
-    private sealed class Dialer(IDialer inner, Func<string, CancellationToken, Task<ClientConnection>> open) : IDialer
+    private sealed class Dialer(IDialer inner, Func<string, CancellationToken, Task<ClientConnection>> open) : DelegatingDialer(inner)
     {
-        public IEnumerable<string> First => inner.First;
-
-        public string AdviceForFirst => inner.AdviceForFirst;
-
-        public string AdviceForNamed => inner.AdviceForNamed;
-
-        public string AddressOf(int id, string host, int port) => inner.AddressOf(id, host, port);
-
-        public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) => open(address, stop);
+        public override Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) => open(address, stop);
     }
 
     private sealed record Dial(Task<ClientConnection> Result)

@@ -50,7 +50,7 @@ internal sealed class PartitionQueue(string topic, int partition, TimeSpan timeo
         {
             _lastFailure = new(WriteFailureKind.TimedOut, ProblemOf(result)) { Error = result.Error };
             _failingSince ??= Stopwatch.GetTimestamp();
-            if (IsStuck) health.OnStuck(partition, ProblemOf(result));
+            if (IsStuck) health.OnStuck(partition, _lastFailure.Problem);
             return;
         }
 

@@ -109,7 +109,7 @@ internal sealed class WaitingRecords(string topic, WriteOptions options, TopicHe
 
 internal static class RecordQueues
 {
-    /// <summary>Frees the records that nobody waits for. The others keep their order.</summary>
+    /// <summary>Fails and removes the cancelled records. The remaining records keep their order.</summary>
     public static void DropCancelled(this Queue<PendingRecord> records, string topic)
     {
         for (int left = records.Count; left > 0; left--)

@@ -43,7 +43,7 @@ internal sealed class LeaderLookup : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     /// <summary>Waits for a broker only as long as the lookup has already taken. So slow brokers get more time with each attempt.</summary>
-    private sealed class HastyDialer(IDialer dialer) : IDialer
+    private sealed class HastyDialer(IDialer inner) : DelegatingDialer(inner)
     {
         private static readonly TimeSpan PatienceMin = TimeSpan.FromSeconds(2);
 
@@ -52,29 +52,21 @@ internal sealed class LeaderLookup : IDisposable
         /// <summary>True if the last connection got much more time than the first.</summary>
         public bool WasPatient { get; private set; }
 
-        public IEnumerable<string> First => dialer.First;
-
-        public string AdviceForFirst => dialer.AdviceForFirst;
-
-        public string AdviceForNamed => dialer.AdviceForNamed;
-
-        public string AddressOf(int id, string host, int port) => dialer.AddressOf(id, host, port);
-
         public void BeginLookup()
         {
             _lookupBegan = Stopwatch.GetTimestamp();
             WasPatient = false;
         }
 
-        public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
+        public override async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
         {
             TimeSpan patience = TimeSpan.FromSeconds((int)Stopwatch.GetElapsedTime(_lookupBegan).TotalSeconds);
             WasPatient = patience > PatienceMin;
             if (patience < PatienceMin) patience = PatienceMin;
-            if (patience >= timeout) return await dialer.OpenAsync(address, timeout, stop);
+            if (patience >= timeout) return await Inner.OpenAsync(address, timeout, stop);
 
             // The dialer has its own, longer time limit for TLS and the login.
-            Task<ClientConnection> opening = dialer.OpenAsync(address, patience, stop);
+            Task<ClientConnection> opening = Inner.OpenAsync(address, patience, stop);
             await ((Task)opening).WaitAsync(patience, CancellationToken.None).Quietly();
             if (opening.IsCompleted) return await opening;
             _ = CloseAsync(opening);
