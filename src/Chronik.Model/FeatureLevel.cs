@@ -53,7 +53,7 @@ public static class FeatureLevel
 
     /// <summary>
     /// Level 8: an operator can demote a broker, so that others lead its partitions. Leaders join small objects in the store, and a restore
-    /// point may leave a partition out.
+    /// point may leave a partition out. A share group can keep the order of each key.
     /// </summary>
     public const int Demotable = 8;
 
@@ -75,6 +75,7 @@ public static class FeatureLevel
     internal const int TieredGaps = Demotable; // Records on both sides of a gap may be only in the store.
     internal const int PartialPoints = Demotable;
     internal const int ExactRestores = Demotable;
+    internal const int OrderedShares = Demotable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

@@ -7,6 +7,8 @@ internal static class QueueKeys
     public const string DeliveryLimit = "share.delivery.count.limit";
     public const string Isolation = "share.isolation.level";
     public const string ReadCommitted = "read_committed";
+    public const string Ordering = "share.ordering";
+    public const string ByKey = "key";
     public const string Backoff = "share.retry.backoff.ms";
     public const string LetterTopic = "errors.deadletterqueue.topic.name";
     public const string LetterCopies = "errors.deadletterqueue.copy.record.enable";
