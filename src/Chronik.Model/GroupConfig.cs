@@ -66,6 +66,8 @@ public sealed record GroupConfig
     /// <summary>share.renew.acknowledge.enable: whether a member may ask for more time for a record.</summary>
     public bool ShareAllowsRenewal { get; init; } = true;
 
+    internal bool ShareOrdersByKey { get; init; }
+
     internal int ShareBackoffMs { get; init; }
 
     internal int ShareBackoffMaxMs { get; init; } = 300_000;

@@ -51,6 +51,9 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
     /// <summary>False until this node has reached a controller.</summary>
     public bool HasCurrentConfig => IsConfigured && !Config.MayBeOutdated;
 
+    /// <summary>Monotonic time, not the time of day.</summary>
+    public long NowMs => (long)Node.Time.GetElapsedTime(0).TotalMilliseconds;
+
     public bool IsMetadata => options.Group == PartitionId.Metadata;
 
     public bool Has(ReplicaFault fault) => options.PlantedFault == fault;

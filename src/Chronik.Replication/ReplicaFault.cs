@@ -50,4 +50,7 @@ internal enum ReplicaFault
     TransferWithoutLocks, // A leader hands over before the log has the newest locks of share groups.
     ForgetLocks, // A new leader delivers the records that members hold.
     KeepLocksForever, // The locks that a new leader finds in the log never end.
+    ForgetKeys, // A new leader does not learn the keys of the records that were delivered before.
+    FreeKeysBeforeCommit, // A key's next record is delivered before the end of the last one is committed.
+    FreeKeysSilently, // A commit that frees a key wakes no reader.
 }

@@ -133,6 +133,9 @@ internal sealed record Parameters
     /// <summary>True with a share group that reads all partitions.</summary>
     public bool HasShares { get; init; }
 
+    /// <summary>The share group keeps the order of each key.</summary>
+    public bool HasOrder { get; init; }
+
     /// <summary>True if the share group fetches through the gateway's dispatcher. Not for runs with a store.</summary>
     public bool HasDispatcher { get; init; }
 

@@ -161,6 +161,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Store != BackupFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Replica is ReplicaFault.ForgetLocks or ReplicaFault.KeepLocksForever ? RunKind.Share
+        : Replica is >= ReplicaFault.ForgetKeys and <= ReplicaFault.FreeKeysSilently ? RunKind.Ordered
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
         : Shell is ShellFault.ReuseOffsets or ShellFault.ReuseIds ? RunKind.Survivor

@@ -32,10 +32,12 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         ReadsCommitted = random.Chance(0.5),
         BackoffMs = sim.Parameters.HasLetters ? 200 : 0,
         BackoffMaxMs = 1_000,
+        OrdersByKey = sim.Parameters.HasOrder,
     };
 
     private readonly Dictionary<Group, LetterChecker> _letters = [];
     private readonly Dictionary<Group, ShareChecker> _checkers = [];
+    private readonly Dictionary<Group, OrderChecker> _orders = [];
     private readonly Dictionary<NodeServices, NodeDispatcher> _dispatchers = [];
     private long _connections;
     private bool _stopped;
@@ -115,6 +117,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
     private void Watch(Group group, long uncertainTo)
     {
         _checkers[group] = new ShareChecker(group.Check.Name) { UncertainTo = uncertainTo };
+        _orders[group] = new OrderChecker(group.Check.Name, _checkers[group], keys: 8 + (sim.Parameters.Seed % 50));
         _letters[group] = new LetterChecker(sim, group) { UncertainTo = uncertainTo };
     }
 
@@ -149,6 +152,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
         private readonly SimRandom _random = client._random;
         private readonly ShareChecker _checker = client._checkers[host.Group];
         private readonly LetterChecker _letters = client._letters[host.Group];
+        private readonly OrderChecker _order = client._orders[host.Group];
         private IReadOnlyList<ShareRange> _taken = [];
 
         public void Begin()
@@ -159,12 +163,18 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
         public void Offer(KafkaError error, KafkaOffset? from)
         {
-            if (from is { } offset) Later(_random.Between(0, 2_000), () => Read(offset));
+            if (from is { } offset) Later(_random.Between(0, 2_000), () => Read(offset, keysFrom: null));
             if (error != KafkaError.UnknownTopicOrPartition || host.Sim.Members is not null) return; // Or the coordinator does that.
             Later(0, () => Send(Beginning));
         }
 
-        private void Read(KafkaOffset from)
+        void IShareReader.Offer(WantedRecords wanted)
+        {
+            _order.Offers(host);
+            Later(_random.Between(0, 2_000), () => Read(wanted.Ranges[0].First, wanted.KeysFrom));
+        }
+
+        private void Read(KafkaOffset from, KafkaOffset? keysFrom)
         {
             if (host.Sim.Leases.IsVoid(host.Node)) return;
             List<FoundBatch> found = [];
@@ -179,7 +189,9 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 {
                     if (batch.NextOffset <= from || batch.BaseOffset >= limit) return;
                     bool isAborted = client._terms.ReadsCommitted && view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset);
-                    found.Add(new(batch.BaseOffset, batch.NextOffset, batch.RecordCount > 0 && !batch.IsControl && !isAborted));
+                    bool hasRecords = batch.RecordCount > 0 && !batch.IsControl && !isAborted;
+                    BatchKeys? keys = hasRecords && keysFrom < batch.NextOffset ? BatchKeys.Read(batch, keysFrom.Value) : null;
+                    found.Add(new(batch.BaseOffset, batch.NextOffset, hasRecords) { Keys = keys });
                 }
             }
             catch (StorageException damage) when (damage.IsDamage && host.Node.Disk.IsSuspect)
@@ -187,13 +199,15 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 host.Node.Plan(0, () => host.Suspect(damage.Message));
             }
 
-            Acquire(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), _ => { }));
+            AcquireShares request = new(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), _ => { });
+            Acquire(request with { Terms = client._terms });
         }
 
         public void Acquire(AcquireShares request)
         {
             _checker.Saw(request.Found);
-            Send(request with { Answer = request.Answer + (taken => _taken = taken ?? []) });
+            Send(request with { Found = _order.Saw(request.Found), Answer = request.Answer + (taken => _taken = taken ?? []) });
+            _order.Takes(host, _taken);
             _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
             _letters.Delivered(_taken);
             if (_taken.Count == 0) return;
@@ -268,6 +282,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 if (error != KafkaError.None || type == AcknowledgeType.Release || host.HasEnded) return;
                 host.Sim.Used.Add(Feature.Shares);
                 _checker.Finishes(all);
+                if (client._terms.OrdersByKey) Later(0, () => _order.RequireNoSleeper(host));
                 if (output is { } written) host.Sim.Store!.Check.Consistency.Accepted(new(host.Group, all[0].First.Value), written);
                 _letters.Acknowledges(all, isAnswered: true);
             })

@@ -74,6 +74,12 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
     private static ShareStatePartition ToMessage(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);
 
+    private static ShareTally TallyOf(ShareCounts counts) =>
+        new(counts.Running, counts.Retrying, counts.Dead, counts.Dropped.Count, counts.Dropped.LastAtMs)
+        {
+            Blocking = counts.Blocking is { } record ? new BlockingTally(record.Offset.Value, record.Deliveries, record.Waiting) : null,
+        };
+
     private KafkaError ErrorWithoutAnswer(SharePlace place) =>
         !node.Metadata.IsLoaded || node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
             ? KafkaError.LeaderNotAvailable
@@ -114,9 +120,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         partition.Share(new CountShares(group, answer.SetResult));
         try
         {
-            return await answer.Task.WaitAsync(CountTimeout, node.Time).ConfigureAwait(false) is { } counts
-                ? new ShareTally(counts.Running, counts.Retrying, counts.Dead, counts.Dropped.Count, counts.Dropped.LastAtMs)
-                : null;
+            return await answer.Task.WaitAsync(CountTimeout, node.Time).ConfigureAwait(false) is { } counts ? TallyOf(counts) : null;
         }
         catch (TimeoutException)
         {

@@ -23,24 +23,31 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
 
     /// <summary>Finds committed batches, starting with the one that contains <c>from</c>. May wait for the disk.</summary>
     /// <param name="maxRecords">The result ends with the batch that reaches this number.</param>
+    /// <param name="wanted">The ranges of a group with order, which begin at <c>from</c>. Only their records count.</param>
     /// <exception cref="StorageException">The first batch cannot be read.</exception>
-    public async ValueTask<FoundBatches> ReadAsync(RemoteReader? store, KafkaOffset from, int maxBytes, int maxRecords, bool readsCommitted)
+    public async ValueTask<FoundBatches> ReadAsync(
+        RemoteReader? store, KafkaOffset from, int maxBytes, int maxRecords, bool readsCommitted, WantedRecords? wanted = null)
     {
-        FoundBatches found = new(from, maxBytes, maxRecords);
+        FoundBatches found = new(from, maxBytes, maxRecords, wanted);
         PartitionView view = partition.View;
         if (from < view.LogStartOffset) return found;
-        while (found.RecordsWanted > 0 && Find(view, found.Next, readsCommitted) is { } kept) found.AddFrom(kept);
-        if (found.RecordsWanted <= 0) return found;
         try
         {
-            BatchChunk chunk = new(partition, BatchSource.Of(view, found.Next, readsCommitted), memory);
-            if (chunk.Source.Range is not null && found.RecordsWanted < maxRecords) return found; // Kept records wait for no store.
-            if (chunk.Source.Range is { } range) await ReadStoreAsync(store, range, chunk, found).ConfigureAwait(false);
-            else ReadLog(view, chunk, found);
-            if (chunk.Batches.Count == 0) return found;
-            _bytesPerRecord = Math.Min(ReadBytesMax, (chunk.Bytes.Length / (chunk.Next - chunk.First)) + 1);
-            Keep(chunk);
-            found.AddFrom(chunk);
+            for (int bytesRead = 0; bytesRead < ReadBytesMax;)
+            {
+                while (found.RecordsWanted > 0 && Find(view, found.Next, readsCommitted) is { } kept) found.AddFrom(kept);
+                if (found.RecordsWanted <= 0) break;
+                BatchChunk chunk = new(partition, BatchSource.Of(view, found.Next, readsCommitted), memory);
+                if (chunk.Source.Range is not null && found.RecordsWanted < maxRecords) break; // Found records wait for no store.
+                if (chunk.Source.Range is { } range) await ReadStoreAsync(store, range, chunk, found).ConfigureAwait(false);
+                else ReadLog(view, chunk, found);
+                if (chunk.Batches.Count == 0) break;
+                _bytesPerRecord = Math.Min(ReadBytesMax, (chunk.Bytes.Length / (chunk.Next - chunk.First)) + 1);
+                Keep(chunk);
+                found.AddFrom(chunk);
+                if (found.Next <= chunk.Next) break; // Only a fetch that skips blocked records reads again.
+                bytesRead += Math.Max(chunk.Bytes.Length, BatchChunk.ReadAheadBytes);
+            }
         }
         catch (StorageException) when (found.Found.Count > 0)
         {
@@ -50,9 +57,15 @@ internal sealed class BatchCache(Partition partition, MemoryAccount memory)
         return found;
     }
 
-    /// <summary>Drops the chunks that end in acquired records. Members take records in order, so these chunks are used up.</summary>
-    public void DropUsedUp(IReadOnlyList<ShareRange> acquired) =>
-        Drop(chunk => chunk.Next > acquired[0].First && chunk.Next <= acquired[^1].Next);
+    /// <summary>
+    /// Without order, members take records one after the other, so the chunks that end in acquired records are used up. With order, such a
+    /// chunk may still have blocked ones.
+    /// </summary>
+    public void DropUsedUp(IReadOnlyList<ShareRange> acquired, WantedRecords? wanted = null)
+    {
+        if (wanted is null) Drop(chunk => chunk.Next > acquired[0].First && chunk.Next <= acquired[^1].Next);
+        else Drop(chunk => chunk.Next <= wanted.Start);
+    }
 
     /// <summary>Drops the chunks that no fetch has used since the last call.</summary>
     public void DropIdle()

@@ -101,9 +101,13 @@ internal sealed class BatchChunk(Partition partition, BatchSource source, Memory
         long room = Math.Min(ExpandedBytesMax, memory.Limit - memory.Used);
         if (Volatile.Read(ref _chargedBytes) == 0 || room < batch.Length) return null;
         if (ExpandedBatch.TryCreate(batch, (int)room) is not { } expanded) return null;
+        return TryAdd(OverheadPerIndex + expanded.Bytes) ? expanded : null;
+    }
 
-        // If the chunk has left the cache meanwhile, the records go with the last fetch that has it.
-        lock (_lock) return _chargedBytes == 0 || TryCharge(OverheadPerIndex + expanded.Bytes) ? expanded : null;
+    /// <summary>Takes memory for what a batch keeps. Outside the cache, that goes with the last fetch that has the chunk.</summary>
+    public bool TryAdd(long bytes)
+    {
+        lock (_lock) return _chargedBytes == 0 || TryCharge(bytes);
     }
 
     /// <summary>Returns how many offsets with records the batch has, from <c>from</c> on.</summary>

@@ -5,14 +5,17 @@ using Chronik.Replication;
 namespace Chronik.Gateway.Queues;
 
 /// <summary>The batches that one fetch has found in a partition. Cuts the records that its member has acquired out of them.</summary>
-internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecords)
+/// <param name="wanted">Null if the fetch wants all records from <c>from</c> on.</param>
+internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecords, WantedRecords? wanted = null)
 {
     private readonly List<ReadBatch> _batches = [];
     private readonly List<FoundBatch> _found = [];
     private int _bytes;
+    private int _range; // The index of the wanted range that contains Next.
 
     public IReadOnlyList<FoundBatch> Found => _found;
 
+    /// <summary>The next record that the fetch wants.</summary>
     public KafkaOffset Next { get; private set; } = from;
 
     /// <summary>0 or less once the fetch wants no further batch.</summary>
@@ -26,6 +29,7 @@ internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecord
         for (int i = chunk.IndexOf(Next); i < chunk.Batches.Count && RecordsWanted > 0; i++)
         {
             ReadBatch batch = chunk.Batches[i];
+            if (batch.Found.Next <= Next) continue;
             if (_bytes > 0 && batch.Bytes.Length > BytesLeft)
             {
                 RecordsWanted = 0;
@@ -33,11 +37,11 @@ internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecord
             }
 
             // Compaction joins holes, so one from a later read may begin within the batches that were found before.
-            _found.Add(_found.Count == 0 ? batch.Found : batch.Found with { First = Next });
+            FoundBatch found = _found.Count == 0 ? batch.Found : batch.Found with { First = Next };
+            _found.Add(found with { Keys = KeysOf(batch) });
             _batches.Add(batch);
             _bytes += batch.Bytes.Length;
-            if (batch.Found.HasRecords) RecordsWanted -= batch.Found.Next - Next;
-            Next = batch.Found.Next;
+            Pass(found);
         }
     }
 
@@ -70,6 +74,33 @@ internal sealed class FoundBatches(KafkaOffset from, int maxBytes, int maxRecord
         }
 
         return result;
+    }
+
+    private BatchKeys? KeysOf(ReadBatch batch) =>
+        wanted is not null && batch.Found.HasRecords && batch.Found.Next > wanted.KeysFrom ? batch.KeysFrom(wanted.KeysFrom) : null;
+
+    /// <summary>Counts the wanted records of a batch, and goes on to the first one behind it.</summary>
+    private void Pass(FoundBatch batch)
+    {
+        for (; wanted is not null && wanted.Ranges[_range].Next <= batch.Next; _range++)
+        {
+            Count(wanted.Ranges[_range].Next);
+            if (_range + 1 == wanted.Ranges.Count)
+            {
+                RecordsWanted = 0;
+                return;
+            }
+
+            Next = wanted.Ranges[_range + 1].First;
+        }
+
+        if (Next < batch.Next) Count(batch.Next);
+
+        void Count(KafkaOffset next)
+        {
+            if (batch.HasRecords) RecordsWanted -= next - Next;
+            Next = next;
+        }
     }
 
     private static Piece PieceOf(ReadBatch batch, IReadOnlyList<ShareRange> acquired, int first, int next)

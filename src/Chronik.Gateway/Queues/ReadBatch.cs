@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
@@ -7,6 +8,7 @@ namespace Chronik.Gateway.Queues;
 internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, int end)
 {
     private Lazy<ExpandedBatch?>? _expanded;
+    private BatchKeys? _keys;
 
     public BatchChunk Chunk => chunk;
 
@@ -21,4 +23,14 @@ internal sealed class ReadBatch(BatchChunk chunk, FoundBatch found, int start, i
 
     /// <summary>Null if the batch must be sent whole. Only the first call does the work; other threads wait for it.</summary>
     public ExpandedBatch? Expand() => LazyInitializer.EnsureInitialized(ref _expanded, () => new(() => chunk.Expand(Bytes))).Value;
+
+    /// <summary>Only for the fetch that has the leader's offer. Keeps the keys of a batch that the leader may take in pieces.</summary>
+    public BatchKeys KeysFrom(KafkaOffset offset)
+    {
+        if (offset < found.First) offset = found.First;
+        if (_keys is not null && _keys.Contains(offset)) return _keys;
+        BatchKeys keys = BatchKeys.Read(new RecordBatchView(Bytes.Span), offset);
+        if (keys.Records.Length > 1 && chunk.TryAdd(keys.Bytes - (_keys?.Bytes ?? 0))) _keys = keys;
+        return keys;
+    }
 }

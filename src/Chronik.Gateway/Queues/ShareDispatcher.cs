@@ -135,8 +135,8 @@ internal sealed class ShareDispatcher(string groupId, MemoryAccount memory, Time
         }
     }
 
-    /// <summary>Runs on the replica's thread (<see cref="IShareReader.Offer"/>).</summary>
-    public void OnAnswer(ShareReader reader, IShareReader question, KafkaError error, KafkaOffset? from)
+    /// <summary>Runs on the replica's thread (<see cref="IShareReader"/>).</summary>
+    public void OnAnswer(ShareReader reader, IShareReader question, KafkaError error, KafkaOffset? from, WantedRecords? wanted = null)
     {
         lock (_lock)
         {
@@ -144,7 +144,7 @@ internal sealed class ShareDispatcher(string groupId, MemoryAccount memory, Time
             WaitingFetch? asker = reader.Asker;
             reader.Asker = null;
             if (error != KafkaError.None) OnRefusal(new ShareOffer(reader, error, KafkaOffset.Unknown), asker);
-            else if (from is { } first) OnOffer(new ShareOffer(reader, error, first), asker);
+            else if (from is { } first) OnOffer(new ShareOffer(reader, error, first) { Wanted = wanted }, asker);
             else OnEmpty(reader, asker);
         }
     }

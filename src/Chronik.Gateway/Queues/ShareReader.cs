@@ -61,7 +61,7 @@ internal sealed class ShareReader(ShareDispatcher dispatcher, Partition partitio
     public void Acquire(
         ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, Action<IReadOnlyList<ShareRange>?> answer)
     {
-        partition.Share(new AcquireShares(dispatcher.GroupId, _question!, member, found, maxRecords, isExact, answer));
+        partition.Share(new AcquireShares(dispatcher.GroupId, _question!, member, found, maxRecords, isExact, answer) { Terms = Terms });
         Forget();
     }
 
@@ -81,5 +81,8 @@ internal sealed class ShareReader(ShareDispatcher dispatcher, Partition partitio
     private sealed class Question(ShareDispatcher dispatcher, ShareReader reader) : IShareReader
     {
         public void Offer(KafkaError error, KafkaOffset? from) => dispatcher.OnAnswer(reader, this, error, from);
+
+        void IShareReader.Offer(WantedRecords wanted) =>
+            dispatcher.OnAnswer(reader, this, KafkaError.None, wanted.Ranges[0].First, wanted);
     }
 }

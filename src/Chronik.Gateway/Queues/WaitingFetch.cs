@@ -1,10 +1,15 @@
 using Chronik.Gateway.Sessions;
 using Chronik.Model;
+using Chronik.Replication;
 
 namespace Chronik.Gateway.Queues;
 
 /// <summary>A leader's first free record, or its error. Without an error, the receiver must acquire records or decline.</summary>
-internal readonly record struct ShareOffer(ShareReader Reader, KafkaError Error, KafkaOffset From);
+internal readonly record struct ShareOffer(ShareReader Reader, KafkaError Error, KafkaOffset From)
+{
+    /// <summary>Null for a group without order, whose fetch reads all batches from the first free record on.</summary>
+    public WantedRecords? Wanted { get; init; }
+}
 
 /// <summary>One wait of a fetch for an offer. The wait ends only once, so a fetch that has left gets no offer.</summary>
 internal sealed class WaitingFetch(ShareSession session)

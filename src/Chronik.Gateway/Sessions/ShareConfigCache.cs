@@ -26,6 +26,7 @@ internal sealed class ShareConfigCache(IBrokerNode node)
             MaxInFlight = config.SharePartitionMaxLocks,
             MayRenew = config.ShareAllowsRenewal,
             ReadsCommitted = config.ShareReadsCommitted,
+            OrdersByKey = config.ShareOrdersByKey,
             BackoffMs = config.ShareBackoffMs,
             BackoffMaxMs = config.ShareBackoffMaxMs,
         };

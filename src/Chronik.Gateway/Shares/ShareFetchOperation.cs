@@ -154,7 +154,7 @@ internal sealed class ShareFetchOperation(
         FoundBatches? batches = null;
         try
         {
-            batches = await ReadAsync(reader, offer.From).ConfigureAwait(false);
+            batches = await ReadAsync(offer).ConfigureAwait(false);
         }
         finally
         {
@@ -166,12 +166,14 @@ internal sealed class ShareFetchOperation(
         IReadOnlyList<ShareRange>? acquired =
             await dispatcher.AcquireAsync(reader, session.Member, batches.Found, _recordsLeft, isExact).ConfigureAwait(false);
         if (acquired is null) Refuse(reader.Partition.Id, KafkaError.NotLeaderOrFollower);
-        else if (acquired.Count > 0) AddToResponse(reader, batches, acquired);
+        else if (acquired.Count > 0) AddToResponse(offer, batches, acquired);
     }
 
     /// <summary>Null if the fetch cannot use the offer.</summary>
-    private async ValueTask<FoundBatches?> ReadAsync(ShareReader reader, KafkaOffset from)
+    private async ValueTask<FoundBatches?> ReadAsync(ShareOffer offer)
     {
+        ShareReader reader = offer.Reader;
+
         // The size is known only once the records are acquired. So a client gets them unless it is above its quota already.
         if (!request.Connection.Quota.TryChargeFetch(request, bytes: 0))
         {
@@ -183,7 +185,8 @@ internal sealed class ShareFetchOperation(
         try
         {
             FoundBatches batches = await reader.Batches
-                .ReadAsync(services.Node.RemoteReader, from, _bytesLeft, _recordsLeft, reader.Terms.ReadsCommitted).ConfigureAwait(false);
+                .ReadAsync(services.Node.RemoteReader, offer.From, _bytesLeft, _recordsLeft, reader.Terms.ReadsCommitted, offer.Wanted)
+                .ConfigureAwait(false);
             return IsDisposed ? null : batches;
         }
         catch (StorageException e)
@@ -194,12 +197,13 @@ internal sealed class ShareFetchOperation(
         }
     }
 
-    private void AddToResponse(ShareReader reader, FoundBatches batches, IReadOnlyList<ShareRange> acquired)
+    private void AddToResponse(ShareOffer offer, FoundBatches batches, IReadOnlyList<ShareRange> acquired)
     {
+        ShareReader reader = offer.Reader;
         _mustAnswer = true;
         session.TrackAcquired(reader.Partition);
         ReadOnlyMemory<byte> records = batches.Cut(acquired);
-        reader.Batches.DropUsedUp(acquired);
+        reader.Batches.DropUsedUp(acquired, offer.Wanted);
         request.Connection.Quota.ChargeFetch(request, records.Length);
         _bytesLeft -= records.Length;
         ShareFetchResponse.PartitionData data = responseFor(reader.Partition.Id);

@@ -6,6 +6,9 @@ namespace Chronik.Groups;
 /// <param name="LastDropMs">In milliseconds since 1970.</param>
 internal sealed record ShareTally(long Running, long Retrying, long AwaitingLetter, long Dropped, long LastDropMs)
 {
+    /// <summary>Null unless the group has order, and records wait behind one. Older versions neither send nor read it.</summary>
+    public BlockingTally? Blocking { get; init; }
+
     public void CopyTo(DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition result)
     {
         result.Running = Running;
@@ -13,5 +16,9 @@ internal sealed record ShareTally(long Running, long Retrying, long AwaitingLett
         result.AwaitingLetter = AwaitingLetter;
         result.Dropped = Dropped;
         result.LastDropMs = LastDropMs;
+        if (Blocking is not null) (result.BlockingOffset, result.BlockingCount, result.BlockedRecords) = Blocking;
     }
 }
+
+/// <summary>The record that holds up most. Its key stays on the leader: who may read the topic can fetch it.</summary>
+internal sealed record BlockingTally(long Offset, int Deliveries, long Waiting);

@@ -55,6 +55,7 @@ public static class GroupConfigs
             ShareResetAge = AgeOf(reset) ?? TimeSpan.Zero,
             ShareReadsCommitted = Text(ShareIsolation) == ReadCommitted,
             ShareAllowsRenewal = ConfigValues.Boolean(Text(ShareRenewal)),
+            ShareOrdersByKey = Text(QueueKeys.Ordering) == QueueKeys.ByKey,
             ShareBackoffMs = Number(ShareBackoff),
             ShareBackoffMaxMs = Number(ShareBackoffMax),
             StreamsStandbyReplicas = Number(StreamsStandbys),

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>Neighbouring records that are in the same state in <see cref="RecordLocks"/>.</summary>
-internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next)
+internal readonly record struct LockedRange(KafkaOffset First, KafkaOffset Next) : IOffsetRange
 {
     public short Deliveries { get; init; }
 

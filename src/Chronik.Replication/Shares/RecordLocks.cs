@@ -1,11 +1,7 @@
+using System.Runtime.InteropServices;
 using Chronik.Model;
 
 namespace Chronik.Replication;
-
-/// <summary>A batch of the log, as a reader has found it.</summary>
-/// <param name="HasRecords">False if no member should get it: a marker, an aborted batch, or one that compaction has emptied.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bool HasRecords);
 
 /// <summary>
 /// A partition's records in one share group, as its leader sees them: which are finished, which are free, and which member holds the others
@@ -16,7 +12,7 @@ public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bo
 /// <code>
 ///   free --Acquire--> held --accepted--------------------------------------> finished
 ///     ^                |  '--rejected, or at the delivery limit--> dead --letter--^
-///     '---- pause -----'  released, or the lock is over; no pause if the member is gone
+///     '---- pause -----'  released, or the lock is over; no pause if the member is gone, unless the group has order
 /// </code>
 /// <para>A part is a sequence of neighbouring records in the same state. A dead record waits for its dead letter.</para>
 /// </remarks>
@@ -73,7 +69,23 @@ internal sealed class RecordLocks
 
     public IEnumerable<ShareRange> Dead => _parts.Where(part => part.Death != ShareDeath.None).Select(part => part.ToWritten());
 
+    public ReadOnlySpan<LockedRange> Parts => CollectionsMarshal.AsSpan(_parts);
+
+    /// <summary>True if records from <see cref="End"/> on may be added.</summary>
+    public bool HasRoom => InFlight < Terms.MaxInFlight;
+
     private long InFlight => Count(part => !part.IsFinished);
+
+    /// <summary>The state of one record. One outside the parts has no holder and no deliveries.</summary>
+    public LockedRange At(KafkaOffset offset) => offset >= Start && offset < End ? _parts[Parts.CountBefore(offset)] : default;
+
+    /// <summary>The first record in a range that a member holds; null if there is none.</summary>
+    public KafkaOffset? FindHeld(KafkaOffset first, KafkaOffset next)
+    {
+        for (int at = Parts.CountBefore(first); at < _parts.Count && _parts[at].First < next; at++)
+            if (_parts[at].Holder is not null) return _parts[at].First > first ? _parts[at].First : first;
+        return null;
+    }
 
     public long Count(Func<LockedRange, bool> matches)
     {
@@ -105,7 +117,7 @@ internal sealed class RecordLocks
     {
         foreach (LockedRange part in _parts)
             if (part.IsFree) return part.First < limit ? part.First : null;
-        return End < limit && InFlight < Terms.MaxInFlight ? End : null;
+        return End < limit && HasRoom ? End : null;
     }
 
     /// <summary>Gives free records to a member: whole batches, or an exact number of records.</summary>
@@ -114,23 +126,24 @@ internal sealed class RecordLocks
     /// <param name="maxRecords">Stop once the member has this many records.</param>
     /// <param name="isExact">True if the member must not get more than that.</param>
     /// <param name="nowMs">The time.</param>
+    /// <param name="order">Decides whose turn it is, and learns the keys in the batches; null for a group without order.</param>
     /// <returns>The records, with the number of their deliveries.</returns>
     public IReadOnlyList<ShareRange> Acquire(
-        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, long nowMs)
+        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, long nowMs, KeyOrder? order = null)
     {
-        List<ShareRange> taken = []; // At first also batches without records, which are finished.
-        long count = 0;
+        RecordChoice choice = new(Terms, maxRecords, isExact, order);
         long inFlight = InFlight;
         int at = 0;
         foreach (FoundBatch batch in found)
         {
-            if (count >= maxRecords) break;
+            if (choice.IsFull) break;
             bool isWholeBatchAdded = ExtendTo(batch, ref inFlight);
+            order?.Learn(batch);
             while (at < _parts.Count && _parts[at].Next <= batch.First) at++;
-            if (!batch.HasRecords) taken.Add(new ShareRange(batch.First, batch.Next, 0, IsFinished: true));
-            else if (!Choose(batch, at, taken, ref count, maxRecords, isExact) || !isWholeBatchAdded) break;
+            if (!choice.TryAdd(batch, Parts[at..]) || !isWholeBatchAdded) break;
         }
 
+        List<ShareRange> taken = choice.Ranges;
         Change(taken, (part, range) =>
         {
             if (!part.IsFree) return part;
@@ -166,7 +179,9 @@ internal sealed class RecordLocks
     }
 
     /// <summary>Takes all records back from a member.</summary>
-    public void Release(ShareMember member) => Change(part => part.Holder == member ? part.GiveBack(Terms, failedAtMs: null) : part);
+    /// <param name="pauseFromMs">When their pause begins; null for none.</param>
+    public void Release(ShareMember member, long? pauseFromMs = null) =>
+        Change(part => part.Holder == member ? part.GiveBack(Terms, pauseFromMs) : part);
 
     /// <summary>Takes records back whose lock is over, and frees those whose pause is.</summary>
     public void Expire(long nowMs) => Change(part =>
@@ -219,35 +234,6 @@ internal sealed class RecordLocks
 
         if (next > End) _parts.Add(new LockedRange(End, next));
         return next == batch.Next;
-    }
-
-    /// <summary>
-    /// Adds free records of a batch to <c>taken</c>. Records that come back again and again are suspicious: one of them may make the
-    /// members fail. So from half the delivery limit on, each attempt gets half as many of them, and nothing else. The last attempt gets a
-    /// single record, so the others survive the bad one.
-    /// </summary>
-    /// <param name="at">The index of the first part that overlaps the batch.</param>
-    /// <returns>False if the member gets nothing else.</returns>
-    private bool Choose(FoundBatch batch, int at, List<ShareRange> taken, ref long count, int maxRecords, bool isExact)
-    {
-        for (; at < _parts.Count && _parts[at].First < batch.Next; at++)
-        {
-            LockedRange part = _parts[at];
-            if (!part.IsFree) continue;
-            KafkaOffset first = part.First > batch.First ? part.First : batch.First;
-            long records = (part.Next < batch.Next ? part.Next : batch.Next) - first;
-            short deliveries = (short)(part.Deliveries + 1);
-            bool isSuspicious = part.Deliveries > 0 && deliveries > Terms.MaxDeliveries / 2;
-            if (isSuspicious && count > 0) return false;
-            if (isSuspicious) records = deliveries >= Terms.MaxDeliveries ? 1 : (records + 1) / 2;
-            if (isExact) records = Math.Min(records, maxRecords - count);
-            if (records == 0) return false;
-            taken.Add(new ShareRange(first, first + records, deliveries, IsFinished: false));
-            count += records;
-            if (isSuspicious) return false;
-        }
-
-        return true;
     }
 
     private bool Holds(ShareMember member, IReadOnlyList<Acknowledgement> acknowledgements)

@@ -4,7 +4,11 @@ namespace Chronik.Replication;
 /// <param name="Running">A member holds them.</param>
 /// <param name="Retrying">A delivery has failed, and the next one has not begun.</param>
 /// <param name="Dead">They wait for their dead letter.</param>
-internal readonly record struct ShareCounts(long Running, long Retrying, long Dead, DroppedRecords Dropped);
+internal readonly record struct ShareCounts(long Running, long Retrying, long Dead, DroppedRecords Dropped)
+{
+    /// <summary>Null unless the group has order, and a record waits for another one.</summary>
+    public BlockingRecord? Blocking { get; init; }
+}
 
 /// <summary>A share group's records that failed without a dead letter or were deleted unfinished, since it began or was reset.</summary>
 /// <param name="LastAtMs">When it gave up the last one, in Unix time.</param>

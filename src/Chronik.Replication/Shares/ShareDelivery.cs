@@ -13,15 +13,13 @@ namespace Chronik.Replication;
 internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, IStepper raft)
 {
     private readonly Dictionary<string, GroupDelivery> _groups = [];
-    private readonly ShareProposals _proposals = new(group, machine, leadership, raft);
-    private readonly RefusalLog _refusals = new(group);
+    private readonly ShareProposals _proposals = new(group, leadership, raft);
+    private readonly ShareAdmission _admission = new(group);
     private Term? _term; // Set while this replica delivers.
     private bool _isLeaving; // A leader that hands over gives no new locks, because they might not reach the log.
     private (KafkaOffset Start, KafkaOffset End) _offeredLog; // The log's bounds when readers last heard of new records.
+    private ShareStates? _seenStates; // The log's state when the groups last heard of it.
     private long _nextDueMs = long.MaxValue;
-
-    /// <summary>Monotonic time, not the time of day.</summary>
-    private long NowMs => (long)group.Node.Time.GetElapsedTime(0).TotalMilliseconds;
 
     public void Take(ShareInput input)
     {
@@ -88,6 +86,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _proposals.AfterStep();
         if (_groups.Count == 0) return;
         UpdateLeaving();
+        if (_seenStates != machine.Shares) OfferFreedKeys();
         if (_offeredLog == (machine.LogStartOffset, machine.Log.NextOffset)) return;
         _offeredLog = (machine.LogStartOffset, machine.Log.NextOffset);
         foreach (GroupDelivery records in _groups.Values)
@@ -110,7 +109,19 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         long ledSinceMs = (long)group.Node.Time.GetElapsedTime(0, leadership.BegunAt).TotalMilliseconds;
         if (group.Has(ReplicaFault.ForgetLocks)) ledSinceMs -= int.MaxValue;
         if (group.Has(ReplicaFault.KeepLocksForever)) ledSinceMs += int.MaxValue;
-        _groups.Add(groupId, new GroupDelivery(groupId, state, ledSinceMs));
+        _groups.Add(groupId, new GroupDelivery(group, machine, groupId, state, ledSinceMs));
+    }
+
+    /// <summary>A commit changes no bound of the log, but it may be what the next record of a key waits for.</summary>
+    private void OfferFreedKeys()
+    {
+        _seenStates = machine.Shares;
+        foreach (GroupDelivery records in _groups.Values)
+        {
+            if (!records.UpdateOrder() || group.Has(ReplicaFault.FreeKeysSilently)) continue;
+            records.SearchAgain();
+            Offer(records);
+        }
     }
 
     private void UpdateLeaving()
@@ -127,7 +138,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         _nextDueMs = long.MaxValue;
         if (!leadership.IsServing) return;
-        long now = NowMs;
+        long now = group.NowMs;
         foreach (GroupDelivery records in _groups.Values)
         {
             RefreshDeadLetterSetting(records);
@@ -138,7 +149,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private void AfterChange(GroupDelivery records)
     {
-        if (records.Locks.NextDueMs is { } due) ExpireAt(due, NowMs);
+        if (records.Locks.NextDueMs is { } due) ExpireAt(due, group.NowMs);
         records.SearchAgain();
         if (records.Locks.HasChanges) _proposals.Add(records);
         Offer(records);
@@ -151,7 +162,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             MaxDeliveries = group.Has(ReplicaFault.ArchiveAtOnce) ? 1 : terms.MaxDeliveries,
             BackoffMs = group.Has(ReplicaFault.SkipPause) ? 0 : terms.BackoffMs,
         },
-        NowMs);
+        group.NowMs);
 
     /// <summary>The setting also counts for the records that members hold already.</summary>
     private void RefreshDeadLetterSetting(GroupDelivery records) =>
@@ -177,7 +188,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
                 Acknowledge(done, records);
                 break;
             case ReleaseShares gone:
-                records.Locks.Release(gone.Member);
+                records.Release(gone.Member, group.NowMs);
                 break;
             case KeepLocks:
                 Propose();
@@ -185,7 +196,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             case CountShares count:
                 ForgetDeleted(records);
                 if (records.HasUnproposedDrops) Propose(); // The counts show drops only then.
-                count.Answer(records.Count(NowMs));
+                count.Answer(records.Count());
                 break;
         }
     }
@@ -194,7 +205,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (done.Terms is { } terms) Configure(records, terms);
         ForgetDeleted(records);
-        if (!records.Locks.TryAcknowledge(done.Member, done.Acknowledgements, NowMs))
+        if (!records.Locks.TryAcknowledge(done.Member, done.Acknowledgements, group.NowMs))
         {
             done.Answer(KafkaError.InvalidRecordState);
             return;
@@ -207,6 +218,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void Acquire(AcquireShares acquire, GroupDelivery records)
     {
         records.Remove(acquire.Reader);
+        if (acquire.Terms is { } terms) Configure(records, terms);
         // Without the lease, another leader may have delivered these records, and their members may have accepted them.
         if (!lease.IsValid && !group.Has(ReplicaFault.DeliverWithoutLease))
         {
@@ -220,10 +232,10 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
-        long now = NowMs;
+        long now = group.NowMs;
         // The planted fault ends all locks, so that the member gets records that others hold.
         if (group.Has(ReplicaFault.DeliverHeld)) records.Locks.Expire(long.MaxValue);
-        acquire.Answer(records.Locks.Acquire(acquire.Member, acquire.Found, acquire.Most, acquire.IsExact, now));
+        acquire.Answer(records.Acquire(acquire, now));
         if (records.Locks.HasNewLocks) _proposals.AddLocks(records);
     }
 
@@ -252,7 +264,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
                 _groups.Remove(request.GroupId);
             }
 
-            if (!isDelete) AddGroup(request.GroupId, new ShareState(request.Epoch, start, []));
+            if (!isDelete) Begin(request.GroupId, new ShareState(request.Epoch, start, []));
             _proposals.Add(new ShareChange(isDelete ? ShareChangeKind.Delete : ShareChangeKind.Start, request.GroupId)
             {
                 Epoch = request.Epoch,
@@ -269,30 +281,21 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _proposals.AnswerLater(request.Answer);
     }
 
+    private void Begin(string groupId, ShareState state)
+    {
+        AddGroup(groupId, state);
+        GroupDelivery records = _groups[groupId];
+        records.UncommittedStart = state;
+        _proposals.AfterCommit(_ => records.UncommittedStart = null); // After an error, the group is gone anyway.
+    }
+
     private KafkaError Validate(CoordinatorOrder request, GroupDelivery? known)
     {
         if (group.Node.Level() < FeatureLevel.NewGroupProtocols) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
         if (request.Kind == ShareOrderKind.Reset && known is { Locks.IsAnyHeld: true }) return KafkaError.NonEmptyGroup;
-        return known is not null || request.Kind == ShareOrderKind.Delete ? KafkaError.None : AdmitOrRefuse(request);
-    }
-
-    private KafkaError AdmitOrRefuse(CoordinatorOrder request)
-    {
-        int maxGroups = group.Node.Limits.PartitionShareGroups;
-        MemoryAccount memory = group.Node.ShareMemory;
-        if (_groups.Count >= maxGroups) return Refuse(KafkaError.GroupMaxSizeReached, $"{maxGroups} read this partition, its limit");
-        if (!request.IsNewGroup || memory.Admits(group.Name.Topic, 0)) return KafkaError.None;
-        return Refuse(
-            KafkaError.PolicyViolation,
-            $"those of this node use {memory.Describe(ShareLimits.MemoryKey)}, and new ones are refused from {MemoryAccount.NewPercent} %");
-
-        KafkaError Refuse(KafkaError error, string reason)
-        {
-            _refusals.Write($"{request.GroupId} and further share groups", reason);
-            return error;
-        }
+        return known is not null || request.Kind == ShareOrderKind.Delete ? KafkaError.None : _admission.Admit(request, _groups.Count);
     }
 
     /// <summary>
@@ -302,6 +305,8 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (!records.IsAwaited || _isLeaving || !group.Node.Storage.HasRoom) return;
         ForgetDeleted(records);
+        if (records.KeptFrom < machine.LogStartOffset) return;
+        if (records.UpdateOrder()) records.SearchAgain();
         KafkaOffset end = machine.Log.NextOffset;
         records.Offer(records.Locks.Terms.ReadsCommitted ? machine.Producers.Transactions.StableBelow(end) : end);
     }
@@ -309,7 +314,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void ForgetDeleted(GroupDelivery records)
     {
         long droppedBefore = records.Locks.Dropped;
-        if (!records.Locks.AdvanceLogStart(machine.LogStartOffset)) return;
+        if (!records.Locks.AdvanceLogStart(records.KeptFrom)) return;
         records.SearchAgain();
         long expired = records.Locks.Dropped - droppedBefore;
         if (expired > 0) group.Effects.Log($"{group.Name}: {expired} records were deleted before {records.GroupId} had finished them");

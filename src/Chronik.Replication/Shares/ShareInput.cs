@@ -23,9 +23,12 @@ public interface IShareReader
     /// <param name="error">Any error ends the wait.</param>
     /// <param name="from">The first free record; null while there is none.</param>
     void Offer(KafkaError error, KafkaOffset? from);
+
+    /// <summary>The offer of a group with order. A reader that brings no keys gets no new records.</summary>
+    internal void Offer(WantedRecords wanted) => Offer(KafkaError.None, wanted.Ranges[0].First);
 }
 
-/// <summary>A reader asks for records. Answered through <see cref="IShareReader.Offer"/>.</summary>
+/// <summary>A reader asks for records. Answered through <see cref="IShareReader"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AwaitShares(string GroupId, ShareTerms Terms, IShareReader Reader) : ShareInput(GroupId)
 {
@@ -48,6 +51,9 @@ public sealed record AcquireShares(
     string GroupId, IShareReader Reader, ShareMember Member, IReadOnlyList<FoundBatch> Found, int Most, bool IsExact,
     Action<IReadOnlyList<ShareRange>?> Answer) : ShareInput(GroupId)
 {
+    /// <summary>The group's settings. The offer may be from an earlier term, and a new leader must know whether to keep order.</summary>
+    internal ShareTerms? Terms { get; init; }
+
     public override void Refuse(KafkaError error) => Answer(null);
 }
 

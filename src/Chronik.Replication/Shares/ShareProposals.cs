@@ -4,7 +4,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Puts the changes of a leader's share groups into the partition's log, and answers requests when they are committed.</summary>
-internal sealed class ShareProposals(GroupContext group, StateMachine machine, Leadership leadership, IStepper raft)
+internal sealed class ShareProposals(GroupContext group, Leadership leadership, IStepper raft)
 {
     /// <summary>A new lock waits for another change, at most twice this long. So a short job costs one sync, not two.</summary>
     private static readonly TimeSpan LockDelay = TimeSpan.FromMilliseconds(10);
@@ -39,9 +39,11 @@ internal sealed class ShareProposals(GroupContext group, StateMachine machine, L
     public void AnswerLater(Action<KafkaError> answer)
     {
         if (group.Has(ReplicaFault.AcceptBeforeCommit)) answer(KafkaError.None);
-        else _unproposedAnswers.Add(answer);
+        else AfterCommit(answer);
         ProposeSoon();
     }
+
+    public void AfterCommit(Action<KafkaError> action) => _unproposedAnswers.Add(action);
 
     public void ProposeSoon()
     {
@@ -71,7 +73,7 @@ internal sealed class ShareProposals(GroupContext group, StateMachine machine, L
 
         List<ProposedEntry> entries = [];
         foreach (ShareChange change in _coordinatorChanges) entries.Add(EntryOf(change));
-        foreach (GroupDelivery records in _changed) entries.Add(EntryOf(records.TakeChange(machine.LogStartOffset, group.Node.Time)));
+        foreach (GroupDelivery records in _changed) entries.Add(EntryOf(records.TakeChange()));
         _coordinatorChanges.Clear();
         _changed.Clear();
         _hasProposedInDelay = true;

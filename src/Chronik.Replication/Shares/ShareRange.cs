@@ -12,6 +12,25 @@ public interface IOffsetRange
     KafkaOffset Next { get; }
 }
 
+internal static class OffsetRanges
+{
+    /// <summary>How many ranges lie wholly before an offset. That is the index of its range, or else of the next one.</summary>
+    /// <param name="ranges">In order, without overlaps.</param>
+    public static int CountBefore<T>(this ReadOnlySpan<T> ranges, KafkaOffset offset) where T : IOffsetRange
+    {
+        int low = 0;
+        int high = ranges.Length;
+        while (low < high)
+        {
+            int middle = (low + high) / 2;
+            if (ranges[middle].Next <= offset) low = middle + 1;
+            else high = middle;
+        }
+
+        return low;
+    }
+}
+
 /// <summary>Neighbouring records that are in the same state for a share group.</summary>
 /// <param name="First">The first offset.</param>
 /// <param name="Next">The offset after the last one.</param>

@@ -32,6 +32,20 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
         return Math.Max(0, open);
     }
 
+    /// <summary>The first offset from a given one on that is not finished.</summary>
+    internal KafkaOffset FirstOpenFrom(KafkaOffset offset)
+    {
+        if (offset < Start) offset = Start;
+        ReadOnlySpan<ShareRange> ranges = Ranges.AsSpan();
+        foreach (ShareRange range in ranges[ranges.CountBefore(offset)..])
+        {
+            if (range.First > offset || !range.IsFinished) break;
+            offset = range.Next;
+        }
+
+        return offset;
+    }
+
     /// <summary>Overwrites the state of some records. The start advances past the finished records that follow it.</summary>
     /// <param name="logStart">Records before it are deleted.</param>
     /// <param name="changed">In order, without overlaps.</param>

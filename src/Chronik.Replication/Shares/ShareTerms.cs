@@ -30,6 +30,9 @@ public sealed record ShareTerms
     /// <summary>The pause doubles with each delivery up to this (share.retry.backoff.max.ms), unless the first one is longer.</summary>
     internal int BackoffMaxMs { get; init; }
 
+    /// <summary>True if a record waits for the earlier ones of its key (share.ordering).</summary>
+    internal bool OrdersByKey { get; init; }
+
     internal bool HasDeadLetters { get; init; }
 
     internal long PauseAfter(int deliveries)

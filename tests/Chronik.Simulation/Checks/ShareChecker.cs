@@ -49,6 +49,11 @@ internal sealed class ShareChecker(string name)
         }
     }
 
+    /// <summary>True if a leader must know that a member has the record.</summary>
+    public bool IsHeld(ReplicaHost leader, long offset) =>
+        _renewals.TryGetValue(offset, out (ShareMember Member, long Until) held) && _renewed.Contains(held.Member)
+        && held.Until > leader.Sim.Now;
+
     public void Renews(ShareMember member, IReadOnlyList<ShareRange> ranges, long until)
     {
         foreach (long at in ranges.Offsets()) _renewals[at] = (member, until);

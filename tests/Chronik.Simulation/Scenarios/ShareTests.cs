@@ -25,6 +25,10 @@ public sealed class ShareTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
+    public void Each_key_keeps_its_order_despite_faults() => Scenario.Seeds(RunKind.Ordered, 24);
+
+    [Fact]
     public void A_group_finishes_everything()
     {
         using Scenario scenario = new(Parameters.Calm(1) with { HasShares = true });

@@ -49,7 +49,7 @@ internal sealed class NodeDispatcher(Node node, ShareTerms terms, SimRandom rand
         await PauseAsync();
         if (batches is null || random.Chance(0.05)) _dispatcher.Decline(offer.Reader);
         else if (await _dispatcher.AcquireAsync(offer.Reader, member, batches.Found, records, random.Chance(0.5)) is [_, ..] acquired)
-            offer.Reader.Batches.DropUsedUp(acquired);
+            offer.Reader.Batches.DropUsedUp(acquired, offer.Wanted);
     }
 
     private async Task<FoundBatches?> ReadAsync(ShareOffer offer, int records)
@@ -57,7 +57,7 @@ internal sealed class NodeDispatcher(Node node, ShareTerms terms, SimRandom rand
         if (node.Services!.Partitions.Find(offer.Reader.Partition.Id) != offer.Reader.Partition) return null; // The replica has ended.
         try
         {
-            return await offer.Reader.Batches.ReadAsync(store: null, offer.From, 4 << 10, records, terms.ReadsCommitted);
+            return await offer.Reader.Batches.ReadAsync(store: null, offer.From, 4 << 10, records, terms.ReadsCommitted, offer.Wanted);
         }
         catch (StorageException damage) when (damage.IsDamage && node.Disk.IsSuspect)
         {

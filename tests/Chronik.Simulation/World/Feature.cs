@@ -9,6 +9,7 @@ internal enum Feature
     Store,
     Standby,
     Shares,
+    KeyOrder,
     Groups,
     Acls,
     Schemas,

@@ -37,6 +37,7 @@ internal static class WorldRun
         Parameters plain = RandomRun.Draw(seed);
         plain = plain with { Duration = Math.Min(plain.Duration, (long)(6_000_000 / density)) }; // Many features cost much time.
         Parameters drawn = Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
+        drawn = drawn with { HasOrder = drawn.HasShares && seed % 2 == 1 };
         return drawn is { Store: { LocalBytes: >= 0 } store, HasStandby: false } && random.Chance(0.6) ? WithLongCopy(drawn, store) : drawn;
     }
 

@@ -1,0 +1,12 @@
+using Chronik.Model;
+
+namespace Chronik.Replication;
+
+/// <summary>A batch of the log, as a reader has found it.</summary>
+/// <param name="HasRecords">False if no member should get it: a marker, an aborted batch, or one that compaction has emptied.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bool HasRecords)
+{
+    /// <summary>Null unless the leader has asked for them (<see cref="WantedRecords.KeysFrom"/>).</summary>
+    internal BatchKeys? Keys { get; init; }
+}
