@@ -23,6 +23,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     private readonly Dictionary<string, int> _supporters = []; // By protocol name: how many members support the protocol.
     private readonly HashSet<string> _pendingMembers = [];
     private GroupState _state = GroupState.Empty;
+    private WeakReference<ITopicCatalogue>? _comparedTopics; // A quiet group must not keep old metadata alive.
 
     public GroupState State => Group.IsDead ? GroupState.Dead : _state;
 
@@ -79,6 +80,9 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     public bool IsConsumerGroup => ProtocolType == ConsumerSubscription.ProtocolType;
 
+    /// <summary>True if the group is stable, and has had no rebalance since it was loaded or downgraded.</summary>
+    public bool IsAsRestored => State == GroupState.Stable && PreviousState == GroupState.Dead;
+
     public bool HasAllMembersJoined => _members.Count == WaitingJoins && PendingMembers.Count == 0;
 
     public bool CanRebalance => State is GroupState.Empty or GroupState.CompletingRebalance or GroupState.Stable;
@@ -100,6 +104,14 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     public bool TryGetStatic(string instanceId, [MaybeNullWhen(false)] out string memberId) =>
         _staticMembers.TryGetValue(instanceId, out memberId);
+
+    /// <summary>True if the last call had the same topics.</summary>
+    public bool HasCompared(ITopicCatalogue topics)
+    {
+        if (_comparedTopics is not null && _comparedTopics.TryGetTarget(out ITopicCatalogue? last) && last == topics) return true;
+        _comparedTopics = new(topics);
+        return false;
+    }
 
     public void TransitionTo(GroupState next, long nowMs)
     {

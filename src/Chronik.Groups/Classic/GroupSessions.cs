@@ -126,6 +126,7 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         if (error != KafkaError.None) return error;
         if (request.GenerationId != group.Generation) return KafkaError.IllegalGeneration;
         group.RestartSession(group.Members[request.MemberId]);
+        if (UnreadPartitions.AreIn(group, table.Topics)) rebalances.PrepareRebalance(group);
         return group.State == GroupState.PreparingRebalance ? KafkaError.RebalanceInProgress : KafkaError.None;
     }
 

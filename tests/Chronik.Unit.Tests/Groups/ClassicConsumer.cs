@@ -61,6 +61,9 @@ internal sealed class ClassicConsumer(GroupRig rig, string? instance = null, boo
         }
     }
 
+    /// <summary>The leader knew the present topics already when it joined, before the coordinator did.</summary>
+    public void KnewTopics() => _watched = _watched is null ? null : rig.Topics;
+
     /// <summary>The answer is lost.</summary>
     public void GiveUp()
     {
