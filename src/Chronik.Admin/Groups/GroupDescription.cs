@@ -19,6 +19,10 @@ internal sealed record LagRow(string Topic, int Partition, long? Committed, long
     /// <summary>Only for a share group; null if unknown.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobCounts? Jobs { get; init; }
+
+    /// <summary>Only for a share group with order; null if no record waits for another.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BlockingJob? Blocking { get; init; }
 }
 
 /// <summary>Collects the members, committed offsets and lag of a group of any kind.</summary>
@@ -61,6 +65,7 @@ internal static class GroupDescription
                 rows.Add(new LagRow(topic, partition, progress.Committed.Find(key), end, lag, readers.GetValueOrDefault(key))
                 {
                     Jobs = progress.JobsOf(key),
+                    Blocking = progress.BlockingOf(key),
                 });
             }
         }

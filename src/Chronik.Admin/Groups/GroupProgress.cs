@@ -8,6 +8,7 @@ internal sealed class GroupProgress
 {
     private readonly Dictionary<TopicPartition, long?> _shareLags = [];
     private readonly Dictionary<TopicPartition, JobCounts?> _jobs = [];
+    private readonly Dictionary<TopicPartition, BlockingJob> _blocking = [];
 
     /// <summary>The committed offsets. For a share group: the first record that is not finished.</summary>
     public Dictionary<TopicPartition, long> Committed { get; } = [];
@@ -41,6 +42,7 @@ internal sealed class GroupProgress
                 if (one is { ErrorCode: 0, StartOffset: >= 0 }) progress.Committed[partition] = one.StartOffset;
                 progress._shareLags[partition] = one is { ErrorCode: 0, Lag: >= 0 } ? one.Lag : null;
                 progress._jobs[partition] = JobCounts.Of(one);
+                if (BlockingJob.Of(one) is { } blocking) progress._blocking[partition] = blocking;
             }
         }
 
@@ -49,6 +51,8 @@ internal sealed class GroupProgress
 
     /// <summary>Null if unknown, and unless this is a share group.</summary>
     public JobCounts? JobsOf(TopicPartition partition) => _jobs.GetValueOrDefault(partition);
+
+    public BlockingJob? BlockingOf(TopicPartition partition) => _blocking.GetValueOrDefault(partition);
 
     /// <summary>
     /// How many records the group has not finished; null if that is unknown. Without an offset, all records count. Deleted ones never do.

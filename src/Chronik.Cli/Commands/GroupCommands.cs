@@ -40,12 +40,18 @@ internal static class GroupCommands
         run.SetAction(command, async session =>
         {
             List<GroupDetails> groups = [];
-            foreach (string name in session.Get(names)) groups.Add(await GroupDescription.OfAsync(session.Cluster, name));
+            foreach (string name in session.Get(names))
+            {
+                GroupDetails described = await GroupDescription.OfAsync(session.Cluster, name);
+                groups.Add(await BlockingJob.WithKeysAsync(session.Cluster, described, mayRead: _ => true));
+            }
+
             foreach (GroupDetails group in groups)
             {
                 List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
                 if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
                 problems.AddRange(DropWarning.Of(group, DateTimeOffset.UtcNow).Select(drop => $"{drop.InWords()}. {DropWarning.Cure}"));
+                problems.AddRange(BlockingJob.WorstOf(group).Select(row => row.Blocking!.InWords(row.Topic, row.Partition)));
                 foreach (string problem in problems) session.PrintNote(TerminalText.Escape($"{group.Group}: {problem}"));
             }
 

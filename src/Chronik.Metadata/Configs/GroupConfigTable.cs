@@ -42,7 +42,7 @@ internal static class GroupConfigTable
         Backoff(GroupConfigs.ShareBackoff, 0, "The pause before a record's second delivery, in milliseconds. Each further one doubles."),
         Backoff(GroupConfigs.ShareBackoffMax, 300_000, "The pause between two deliveries grows up to this, in milliseconds."),
         Since(FeatureLevel.OrderedShares, Other(
-            QueueKeys.Ordering, ConfigType.String, "none", OneOf("none", QueueKeys.ByKey),
+            GroupConfigs.ShareOrdering, ConfigType.String, "none", OneOf("none", GroupConfigs.ByKey),
             "With key, a record is delivered only when all earlier records of its key in the partition are finished.")),
         .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(

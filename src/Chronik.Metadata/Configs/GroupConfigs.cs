@@ -13,6 +13,7 @@ public static class GroupConfigs
     internal const string ShareMaxLocks = "share.partition.max.record.locks";
     internal const string ShareReset = QueueKeys.Reset;
     internal const string ShareIsolation = QueueKeys.Isolation;
+    internal const string ShareOrdering = QueueKeys.Ordering;
     internal const string ShareRenewal = "share.renew.acknowledge.enable";
     internal const string ShareBackoff = QueueKeys.Backoff;
     internal const string ShareBackoffMax = "share.retry.backoff.max.ms";
@@ -20,6 +21,7 @@ public static class GroupConfigs
     internal const string StreamsDelay = "streams.initial.rebalance.delay.ms";
     internal const string Latest = "latest";
     internal const string ReadCommitted = QueueKeys.ReadCommitted;
+    internal const string ByKey = QueueKeys.ByKey;
     private const string Earliest = "earliest";
     private const string ByDuration = "by_duration:";
     private const int HeartbeatsPerSession = 3; // The minimum. With fewer, one lost heartbeat could end the session.
@@ -55,7 +57,7 @@ public static class GroupConfigs
             ShareResetAge = AgeOf(reset) ?? TimeSpan.Zero,
             ShareReadsCommitted = Text(ShareIsolation) == ReadCommitted,
             ShareAllowsRenewal = ConfigValues.Boolean(Text(ShareRenewal)),
-            ShareOrdersByKey = Text(QueueKeys.Ordering) == QueueKeys.ByKey,
+            ShareOrdersByKey = Text(ShareOrdering) == ByKey,
             ShareBackoffMs = Number(ShareBackoff),
             ShareBackoffMaxMs = Number(ShareBackoffMax),
             StreamsStandbyReplicas = Number(StreamsStandbys),

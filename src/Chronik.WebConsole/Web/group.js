@@ -7,7 +7,7 @@ import { Chart } from './charts.js';
 import { lettersLink } from './failures.js';
 import { count, duration, known, plural } from './format.js';
 import { behindColumn, behindOf, GroupState } from './groups.js';
-import { jobColumns, JobFigures } from './jobs.js';
+import { blockingColumn, jobColumns, JobFigures } from './jobs.js';
 import { Badge, Figure, Heading, Loaded, Pager, say, Section, Soft, Table } from './parts.js';
 import { QueueSettings } from './queueSettings.js';
 import { ResetDialog } from './reset.js';
@@ -33,6 +33,7 @@ function Partitions({ group, order }) {
         { title: 'End', kind: 'n changing', cell: row => html`<${Figure} value=${row.end} />` },
         { title: 'Lag', kind: 'n changing barred', order: 'lag', cell: lag },
         ...group.kind === 'share' ? jobColumns : [],
+        group.rows.some(row => row.blocking) && blockingColumn,
         behindColumn,
       ]} />
     <${Pager} page=${group} />`;

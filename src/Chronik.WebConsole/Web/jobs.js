@@ -1,5 +1,6 @@
 // The jobs of a share group by their state: as large figures, and as columns of its partitions.
 import { html } from './html.js';
+import { link } from './address.js';
 import { count, duration, plural } from './format.js';
 import { Figure } from './parts.js';
 
@@ -44,3 +45,11 @@ export function JobFigures({ queue }) {
 const jobColumn = (title, state) => ({ title, kind: 'n', cell: (/** @type {{jobs: ?Jobs}} */ row) => count(row.jobs?.[state]) });
 
 export const jobColumns = [jobColumn('Running', 'running'), jobColumn('Retrying', 'retrying'), jobColumn('Dropped', 'dropped')];
+
+/** @param {{topic: string, partition: number, blocking: ?{offset: number, attempts: number, waiting: number}}} row */
+const blockingCell = ({ topic, partition, blocking }) => blocking && html`
+  <a href=${link(['topics', topic], { partition, from: blocking.offset })}>record ${count(blocking.offset)}</a>
+  <small class="reason">${plural(blocking.attempts, 'attempt')}, ${count(blocking.waiting)} behind it</small>`;
+
+/** For a group with order: the record that holds up most of its key. */
+export const blockingColumn = { title: 'Blocked by', cell: blockingCell };

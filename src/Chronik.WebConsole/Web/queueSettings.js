@@ -7,7 +7,7 @@ import { EditSetting, settingValue } from './settings.js';
 /** @typedef {import('./brokerSettings.js').Setting} Setting */
 
 // These are always shown, as are those that the group has changed. The others are behind a switch.
-const common = /^errors\.|^share\.(auto|delivery|record|retry)\./;
+const common = /^errors\.|^share\.(auto|delivery|ordering|record|retry)\b/;
 
 /** @param {{group: {id: string, may: string[]}, params: Record<string, string | undefined>}} props */
 export function QueueSettings({ group: { id, may }, params }) {

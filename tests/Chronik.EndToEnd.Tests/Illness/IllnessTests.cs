@@ -26,10 +26,8 @@ public sealed class IllnessTests(ITestOutputHelper output)
     private async Task DrillAsync(string illness, string course)
     {
         string project = Path.Combine(Shell.Repository, "tests", "Chronik.EndToEnd.Tests");
-        string build = Path.GetRelativePath(project, AppContext.BaseDirectory);
-        string client = Path.Combine(Shell.Repository, "bench", "Chronik.Applications", build, "applications");
         string logs = Path.Combine(Shell.Repository, "TestResults", "illness", illness);
-        string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, client, illness, course, logs];
+        string[] arguments = ["-B", Path.Combine(project, "Illness", "drill.py"), Shell.Chronik, Shell.Applications, illness, course, logs];
         output.WriteLine(await Shell.RunAsync(Installed.Python, arguments, limit: 4 * Eventually.Timeout));
     }
 }

@@ -86,6 +86,24 @@ public sealed class JobCountTests(ConsoleBroker shared)
     }
 
     [Fact]
+    public async Task The_key_of_a_blocking_record_needs_Read_on_its_topic()
+    {
+        LoginHost broker = await shared.SecuredAsync();
+        await broker.AddUserAsync("auditor", "his");
+        using ApiClient admin = new(broker.Host, "admin:first"), auditor = new(broker.Host, "auditor:his");
+        await BusyQueue.CreateBlockedAsync(broker.Host, "payers", "payments", "anna", "admin");
+        await admin.CallAsync("POST", "rights", new { user = "auditor", operation = "Describe", group = "payers" });
+        await admin.CallAsync("POST", "rights", new { user = "auditor", operation = "Describe", topic = "payments" });
+        JsonElement seen = await auditor.UntilAsync("groups/payers", group => group.Text("rows.0.blocking.waiting") == "9");
+        Assert.Equal("Record 0 of payments-0 has had 1 attempt, and holds up 9 later records.", FindingIn(seen));
+        Assert.DoesNotContain("anna", $"{seen}");
+        Assert.StartsWith("Record 0 of payments-0, with the key anna,", FindingIn(await admin.GetAsync("groups/payers")));
+
+        static string? FindingIn(JsonElement group) =>
+            group.Items("findings").Select(one => one.Text("text")).SingleOrDefault(text => text.Contains("holds up"));
+    }
+
+    [Fact]
     public async Task The_exception_of_a_letter_cannot_control_a_terminal()
     {
         await shared.CreateAsync("dlq.faxes");

@@ -34,7 +34,7 @@ internal static class GroupFindings
         Finding?[] all = isWorking
             ? [UnknownLag(group), UnassignedLag(group), pace, Skew(group, lag), IdleMembers(group)]
             : [group.Members.Count == 0 ? NoMembers(group, lag, verdict) : Rebalance(group), judged, UnknownLag(group)];
-        List<Finding> found = [.. all.OfType<Finding>()];
+        List<Finding> found = [.. BlockingJob.WorstOf(group).Select(Blocked), .. all.OfType<Finding>()];
         if (isWorking && judged is null && found.TrueForAll(finding => finding.Level == Note))
         {
             found.Insert(0, lag == 0
@@ -93,6 +93,9 @@ internal static class GroupFindings
             _ => new(Warn, $"The group rebalances: partitions move between members, and the others are read on.{waits}", Slow),
         };
     }
+
+    private static Finding Blocked(LagRow row) =>
+        new(row.Blocking!.HasFailed() ? Warn : Note, row.Blocking.InWords(row.Topic, row.Partition), row.Blocking.Advice());
 
     private static Finding? UnknownLag(GroupDetails group) =>
         NamesOf(group.Partitions.Where(row => row.Lag is null)) is { Length: > 0 } names

@@ -38,7 +38,11 @@ internal sealed record GroupAnswer(
 /// <param name="BehindSeconds">The age of the oldest unread record; 0 if there is none.</param>
 /// <param name="Jobs">Only for a share group.</param>
 internal sealed record PartitionLag(
-    string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client, long? BehindSeconds, JobCounts? Jobs);
+    string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client, long? BehindSeconds, JobCounts? Jobs)
+{
+    /// <summary>Only for a share group with order; null if no record waits for another.</summary>
+    public BlockingJob? Blocking { get; init; }
+}
 
 /// <param name="Reads">Its partitions in short, such as "orders 0–2, 5"; empty if it has none.</param>
 /// <param name="Lag">The lag of these partitions; null if unknown.</param>

@@ -39,6 +39,7 @@ internal static class GroupSettingsApi
             $"{topic} does not exist yet. Failed records wait until you create it with {DeadLetterConfigs.Consent}=true.",
         (DeadLetterConfigs.Copies, "true") => "Everyone who may read the dead-letter topic will see the failed records.",
         (GroupConfigs.ShareReset, _) => "This affects only partitions in which the group has not begun. To move it, reset its offsets.",
+        (GroupConfigs.ShareOrdering, not GroupConfigs.ByKey) => "Records of one key may then run side by side, and finish in any order.",
         _ => null,
     };
 }

@@ -24,6 +24,8 @@ internal static class GroupsApi
         ListQuery query = call.List;
         bool sortsByLag = call.Choice("order", otherwise: "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
+        group = await BlockingJob.WithKeysAsync(
+            call.Cluster, group, topic => call.Caller.May(AclOperation.Read, AclResourceType.Topic, topic));
         IReadOnlySet<TopicPartition> laggingOnlyByMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
         IReadOnlyList<LagSample> lagHistory = call.Api.Lags.Watch(call.Caller.Client, group); // Also starts sampling, if needed.
         Dictionary<TopicPartition, long?> lags =
@@ -135,7 +137,10 @@ internal static class GroupsApi
         return
         [
             .. rows.Zip(ages, (row, age) =>
-                new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age, row.Jobs)),
+                new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age, row.Jobs)
+                {
+                    Blocking = row.Blocking,
+                }),
         ];
 
         UnreadRange BacklogOf(LagRow row)
