@@ -13,6 +13,11 @@ internal static class Shell
     /// <summary>The executable: the one in CHRONIK_BUILD, such as that of a release, or else the one that `dotnet run` starts.</summary>
     public static string Chronik { get; } = Environment.GetEnvironmentVariable("CHRONIK_BUILD") ?? FindBuild();
 
+    /// <summary>The program of the benchmarks that uses Chronik.Client, from the same build as the tests.</summary>
+    public static string Applications => Path.Combine(
+        Repository, "bench", "Chronik.Applications",
+        Path.GetRelativePath(Path.Combine(Repository, "tests", "Chronik.EndToEnd.Tests"), AppContext.BaseDirectory), "applications");
+
     /// <summary>Runs a command, and returns its output; fails with the output when the command fails.</summary>
     public static Task<string> RunAsync(string file, params string[] arguments) => RunAsync(file, arguments, input: null);
 

@@ -78,7 +78,7 @@ public sealed class OrderedQueueTests : IAsyncLifetime
 
         await RunAsync(_server, $"group reset {Jobs} --to start --execute");
         await using TestWorker again = await JoinAsync(_server, maxJobs: 10);
-        await ExpectAsync(again, "a1", "b1");
+        await ExpectAsync(again, "a1", "-last", "b1", "-last", "-last");
     }
 
     [Fact]
