@@ -52,5 +52,6 @@ internal enum ReplicaFault
     KeepLocksForever, // The locks that a new leader finds in the log never end.
     ForgetKeys, // A new leader does not learn the keys of the records that were delivered before.
     FreeKeysBeforeCommit, // A key's next record is delivered before the end of the last one is committed.
+    IgnoreRemovedKeys, // A record that compaction has removed blocks nothing, although another replica has it.
     FreeKeysSilently, // A commit that frees a key wakes no reader.
 }

@@ -191,7 +191,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                     bool isAborted = client._terms.ReadsCommitted && view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset);
                     bool hasRecords = batch.RecordCount > 0 && !batch.IsControl && !isAborted;
                     BatchKeys? keys = hasRecords && keysFrom < batch.NextOffset ? BatchKeys.Read(batch, keysFrom.Value) : null;
-                    found.Add(new(batch.BaseOffset, batch.NextOffset, hasRecords) { Keys = keys });
+                    found.Add(new(batch.BaseOffset, batch.NextOffset, hasRecords) { Keys = keys, IsHidden = batch.IsControl || isAborted });
                 }
             }
             catch (StorageException damage) when (damage.IsDamage && host.Node.Disk.IsSuspect)

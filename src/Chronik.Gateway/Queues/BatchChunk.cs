@@ -113,11 +113,13 @@ internal sealed class BatchChunk(Partition partition, BatchSource source, Memory
     /// <summary>Returns how many offsets with records the batch has, from <c>from</c> on.</summary>
     private long Add(RecordBatchView batch, int end, KafkaOffset from, Func<long, KafkaOffset, bool> isAborted)
     {
-        bool hasRecords = batch.RecordCount > 0 && !batch.IsControl
-            && !(batch.IsTransactional && source.ReadsCommitted && isAborted(batch.ProducerId, batch.BaseOffset));
+        bool isHidden = batch.IsControl
+            || (batch.IsTransactional && source.ReadsCommitted && isAborted(batch.ProducerId, batch.BaseOffset));
+        bool hasRecords = batch.RecordCount > 0 && !isHidden;
         if (_batches.Count == 0 && batch.BaseOffset > from)
             _batches.Add(new ReadBatch(this, new FoundBatch(from, batch.BaseOffset, HasRecords: false), start: 0, end: 0));
-        _batches.Add(new ReadBatch(this, new FoundBatch(batch.BaseOffset, batch.NextOffset, hasRecords), end - (int)batch.Size, end));
+        FoundBatch found = new(batch.BaseOffset, batch.NextOffset, hasRecords) { IsHidden = isHidden };
+        _batches.Add(new ReadBatch(this, found, end - (int)batch.Size, end));
         _overhead += OverheadPerBatch;
         if (batch is { Compression: CompressionType.None, LastOffsetDelta: > 0 })
             _overhead += OverheadPerIndex + ((long)ExpandedBatch.IndexBytesPerRecord * batch.RecordCount);

@@ -7,6 +7,9 @@ namespace Chronik.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bool HasRecords)
 {
+    /// <summary>True for a marker and an aborted batch. No replica delivers them, while another one may not have compacted yet.</summary>
+    internal bool IsHidden { get; init; }
+
     /// <summary>Null unless the leader has asked for them (<see cref="WantedRecords.KeysFrom"/>).</summary>
     internal BatchKeys? Keys { get; init; }
 }

@@ -68,8 +68,14 @@ internal sealed class GroupDelivery(GroupContext group, StateMachine machine, st
     public bool UpdateOrder() =>
         _order is not null && _order.Update(group.Has(ReplicaFault.FreeKeysBeforeCommit) ? StateInMemory() : Committed, KeptFrom);
 
-    public IReadOnlyList<ShareRange> Acquire(AcquireShares request, long nowMs) =>
-        Locks.Acquire(request.Member, request.Found, request.Most, request.IsExact, nowMs, _order);
+    public void FinishRemoved() => _order?.FinishRemoved();
+
+    public IReadOnlyList<ShareRange> Acquire(AcquireShares request, long nowMs)
+    {
+        IReadOnlyList<FoundBatch> found =
+            group.Has(ReplicaFault.IgnoreRemovedKeys) ? [.. request.Found.Select(batch => batch with { IsHidden = true })] : request.Found;
+        return Locks.Acquire(request.Member, found, request.Most, request.IsExact, nowMs, _order);
+    }
 
     /// <summary>With order, the records pause: their handlers may still run, and a member that lives can claim them again.</summary>
     public void Release(ShareMember member, long nowMs) => Locks.Release(member, pauseFromMs: _order is null ? null : nowMs);

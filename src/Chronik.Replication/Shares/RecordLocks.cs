@@ -197,6 +197,10 @@ internal sealed class RecordLocks
 
     public void Finish(IReadOnlyList<ShareRange> dead) => Change(dead, (part, _) => part.Finish());
 
+    /// <summary>Finishes the records in some ranges that are free or paused.</summary>
+    public void FinishUnheld(IReadOnlyList<ShareRange> ranges) =>
+        Change(ranges, (part, _) => part is { Holder: null, IsFinished: false, Death: ShareDeath.None } ? part.Finish() : part);
+
     /// <summary>Gives up the dead records without their letters.</summary>
     public void DropDead() => Change(part => part.Death != ShareDeath.None ? part.Drop() : part);
 

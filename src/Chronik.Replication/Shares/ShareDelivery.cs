@@ -149,6 +149,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
 
     private void AfterChange(GroupDelivery records)
     {
+        records.FinishRemoved();
         if (records.Locks.NextDueMs is { } due) ExpireAt(due, group.NowMs);
         records.SearchAgain();
         if (records.Locks.HasChanges) _proposals.Add(records);
@@ -219,6 +220,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         records.Remove(acquire.Reader);
         if (acquire.Terms is { } terms) Configure(records, terms);
+        ForgetDeleted(records); // The reader may have found deleted records, whose keys are forgotten.
         // Without the lease, another leader may have delivered these records, and their members may have accepted them.
         if (!lease.IsValid && !group.Has(ReplicaFault.DeliverWithoutLease))
         {

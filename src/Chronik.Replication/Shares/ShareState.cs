@@ -33,18 +33,11 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
     }
 
     /// <summary>The first offset from a given one on that is not finished.</summary>
-    internal KafkaOffset FirstOpenFrom(KafkaOffset offset)
-    {
-        if (offset < Start) offset = Start;
-        ReadOnlySpan<ShareRange> ranges = Ranges.AsSpan();
-        foreach (ShareRange range in ranges[ranges.CountBefore(offset)..])
-        {
-            if (range.First > offset || !range.IsFinished) break;
-            offset = range.Next;
-        }
+    internal KafkaOffset FirstOpenFrom(KafkaOffset offset) => Skip(offset, range => range.IsFinished);
 
-        return offset;
-    }
+    /// <summary>True if all records of a range are finished or dead.</summary>
+    internal bool NeverDeliversAgain(KafkaOffset first, KafkaOffset next) =>
+        Skip(first, range => range.IsFinished || range.Death != ShareDeath.None) >= next;
 
     /// <summary>Overwrites the state of some records. The start advances past the finished records that follow it.</summary>
     /// <param name="logStart">Records before it are deleted.</param>
@@ -86,5 +79,19 @@ public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableA
             else if (continuesLast) ranges[^1] = last with { Next = range.Next };
             else ranges.Add(range);
         }
+    }
+
+    /// <summary>The first offset from a given one on that is neither before the start nor in a matching range.</summary>
+    private KafkaOffset Skip(KafkaOffset offset, Func<ShareRange, bool> matches)
+    {
+        if (offset < Start) offset = Start;
+        ReadOnlySpan<ShareRange> ranges = Ranges.AsSpan();
+        foreach (ShareRange range in ranges[ranges.CountBefore(offset)..])
+        {
+            if (range.First > offset || !matches(range)) break;
+            offset = range.Next;
+        }
+
+        return offset;
     }
 }

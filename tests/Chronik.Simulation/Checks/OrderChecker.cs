@@ -8,13 +8,15 @@ namespace Chronik.Simulation.Checks;
 
 /// <summary>
 /// The order of keys in one partition. A record is delivered only when the log says that each earlier record of its key is finished, or
-/// when that one is deleted and no member holds it. A reader does not sleep while a record is due.
+/// when that one is deleted and no member holds it. It is never delivered after a later one. A reader does not sleep while a record is
+/// due.
 /// </summary>
 /// <param name="keys">Most records of the simulation have keys of their own. So their hashes are folded into this many.</param>
 internal sealed class OrderChecker(string name, ShareChecker shares, ulong keys)
 {
     private readonly Dictionary<long, ulong> _keyOf = [];
     private readonly Dictionary<ulong, SortedSet<long>> _offsetsOf = [];
+    private readonly Dictionary<ulong, long> _lastOf = []; // The offset that was delivered last, by key.
     private readonly HashSet<long> _emptied = []; // Delivered after compaction had removed them, so the member got only their offsets.
     private bool _isProbing;
 
@@ -37,6 +39,8 @@ internal sealed class OrderChecker(string name, ShareChecker shares, ulong keys)
                 continue;
             }
 
+            if (_lastOf.GetValueOrDefault(key) > at) throw Violation($"node {leader.Node.Id} delivers record {at} after {_lastOf[key]}");
+            _lastOf[key] = at;
             foreach (long earlier in _offsetsOf[key].GetViewBetween(-1, at - 1).Reverse())
             {
                 leader.Sim.Used.Add(Feature.KeyOrder);

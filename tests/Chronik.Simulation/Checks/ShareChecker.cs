@@ -24,8 +24,16 @@ internal sealed class ShareChecker(string name)
 
     public int Accepted => _finished.Count;
 
-    /// <summary>Batches without records need no member.</summary>
-    public void Saw(IReadOnlyList<FoundBatch> found) => _empty.UnionWith(found.Where(batch => !batch.HasRecords));
+    /// <summary>Batches without records need no member. In a group with order, nor do the offsets that a batch has lost.</summary>
+    public void Saw(IReadOnlyList<FoundBatch> found)
+    {
+        _empty.UnionWith(found.Where(batch => !batch.HasRecords));
+        foreach (BatchKeys keys in found.Select(batch => batch.Keys).OfType<BatchKeys>())
+        {
+            for (KafkaOffset at = keys.First; at < keys.Next; at += 1)
+                if (!keys.Records.Any(key => key.Offset == at)) _mayBeFinished.Add(at.Value);
+        }
+    }
 
     /// <summary>A member gets records.</summary>
     /// <param name="until">When its lock is over, by the leader's clock.</param>

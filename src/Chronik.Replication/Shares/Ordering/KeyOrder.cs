@@ -14,6 +14,8 @@ internal sealed record WantedRecords(IReadOnlyList<(KafkaOffset First, KafkaOffs
 /// </summary>
 /// <remarks>
 /// Only the committed state frees a key. If the leader's own state did, the next leader could deliver a record again after its successor.
+/// A record that compaction has removed here may have any key, and the next leader may still have it. So it blocks all later ones until its
+/// end is committed, too.
 /// </remarks>
 internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindow window)
 {
@@ -22,14 +24,15 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
 
     private static readonly KafkaOffset Endless = new(long.MaxValue);
 
+    private readonly List<ShareRange> _removed = []; // In order. Compaction removed them before this leader knew their keys.
     private ShareState _committed = committed;
     private KafkaOffset _logStart = KafkaOffset.Zero;
-    private KafkaOffset _heldWithoutKey = KafkaOffset.Unknown; // A record that compaction removed before this leader knew its key.
 
-    /// <summary>The keys of all unfinished records before it are known. No record from here on is delivered.</summary>
+    /// <summary>The keys of all unfinished records before it are known, unless the records are removed.</summary>
     public KafkaOffset KeysKnownTo { get; private set; } = committed.FirstOpenFrom(committed.Start);
 
-    private bool AwaitsLock => _heldWithoutKey == KeysKnownTo && locks.At(KeysKnownTo).Holder is not null;
+    /// <summary>No record from here on is delivered.</summary>
+    private KafkaOffset DueTo => _removed.Count > 0 ? _removed[0].First : KeysKnownTo;
 
     private bool HasRoom => window.HasRoom(recordsMax: 2 * locks.Terms.MaxInFlight);
 
@@ -41,15 +44,22 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
         _logStart = Max(_logStart, logStart);
         KafkaOffset start = Max(_logStart, committed.Start);
         window.Remove(start, committed.Ranges.AsSpan());
+        _removed.RemoveAll(range => committed.NeverDeliversAgain(Max(start, range.First), range.Next));
         Pass(start);
         return true;
+    }
+
+    /// <summary>Finishes the removed records that no member holds.</summary>
+    public void FinishRemoved()
+    {
+        if (_removed.Count > 0) locks.FinishUnheld(_removed);
     }
 
     public void End() => window.Clear();
 
     /// <summary>The first neighbouring records in a range whose turn it is. An empty result means that there are none.</summary>
     public (KafkaOffset First, KafkaOffset Next) FirstDue(KafkaOffset first, KafkaOffset next) =>
-        first < KeysKnownTo ? window.FirstUnblocked(first, Min(next, KeysKnownTo)) : (next, next);
+        first < DueTo ? window.FirstUnblocked(first, Min(next, DueTo)) : (next, next);
 
     /// <summary>Null if a read would bring no member a record, and the leader no key.</summary>
     /// <param name="limit">No member may get records from here on.</param>
@@ -58,7 +68,7 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
         List<(KafkaOffset First, KafkaOffset Next)> ranges = [];
         foreach (LockedRange part in locks.Parts)
             if (part.IsFree && ranges.Count < WantedRangesMax) AddDue(ranges, part.First, Min(part.Next, limit));
-        bool mayLearn = KeysKnownTo < limit && (KeysKnownTo < locks.End || locks.HasRoom) && HasRoom && !AwaitsLock;
+        bool mayLearn = KeysKnownTo < limit && (KeysKnownTo < locks.End || locks.HasRoom) && HasRoom && _removed.Count == 0;
         if (mayLearn) AddUnknown(ranges);
         return ranges.Count > 0 ? new WantedRecords(ranges, KeysKnownTo, locks.Start) : null;
     }
@@ -79,13 +89,15 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
             }
         }
 
-        TryPassRemoved(next);
+        if (batch.IsHidden) Pass(next);
+        else PassRemoved(next);
     }
 
     /// <param name="end">The end of the log.</param>
-    public BlockingRecord? FindBlocking(KafkaOffset end) => AwaitsLock
-        ? new BlockingRecord(KeysKnownTo, locks.At(KeysKnownTo).Deliveries, _committed.CountOpen(KeysKnownTo + 1, end))
-        : window.FindBlocking(offset => locks.At(offset).Deliveries);
+    public BlockingRecord? FindBlocking(KafkaOffset end) =>
+        _removed is [var range, ..] && locks.FindHeld(range.First, range.Next) is { } held
+            ? new BlockingRecord(held, locks.At(held).Deliveries, _committed.CountOpen(held + 1, end))
+            : window.FindBlocking(offset => locks.At(offset).Deliveries);
 
     private static KafkaOffset Min(KafkaOffset one, KafkaOffset other) => one < other ? one : other;
 
@@ -93,7 +105,7 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
 
     private bool TryLearn(RecordKey key)
     {
-        if (!TryPassRemoved(key.Offset)) return false;
+        PassRemoved(key.Offset);
         if (key.Offset < KeysKnownTo) return true;
         if (!HasRoom) return false;
         if (key.Hash != RecordKey.None) window.Add(key);
@@ -101,14 +113,11 @@ internal sealed class KeyOrder(RecordLocks locks, ShareState committed, KeyWindo
         return true;
     }
 
-    /// <summary>Passes offsets without records. False if a member still holds one: it may have any key, so all later ones wait.</summary>
-    private bool TryPassRemoved(KafkaOffset next)
+    private void PassRemoved(KafkaOffset next)
     {
-        if (next <= KeysKnownTo) return true;
-        KafkaOffset? held = locks.FindHeld(KeysKnownTo, next);
-        if (held is not null) _heldWithoutKey = held.Value;
-        Pass(held ?? next);
-        return held is null;
+        if (next <= KeysKnownTo) return;
+        if (!_committed.NeverDeliversAgain(KeysKnownTo, next)) _removed.Add(new ShareRange(KeysKnownTo, next, 0, IsFinished: true));
+        Pass(next);
     }
 
     /// <summary>Also passes the finished records that follow, of which there may be any number.</summary>
