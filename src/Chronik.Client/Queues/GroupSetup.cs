@@ -23,40 +23,20 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
     {
         IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
         await AddMissingAsync(cluster, known);
-        bool lacksIsolation = !OwnIn(known).ContainsKey(Isolation) && !own.ContainsKey(Isolation);
-        bool hasAddedIsolation = lacksIsolation && await TryAddIsolationAsync(cluster, known);
+        if (!OwnIn(known).ContainsKey(Isolation) && !own.ContainsKey(Isolation)) await AddIsolationOrWarnAsync(cluster, known);
 
         // The coordinator chooses the group's start when the first worker joins, so it must know the settings by then.
-        string lastAdded = hasAddedIsolation ? Isolation : Reset;
-        RetryTimeout retries = cluster.NewRetryTimeout();
-        while (!OwnIn(await _group.ReadAtCoordinatorAsync(cluster)).ContainsKey(lastAdded))
-        {
-            retries.ThrowIfExpired($"the group's coordinator does not know its {lastAdded} yet");
-            await Task.Delay(RetryTimeout.Backoff, cluster.Stop);
-        }
+        await _group.WaitForCoordinatorAsync(cluster, Reset);
     }
 
-    // A group works without this setting, and an administrator may have prepared it without. So a refusal must not stop the worker.
-    private async Task<bool> TryAddIsolationAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
+    private async Task AddIsolationOrWarnAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)
     {
         string effect = $"The group {group} also gets records of aborted transactions, because";
+        string command = GroupIsolation.CommandFor(group);
         if (known.All(row => row.Name != Isolation))
-        {
-            warn($"{effect} the brokers do not know {Isolation}. With newer ones, run: {KnownGroupSettings.IsolationCommand(group)}");
-            return false;
-        }
-
-        try
-        {
-            await _group.AlterAsync(cluster, [(Isolation, ReadCommitted)]);
-            return true;
-        }
-        catch (ClientException e) when (e.Error != KafkaError.None && !e.IsRetriable())
-        {
-            warn($"{effect} this user cannot add {Isolation} ({e.Error}). "
-                + $"Let an administrator run: {KnownGroupSettings.IsolationCommand(group)}");
-            return false;
-        }
+            warn($"{effect} the brokers do not know {Isolation}. With newer ones, run: {command}");
+        else if (await GroupIsolation.TryAddAsync(cluster, _group) is not KafkaError.None and var refusal)
+            warn($"{effect} this user cannot add {Isolation} ({refusal}). Let an administrator run: {command}");
     }
 
     private async Task AddMissingAsync(KafkaCluster cluster, IReadOnlyList<SettingRow> known)

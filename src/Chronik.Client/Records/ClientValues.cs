@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Chronik.Hosting;
@@ -11,7 +10,7 @@ namespace Chronik.Client;
 /// <summary>Converts the values of a <see cref="ChronikClient"/>, with the serializers among the application's services.</summary>
 internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider? services)
 {
-    private readonly ConcurrentDictionary<Type, BaseSerializer?> _baseSerializers = new();
+    private readonly BaseSerializers<IRecordSerializer<object>> _baseSerializers = new(type => CreateUntyped(type, services));
 
     private readonly ValueFormat _format = new(json)
     {
@@ -23,7 +22,7 @@ internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider?
     {
         if (value is null) return null;
         if (SerializerOf<T>() is { } own) return own.Serialize(value);
-        return BaseSerializerOf(ValueFormat.DeclaredTypeOf(value)) is { } inherited ? inherited.Serialize(value) : _format.Write(value);
+        return _baseSerializers.Of(ValueFormat.DeclaredTypeOf(value)) is { } inherited ? inherited.Serialize(value) : _format.Write(value);
     }
 
     /// <summary>Returns false for a tombstone, and for JSON's null.</summary>
@@ -38,7 +37,7 @@ internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider?
     /// <exception cref="ChronikStartException">Values of the type cannot be written or read.</exception>
     public void Validate<T>()
     {
-        if (SerializerOf<T>() is not null || BaseSerializerOf(typeof(T)) is not null) return;
+        if (SerializerOf<T>() is not null || _baseSerializers.Of(typeof(T)) is not null) return;
         if (_format.WhyUnusable(typeof(T)) is { } problem)
             throw new ChronikStartException($"The type {typeof(T)} cannot be the value of a record: {problem}");
         _format.WarnOfLossesOnce(typeof(T));
@@ -47,7 +46,7 @@ internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider?
     private T? Read<T>(byte[] bytes)
     {
         if (SerializerOf<T>() is { } own) return own.Deserialize(bytes);
-        if (BaseSerializerOf(typeof(T)) is not { } inherited) return _format.Read<T>(bytes);
+        if (_baseSerializers.Of(typeof(T)) is not { } inherited) return _format.Read<T>(bytes);
         try
         {
             return SiblingException.ThrowUnless<T>(inherited.Deserialize(bytes));
@@ -60,34 +59,19 @@ internal sealed class ClientValues(JsonSerializerOptions json, IServiceProvider?
 
     private IRecordSerializer<T>? SerializerOf<T>() => services?.GetService<IRecordSerializer<T>>();
 
-    private BaseSerializer? BaseSerializerOf(Type type) => services is null
-        ? null
-        : _baseSerializers.GetOrAdd(type, static (one, provider) => BaseSerializer.Find(one, provider), services);
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "All these types are reference types, which share their code.")]
+    private static object? CreateUntyped(Type type, IServiceProvider? services) =>
+        services is null ? null : Activator.CreateInstance(typeof(Untyped<>).MakeGenericType(type), services);
 
-    /// <summary>A serializer for a type that is known only at run time.</summary>
-    private abstract class BaseSerializer
-    {
-        protected abstract bool Exists { get; }
-
-        [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "All these types are reference types, which share their code.")]
-        public static BaseSerializer? Find(Type type, IServiceProvider services) => BaseTypes.ForSerializer(type)
-            .Select(one => (BaseSerializer)Activator.CreateInstance(typeof(BaseSerializer<>).MakeGenericType(one), services)!)
-            .FirstOrDefault(one => one.Exists);
-
-        public abstract byte[] Serialize(object value);
-
-        public abstract object? Deserialize(byte[] bytes);
-    }
-
-    private sealed class BaseSerializer<TBase>(IServiceProvider services) : BaseSerializer
+    private sealed class Untyped<TBase>(IServiceProvider services) : IRecordSerializer<object>, IBaseSerializer
         where TBase : class
     {
         private readonly IRecordSerializer<TBase>? _serializer = services.GetService<IRecordSerializer<TBase>>();
 
-        protected override bool Exists => _serializer is not null;
+        public bool Exists => _serializer is not null;
 
-        public override byte[] Serialize(object value) => _serializer!.Serialize((TBase)value);
+        public byte[] Serialize(object value) => _serializer!.Serialize((TBase)value);
 
-        public override object? Deserialize(byte[] bytes) => _serializer!.Deserialize(bytes);
+        public object Deserialize(ReadOnlySpan<byte> bytes) => _serializer!.Deserialize(bytes);
     }
 }

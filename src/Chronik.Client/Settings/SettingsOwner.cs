@@ -62,6 +62,18 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>
         RowsOf(explains: false, await cluster.AskCoordinatorAsync(Name, DescribeRequest(explains: false), DescribeVersion, _ => 0));
 
+    /// <summary>Completes when the group's coordinator knows that the group has its own value for a setting.</summary>
+    /// <exception cref="ClientException">The broker refuses, or takes too long.</exception>
+    public async Task WaitForCoordinatorAsync(KafkaCluster cluster, string setting)
+    {
+        RetryTimeout retries = cluster.NewRetryTimeout();
+        while (!(await ReadAtCoordinatorAsync(cluster)).Any(row => row.Name == setting && row.Source == OwnSource))
+        {
+            retries.ThrowIfExpired($"the group's coordinator does not know its {setting} yet");
+            await Task.Delay(RetryTimeout.Backoff, cluster.Stop);
+        }
+    }
+
     /// <summary>The settings of many topics, by name. Leaves out topics that do not exist.</summary>
     /// <param name="keys">Null for all.</param>
     /// <exception cref="ClientException">The broker refuses.</exception>

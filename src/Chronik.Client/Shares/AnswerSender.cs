@@ -5,7 +5,7 @@ namespace Chronik.Client;
 /// <summary>Sends a reader's answers and renewals to its leader, and tells the queue what became of them.</summary>
 internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader reader, ShareFetcher fetcher)
 {
-    private readonly JobQueue _jobs = consumer.Jobs;
+    private readonly JobLocks _locks = consumer.Jobs.Locks;
 
     public async Task SendAsync(IReadOnlyList<DueAnswer> due)
     {
@@ -25,7 +25,7 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
             switch (error)
             {
                 case KafkaError.None:
-                    foreach (DueAnswer one in answers) _jobs.OnAnswerAccepted(reader, one.Job, one.Answer.Type, fetcher.LockTime);
+                    foreach (DueAnswer one in answers) _locks.OnAnswerAccepted(reader, one.Job, one.Answer.Type, fetcher.LockTime);
                     break;
                 case KafkaError.InvalidRecordState when answers.Count() > 1:
                     foreach (DueAnswer[] half in answers.Chunk((answers.Count() + 1) / 2)) await SendAsync(half);
@@ -43,8 +43,8 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
     private void OnLeaderRefused(IGrouping<int, DueAnswer> answers, KafkaError error)
     {
         if (!error.IsRetriable())
-            foreach (DueAnswer one in answers) _jobs.OnLockLost(reader, one.Job);
-        _jobs.OnLeaderLost(reader, answers.Key);
+            foreach (DueAnswer one in answers) _locks.OnLockLost(reader, one.Job);
+        _locks.OnLeaderLost(reader, answers.Key);
         consumer.FindLeaders();
         if (!error.IsRetriable() || answers.Any(one => !one.Job.Lock.IsMovable))
             consumer.Warn($"{consumer.NameOf(answers.Key)} has refused answers ({error}), so their records may come again");
@@ -54,8 +54,8 @@ internal sealed class AnswerSender(ShareConsumer consumer, ShareLeaderReader rea
     {
         // Kafka and Chronik have one error for both causes. Only its text tells them apart.
         bool forbidsRenewal = due.Answer.Type == JobAnswer.Renew && message?.Contains("renew", StringComparison.OrdinalIgnoreCase) == true;
-        if (forbidsRenewal) _jobs.StopRenewing(due.Job);
-        else _jobs.OnLockLost(reader, due.Job);
+        if (forbidsRenewal) _locks.StopRenewing(due.Job);
+        else _locks.OnLockLost(reader, due.Job);
         if (due.IsRepeated) return;
         string cause = forbidsRenewal ? "the group has share.renew.acknowledge.enable=false" : "its lock is lost";
         consumer.Warn($"{consumer.NameOf(due.Answer.Partition)}: the record at offset {due.Answer.Offset} may come again: {cause}");

@@ -31,6 +31,8 @@ internal sealed class Job(Guid topicId, ReadRecord record, int deliveryCount)
     /// <summary>Null until the job has ended, or has used up its time.</summary>
     public JobAnswer? Answer { get; set; }
 
+    public bool IsGivenBack => Answer is JobAnswer.Release or JobAnswer.Return;
+
     /// <summary>Why the job has failed, for its dead letter.</summary>
     public string? Exception { get; set; }
 

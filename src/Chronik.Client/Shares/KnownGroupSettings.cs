@@ -24,9 +24,6 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
     private bool HasChosenIsolation =>
         Find(QueueKeys.Isolation) is { } isolation && (isolation.Source == _group.OwnSource || isolation.Value == QueueKeys.ReadCommitted);
 
-    public static string IsolationCommand(string group) =>
-        ShellCommand.Line(["group", "config", group, $"{QueueKeys.Isolation}={QueueKeys.ReadCommitted}"]);
-
     /// <summary>Reads the settings if they are old. Never fails. Calls must not overlap.</summary>
     public async Task RefreshAsync(KafkaCluster cluster)
     {
@@ -52,26 +49,13 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
         if (HasChosenIsolation || Interlocked.Exchange(ref _hasWarned, 1) == 1) return;
         warn($"{options.Topic} has records of transactions. The group {options.Group} also gets the aborted ones, "
             + $"{(Find(QueueKeys.Isolation) is null ? "if" : "because")} it has no {QueueKeys.Isolation}. "
-            + $"To skip them, run: {IsolationCommand(options.Group)}");
+            + $"To skip them, run: {GroupIsolation.CommandFor(options.Group)}");
     }
 
+    // Most topics have no transactions, so the warning about a refusal waits for the first one.
     private async Task AddIsolationAsync(KafkaCluster cluster)
     {
-        try
-        {
-            await _group.AlterAsync(cluster, [(QueueKeys.Isolation, QueueKeys.ReadCommitted)]);
-        }
-        catch (ClientException e) when (!e.IsRetriable())
-        {
-            return; // Most topics have no transactions, so the warning waits for the first one.
-        }
-
-        // The brokers learn of the change at about the same time, and the first fetch must come after that.
-        for (RetryTimeout retries = cluster.NewRetryTimeout(); ; await Task.Delay(RetryTimeout.Backoff, cluster.Stop))
-        {
-            _rows = await _group.ReadAtCoordinatorAsync(cluster);
-            if (HasChosenIsolation || !retries.AllowsRetry()) return;
-        }
+        if (await GroupIsolation.TryAddAsync(cluster, _group) == KafkaError.None) _rows = await _group.ReadAtCoordinatorAsync(cluster);
     }
 
     private SettingRow? Find(string name) => _rows?.FirstOrDefault(row => row.Name == name);

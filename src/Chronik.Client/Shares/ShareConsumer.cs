@@ -44,6 +44,8 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
     /// <summary>Why the member has not reached its group or one of its leaders for a while; null if it has.</summary>
     public string? Problem => _problemAt.HasPassed ? _lastFailure ?? "a broker does not answer, or a partition has no leader" : null;
 
+    private JobLocks Locks => Jobs.Locks;
+
     public string NameOf(int partition) => $"{options.Topic}-{partition}";
 
     /// <summary>Lets the member look up the leaders soon.</summary>
@@ -81,7 +83,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
         }
 
         await Task.WhenAll(_readers.Values.Select(one => one.Running));
-        while (Jobs.HasAnswers && !abort.IsCancellationRequested) // A leader has just changed.
+        while (Locks.HasAnswers && !abort.IsCancellationRequested) // A leader has just changed.
         {
             await Task.Delay(RetryTimeout.Backoff, CancellationToken.None);
             leaders.Invalidate();
@@ -89,14 +91,14 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             await Task.WhenAll(_readers.Values.Select(one => one.Running));
         }
 
-        if (Jobs.HasAnswers) WarnOfLastAnswers();
+        if (Locks.HasAnswers) WarnOfLastAnswers();
         await heartbeats;
         await member.LeaveAsync().Quietly(); // If this fails, the coordinator removes the member after its session timeout.
 
         async Task FollowLeadersAsync()
         {
             if (_assignment is not { } assignment) return;
-            ILookup<int, int> byLeader = await leaders.GroupByLeaderAsync([.. assignment.Partitions.Union(Jobs.LockedPartitions)]);
+            ILookup<int, int> byLeader = await leaders.GroupByLeaderAsync([.. assignment.Partitions.Union(Locks.LockedPartitions)]);
             UpdateReaders(cluster.Pool, member, assignment, leaders, byLeader, stop);
         }
     }
@@ -181,7 +183,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
             foreach (int partition in led) byPartition[partition] = reader;
         }
 
-        Jobs.MoveLocks(topicId, byPartition); // Before new readers start: one without partitions and locks would end at once.
+        Locks.MoveLocks(topicId, byPartition); // Before new readers start: one without partitions and locks would end at once.
         foreach (IGrouping<int, int> led in byLeader.Where(led => !_readers.ContainsKey((led.Key, topicId))))
         {
             ShareLeaderReader reader = byPartition[led.First()];
@@ -199,14 +201,14 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
                 connection = await pool.BorrowAsync(leaders.AddressOf(leader));
                 await reader.RunAsync(new ShareFetcher(connection, member, topicId), stop);
             }
-            catch when (stop.IsCancellationRequested && Jobs.TakeDue(reader, out _, out _).Exists(one => !one.Job.Lock.IsMovable))
+            catch when (stop.IsCancellationRequested && Locks.TakeDue(reader, out _, out _).Exists(one => !one.Job.Lock.IsMovable))
             {
                 WarnOfLastAnswers();
             }
             finally
             {
                 Turns.Remove(reader);
-                Jobs.OnLeaderLost(reader);
+                Locks.OnLeaderLost(reader);
                 if (connection is not null) pool.Close(connection);
             }
         }

@@ -42,7 +42,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
         {
             _silentAt = Deadline.In(_backoffEnd.Left + SilenceMax);
             bool isStopping = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
-            List<DueAnswer> due = _jobs.TakeDue(this, out bool awaitsAnswers, out Task changed);
+            List<DueAnswer> due = _jobs.Locks.TakeDue(this, out bool awaitsAnswers, out Task changed);
             bool holdsLocks = awaitsAnswers || due.Count > 0;
 
             // A fetch may wait for long. Renewals and returns need their result at once.
@@ -109,7 +109,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     private async Task LingerAsync(List<Job> jobs)
     {
         Task over = Task.Delay(Linger);
-        while (!over.IsCompleted && !_jobs.HaveAnswers(jobs, out Task changed)) await Task.WhenAny(changed, over);
+        while (!over.IsCompleted && !_jobs.Locks.HaveAnswers(jobs, out Task changed)) await Task.WhenAny(changed, over);
     }
 
     /// <param name="isPolling">True if the leader was not allowed to wait, and may not be the next time.</param>

@@ -26,7 +26,6 @@ internal sealed class RecordFormat
     private static readonly ConditionalWeakTable<ActorSystem, ValueFormat> ValuesOfSystems = [];
 
     private readonly ConcurrentDictionary<Type, object?> _serializers = new();
-    private readonly ConcurrentDictionary<Type, BaseSerializer?> _baseSerializers = new();
     private readonly ActorSystemSetup? _setup;
     private readonly IServiceProvider? _services;
     private readonly ValueFormat _values;
@@ -45,13 +44,15 @@ internal sealed class RecordFormat
         _values = new(json) { Warn = problem => log?.Warn(problem) };
     }
 
+    private BaseSerializers<IAsyncRecordSerializer<object>> BaseSerializers => field ??= new(CreateUntyped);
+
     public ValueTask<byte[]?> WriteAsync<T>(T? value, in RecordContext context)
     {
         if (value is null) return default;
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.SerializeAsync(value, context)!;
         if (serializer is IRecordSerializer<T> own) return new(own.Serialize(value));
-        if (BaseSerializerOf(ValueFormat.DeclaredTypeOf(value)) is { } inherited) return inherited.SerializeAsync(value, context)!;
+        if (BaseSerializers.Of(ValueFormat.DeclaredTypeOf(value)) is { } inherited) return inherited.SerializeAsync(value, context)!;
         return new(_values.Write(value));
     }
 
@@ -63,20 +64,20 @@ internal sealed class RecordFormat
         object? serializer = SerializerOf<T>();
         if (serializer is IAsyncRecordSerializer<T> asyncSerializer) return asyncSerializer.DeserializeAsync(bytes, context)!;
         if (serializer is IRecordSerializer<T> own) return new(own.Deserialize(bytes));
-        return BaseSerializerOf(typeof(T)) is { } inherited ? ReadAsync<T>(inherited, bytes, context) : new(_values.Read<T>(bytes));
+        return BaseSerializers.Of(typeof(T)) is { } inherited ? ReadAsync<T>(inherited, bytes, context) : new(_values.Read<T>(bytes));
     }
 
     /// <summary>Warns of members that may be lost, if the type is read as JSON.</summary>
     public void WarnOfLosses<T>()
     {
-        if (SerializerOf<T>() is null && BaseSerializerOf(typeof(T)) is null) _values.WarnOfLossesOnce(typeof(T));
+        if (SerializerOf<T>() is null && BaseSerializers.Of(typeof(T)) is null) _values.WarnOfLossesOnce(typeof(T));
     }
 
     /// <summary>The serializer of exactly this type, of either kind.</summary>
     public object? SerializerOf<T>() => _serializers.GetOrAdd(
         typeof(T), static (_, format) => format.Find<IAsyncRecordSerializer<T>>() ?? (object?)format.Find<IRecordSerializer<T>>(), this);
 
-    private async ValueTask<T?> ReadAsync<T>(BaseSerializer inherited, byte[] bytes, RecordContext context)
+    private async ValueTask<T?> ReadAsync<T>(IAsyncRecordSerializer<object> inherited, byte[] bytes, RecordContext context)
     {
         try
         {
@@ -88,11 +89,26 @@ internal sealed class RecordFormat
         }
     }
 
-    private BaseSerializer? BaseSerializerOf(Type type) => _baseSerializers.GetOrAdd(type, BaseSerializer.Find, this);
+    private object? CreateUntyped(Type type) => Activator.CreateInstance(typeof(Untyped<>).MakeGenericType(type), this);
 
     /// <summary>Looks in the actor system's setup or, without an actor system, in the application's services.</summary>
     private T? Find<T>()
         where T : class => _setup is null
             ? (T?)_services!.GetService(typeof(T))
             : _setup.Get<FormatSetup<T>>().GetOrElse(null!)?.Value;
+
+    private sealed class Untyped<TBase>(RecordFormat format) : IAsyncRecordSerializer<object>, IBaseSerializer
+        where TBase : class
+    {
+        private readonly object? _serializer = format.SerializerOf<TBase>();
+
+        public bool Exists => _serializer is not null;
+
+        public ValueTask<byte[]> SerializeAsync(object value, RecordContext context) => format.WriteAsync((TBase)value, context)!;
+
+        public async ValueTask<object> DeserializeAsync(ReadOnlyMemory<byte> bytes, RecordContext context) =>
+            _serializer is IAsyncRecordSerializer<TBase> own
+                ? await own.DeserializeAsync(bytes, context).ConfigureAwait(false)
+                : ((IRecordSerializer<TBase>)_serializer!).Deserialize(bytes.Span);
+    }
 }
