@@ -147,6 +147,7 @@ public static class ChronikHostingExtensions
         {
             WorkerName = options.Connection.EffectiveWorkerName,
             AddsIsolation = true,
+            Order = options.OrderByKey ? new(group) { User = options.Connection.User } : null,
         };
         services.TryAddSingleton<QueueTypes>();
         return QueueService.Add(services, provider =>

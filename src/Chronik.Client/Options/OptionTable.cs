@@ -47,6 +47,7 @@ internal sealed class OptionTable
         {
             [nameof(options.MaxConcurrency)] = text => options.MaxConcurrency = text.Number,
             [nameof(options.MaxLockTime)] = text => options.MaxLockTime = text.Time,
+            [nameof(options.OrderByKey)] = text => options.OrderByKey = text.Switch,
             [nameof(options.ConfigureGroup)] = text => options.ConfigureGroup = text.Switch,
         },
         _sections = { [nameof(options.GroupSettings)] = section => Fill(options.GroupSettings, section, one => TextOf(one).Value) },

@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Client;
@@ -10,6 +11,12 @@ public sealed class QueueOptions
 
     /// <summary>How long a job may run, from 1 second to 30 days. Then its token is cancelled, and it is delivered again.</summary>
     public TimeSpan MaxLockTime { get; set; } = ShareOptions.DefaultMaxLockTime;
+
+    /// <summary>
+    /// Whether a job begins only when all earlier jobs of its key are finished. Other keys go on. This gives the group share.ordering=key,
+    /// and ten attempts unless it has a limit. If the group cannot keep order, the worker fails before its first job.
+    /// </summary>
+    public bool OrderByKey { get; set; }
 
     /// <summary>Settings for the group, such as share.delivery.count.limit. A setting that the group already has stays.</summary>
     public IDictionary<string, string> GroupSettings { get; } = new Dictionary<string, string>();
@@ -31,5 +38,10 @@ public sealed class QueueOptions
         Check(MaxConcurrency, MaxLockTime);
         if (!ConfigureGroup && GroupSettings.Count > 0)
             throw new ChronikStartException($"{nameof(GroupSettings)} need {nameof(ConfigureGroup)} = true.");
+        if (OrderByKey && GroupSettings.TryGetValue(QueueKeys.Ordering, out string? ordering) && ordering != QueueKeys.ByKey)
+        {
+            throw new ChronikStartException(
+                $"{nameof(OrderByKey)} contradicts {QueueKeys.Ordering}={ordering} in {nameof(GroupSettings)}. Remove one of them.");
+        }
     }
 }

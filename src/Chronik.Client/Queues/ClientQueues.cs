@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using Chronik.Model;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -17,7 +18,11 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
     {
         options.Check();
         values.Validate<T>();
-        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime) { WorkerName = cluster.Options.WorkerName };
+        ShareOptions share = new(topic, group, options.MaxConcurrency, options.MaxLockTime)
+        {
+            WorkerName = cluster.Options.WorkerName,
+            Order = options.OrderByKey ? OrderOf(group, options) : null,
+        };
         Traces traces = cluster.TracesOf(topic, group);
         QueueWorker worker = new(cluster.Dialer, share, job => new(Read(share, job, traces, handler)), log)
         {
@@ -48,11 +53,18 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         }
     }
 
+    private GroupOrder OrderOf(string group, QueueOptions options) => new(group)
+    {
+        MayChangeGroup = options.ConfigureGroup,
+        AddsAttempts = !options.GroupSettings.ContainsKey(QueueKeys.DeliveryLimit),
+        User = cluster.Options.User,
+    };
+
     private async Task PrepareAsync(ShareOptions share, QueueOptions options, CancellationToken stop)
     {
         await cluster.CreateTopicsAsync().WaitAsync(stop);
         using KafkaCluster connections = new(cluster.Dialer, cluster.Options.AnswerTimeout, stop);
-        GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn);
+        GroupSetup group = new(share.Topic, share.Group, options.GroupSettings, cluster.Options.User, log.Warn) { Order = share.Order };
         await cluster.TryCreateTopicAsync(connections, share.Topic, needsSettings: false);
         if (options.ConfigureGroup) await group.ApplyAsync(connections);
     }

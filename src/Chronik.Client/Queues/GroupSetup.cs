@@ -18,10 +18,14 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
 
     private readonly SettingsOwner _group = new(ConfigResourceKind.Group, group);
 
+    /// <summary>Null without OrderByKey. The member adds these settings itself, but the commands in an error must include them.</summary>
+    public GroupOrder? Order { get; init; }
+
     /// <exception cref="ClientException">The broker refuses. Without a permission, the message has the commands to run.</exception>
     public async Task ApplyAsync(KafkaCluster cluster)
     {
         IReadOnlyList<SettingRow> known = await ReadAsync(cluster);
+        if (Order is not null) await Order.RequirePossibleAsync(cluster, known);
         await AddMissingAsync(cluster, known);
         if (!OwnIn(known).ContainsKey(Isolation) && !own.ContainsKey(Isolation)) await AddIsolationOrWarnAsync(cluster, known);
 
@@ -56,7 +60,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
         {
             throw new ClientException(
                 $"The group {group} lacks settings, and this user may not add them ({e.Error}). Let an administrator run:"
-                + CommandsFor(missing, present));
+                + CommandsFor(missing, known));
         }
     }
 
@@ -106,7 +110,7 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
             string allow = ShellCommand.LineWithName(["acl", "allow"], user ?? "USER", "--operation", "DescribeConfigs", "--group", group);
             throw new ClientException(
                 $"This user may not read the settings of the group {group}. Let an administrator run:{OnNewLine(allow)}"
-                + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]), present: [])}");
+                + $"{Environment.NewLine}If the group is new, also:{CommandsFor(MissingBeside([]), known: [])}");
         }
     }
 
@@ -143,10 +147,11 @@ internal sealed class GroupSetup(string topic, string group, IDictionary<string,
             : $"The brokers do not know the setting {unknown}. Configure the group {group} yourself, and set ConfigureGroup = false.");
     }
 
-    private string CommandsFor(Dictionary<string, string> missing, Dictionary<string, string?> present)
+    private string CommandsFor(Dictionary<string, string> missing, IReadOnlyList<SettingRow> known)
     {
         Dictionary<string, string> settings = new(missing);
-        if (!present.ContainsKey(Isolation)) settings.TryAdd(Isolation, ReadCommitted);
+        if (!OwnIn(known).ContainsKey(Isolation)) settings.TryAdd(Isolation, ReadCommitted);
+        foreach ((string name, string? value) in Order?.MissingIn(known) ?? []) settings.TryAdd(name, value!);
         string configure = OnNewLine(CommandFor(settings));
         if (LetterTopicIn(settings) is not { } letters) return configure;
         return OnNewLine(StartTopics.CommandFor(letters, LetterPartitions, LetterTopicSettings)) + configure;

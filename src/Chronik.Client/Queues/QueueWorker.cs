@@ -33,7 +33,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         string? cause = _failed.Task.Exception?.InnerException?.Message
             ?? (member is null ? _whyUnprepared ?? "the worker is not running" : member.Problem);
         return cause is null
-            ? member?.Jobs.FindProblem()?.In(share)
+            ? member?.FindJobProblem()
             : new QueueProblem($"{share.Topic} cannot be read in the group {share.Group}: {cause}", IsStopped: true);
     }
 
@@ -107,9 +107,9 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         Activity.Current = call.Span;
         try
         {
+            ThrowIfCancelled(); // During a slow deserializer, other workers may have done this record, and later ones of its key.
             await call.Handle!(limit);
-            limit.ThrowIfCancellationRequested(); // A cancelled handler may return without having done its work.
-            job.LockLost.ThrowIfCancellationRequested(); // Its cancellation reaches the other token a moment later.
+            ThrowIfCancelled(); // A cancelled handler may return without having done its work.
             Traces.EndSpan(call.Span);
             return null;
         }
@@ -123,6 +123,12 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
 
             // "A task was canceled" would tell the reader of a dead letter nothing.
             return e is OperationCanceledException && when != "" ? new OperationCanceledException($"The job was cancelled{when}.", e) : e;
+        }
+
+        void ThrowIfCancelled()
+        {
+            limit.ThrowIfCancellationRequested();
+            job.LockLost.ThrowIfCancellationRequested(); // Its cancellation reaches the other token a moment later.
         }
     }
 

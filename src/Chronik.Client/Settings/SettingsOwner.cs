@@ -57,6 +57,11 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
             : await (await ConnectAsync(cluster)).AskAsync(request, DescribeVersion));
     }
 
+    /// <summary>The settings as one broker knows them.</summary>
+    /// <exception cref="ClientException">The broker refuses.</exception>
+    public async Task<IReadOnlyList<SettingRow>> ReadAtAsync(ClientConnection broker) =>
+        RowsOf(explains: false, await broker.AskAsync(DescribeRequest(explains: false), DescribeVersion));
+
     /// <summary>A group's settings as its coordinator knows them. It may learn of a change later than other brokers.</summary>
     /// <exception cref="ClientException">The broker refuses.</exception>
     public async Task<IReadOnlyList<SettingRow>> ReadAtCoordinatorAsync(KafkaCluster cluster) =>

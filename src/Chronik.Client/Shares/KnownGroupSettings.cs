@@ -14,12 +14,19 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
 
     private readonly SettingsOwner _group = new(ConfigResourceKind.Group, options.Group);
     private volatile IReadOnlyList<SettingRow>? _rows;
+    private volatile QueueProblem? _orderProblem;
     private Deadline _nextRead;
     private bool _mayAddIsolation = options.AddsIsolation;
     private int _hasWarned;
 
     public int DeliveryLimit =>
         int.TryParse(Find(QueueKeys.DeliveryLimit)?.Value, CultureInfo.InvariantCulture, out int limit) ? limit : DefaultDeliveryLimit;
+
+    /// <summary>True if the group keeps each key's order, also if only an operator has asked for that.</summary>
+    public bool IsOrdered { get; private set; } = options.Order is not null;
+
+    /// <summary>Null unless the application relies on order, and the group may have lost it since the start.</summary>
+    public QueueProblem? OrderProblem => _orderProblem;
 
     private bool HasChosenIsolation =>
         Find(QueueKeys.Isolation) is { } isolation && (isolation.Source == _group.OwnSource || isolation.Value == QueueKeys.ReadCommitted);
@@ -31,9 +38,16 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
         try
         {
             _rows = await _group.ReadAsync(cluster);
+            IsOrdered = GroupOrder.IsIn(_rows);
+            NoteOrder(IsOrdered ? null : $"the group no longer has {QueueKeys.Ordering}={QueueKeys.ByKey}. Run: {options.Order?.Command}");
             if (_mayAddIsolation && Find(QueueKeys.Isolation) is not null && !HasChosenIsolation) await AddIsolationAsync(cluster);
             _mayAddIsolation = false;
-            _nextRead = Deadline.In(MaxAge);
+            _nextRead = Deadline.In(options.Order?.CheckInterval ?? MaxAge);
+        }
+        catch (Exception e) when (options.Order is { } order && !e.IsRetriable() && !cluster.Stop.IsCancellationRequested)
+        {
+            NoteOrder($"the group's settings cannot be read: {e.Message}");
+            _nextRead = Deadline.In(order.CheckInterval);
         }
         catch (Exception e)
         {
@@ -50,6 +64,17 @@ internal sealed class KnownGroupSettings(ShareOptions options, Action<string> wa
         warn($"{options.Topic} has records of transactions. The group {options.Group} also gets the aborted ones, "
             + $"{(Find(QueueKeys.Isolation) is null ? "if" : "because")} it has no {QueueKeys.Isolation}. "
             + $"To skip them, run: {GroupIsolation.CommandFor(options.Group)}");
+    }
+
+    // The jobs go on, because an operator may have ended the order on purpose.
+    private void NoteOrder(string? doubt)
+    {
+        if (options.Order is null) return;
+        QueueProblem? problem = doubt is null
+            ? null
+            : new($"OrderByKey is set, but jobs of {options.Topic} may run out of order in {options.Group}: {doubt}", IsStopped: false);
+        if (problem is not null && problem != _orderProblem) warn(problem.Cause);
+        _orderProblem = problem;
     }
 
     // Most topics have no transactions, so the warning about a refusal waits for the first one.

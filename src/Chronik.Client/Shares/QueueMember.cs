@@ -34,6 +34,9 @@ internal sealed class QueueMember
     /// <summary>Changes when another actor takes the member over.</summary>
     public ReadProblems Problems { get; set; }
 
+    /// <summary>Why the jobs do not get done as they should; null if they do.</summary>
+    public QueueProblem? FindJobProblem() => Jobs.FindProblem()?.In(Options) ?? _consumer.GroupSettings.OrderProblem;
+
     /// <summary>Sends the last answers, frees all other records, and leaves the group.</summary>
     public Task StopAsync()
     {

@@ -117,6 +117,7 @@ internal sealed class ShareConsumer(IDialer dialer, TimeSpan timeout, ShareOptio
 
     private async Task<TimeSpan> HeartbeatAsync(KafkaCluster cluster, ShareGroupMember member)
     {
+        if (!member.HasJoined && options.Order is { } order) await order.RequireAsync(cluster, warn);
         TimeSpan pause = await member.HeartbeatAsync();
         _heartbeatMissedAt = Deadline.In(ProblemDelay);
         if (!member.HasJoined) return pause;

@@ -16,6 +16,9 @@ internal sealed record ShareOptions(string Topic, string Group, int MaxJobs, Tim
     /// <summary>Whether the member gives its group read_committed, if the group has not chosen a level, and the user may.</summary>
     public bool AddsIsolation { get; init; }
 
+    /// <summary>Null unless the application relies on each key's order. The member then joins only a group that keeps it.</summary>
+    public GroupOrder? Order { get; init; }
+
     /// <summary>The beginning of the member's id; null for the machine and the process.</summary>
     public string? WorkerName { get; init; }
 }

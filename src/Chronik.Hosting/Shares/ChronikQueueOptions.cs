@@ -13,6 +13,12 @@ public sealed class ChronikQueueOptions
     /// <summary>How long a job may run, from 1 second to 30 days. Then its token is cancelled, and its record is delivered again.</summary>
     public TimeSpan MaxLockTime { get; set; } = ShareOptions.DefaultMaxLockTime;
 
+    /// <summary>
+    /// Whether a job begins only when all earlier jobs of its key are finished. Other keys go on. This gives the group share.ordering=key,
+    /// and ten attempts unless it has a limit. If the group cannot keep order, the worker fails before its first job.
+    /// </summary>
+    public bool OrderByKey { get; set; }
+
     /// <summary>The options for values that are JSON; null for JsonSerializerOptions.Web.</summary>
     public JsonSerializerOptions? Json { get; set; }
 

@@ -33,11 +33,30 @@ public static class ChronikShareSubscription
     public static Props Props<TKey, T>(string topic, string group, int maxRecords, TimeSpan maxLockTime)
         where T : class => Create(topic, group, new MessageFactory<TKey, T>(), maxRecords, maxLockTime);
 
-    private static Props Create(string topic, string group, MessageFactory messages, int maxRecords, TimeSpan maxLockTime)
+    /// <summary>Creates an actor that can keep the order of each key.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="group">The share group.</param>
+    /// <param name="orderByKey">
+    /// Whether a record comes only when all earlier records of its key are finished. This gives the group share.ordering=key, and ten
+    /// attempts unless it has a limit. If the group cannot keep order, the parent gets <see cref="SubscriptionFailed"/>, and no record.
+    /// </param>
+    /// <param name="maxRecords">How many records the parent may have without answering them.</param>
+    /// <param name="maxLockTime">How long a record's lock is renewed; null for 5 minutes.</param>
+    public static Props Props<T>(string topic, string group, bool orderByKey, int maxRecords = 1, TimeSpan? maxLockTime = null)
+        where T : class =>
+        Create(topic, group, new MessageFactory<T>(), maxRecords, maxLockTime ?? ShareOptions.DefaultMaxLockTime, orderByKey);
+
+    /// <inheritdoc cref="Props{T}(string, string, bool, int, TimeSpan?)"/>
+    public static Props Props<TKey, T>(string topic, string group, bool orderByKey, int maxRecords = 1, TimeSpan? maxLockTime = null)
+        where T : class =>
+        Create(topic, group, new MessageFactory<TKey, T>(), maxRecords, maxLockTime ?? ShareOptions.DefaultMaxLockTime, orderByKey);
+
+    private static Props Create(
+        string topic, string group, MessageFactory messages, int maxRecords, TimeSpan maxLockTime, bool orderByKey = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxLockTime, TimeSpan.FromSeconds(1));
-        ShareOptions options = new(topic, group, maxRecords, maxLockTime) { AddsIsolation = true };
+        ShareOptions options = new(topic, group, maxRecords, maxLockTime) { AddsIsolation = true, Order = orderByKey ? new(group) : null };
         return Akka.Actor.Props.Create(() => new ShareActor(options, messages));
     }
 }

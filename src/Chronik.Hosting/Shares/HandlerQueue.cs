@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace Chronik.Hosting;
 
-/// <summary>The queue of AddChronikQueue. Its handler gets <see cref="Received{T}"/>, and it never changes its group's settings.</summary>
+/// <summary>The queue of AddChronikQueue. Its handler gets <see cref="Received{T}"/>, and it leaves most group settings alone.</summary>
 internal static class HandlerQueue
 {
     public static QueueService Create<T>(

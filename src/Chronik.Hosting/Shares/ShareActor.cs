@@ -107,26 +107,30 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
         // Forgets the jobs that the queue has answered by itself, because the parent took longer than MaxLockTime.
         _unanswered.Release(job => job.Answer is not null);
         if (_jobBeingRead is { Answer: not null }) TakeNext(); // Its deserializer hangs.
-        if (FindProblem()?.In(_member.Options) is { } problem) IActorCluster.Of(Context.System).Health.OnReadFailed(problem.Cause);
+        if (FindProblem() is { } problem) IActorCluster.Of(Context.System).Health.OnReadFailed(problem.Cause);
     }
 
     private QueueProblem? FindProblem() => _jobAtParent is not null && _parentOverdueAt.HasPassed
-        ? new($"{Context.Parent.Path} hangs in one message for longer than maxLockTime = {_member.Options.MaxLockTime}", IsStopped: true)
-        : _member.Jobs.FindProblem();
+        ? new QueueProblem(
+            $"{Context.Parent.Path} hangs in one message for longer than maxLockTime = {_member.Options.MaxLockTime}", IsStopped: true)
+            .In(_member.Options)
+        : _member.FindJobProblem();
 
     private async Task<JobRead> ReadAsync(Job job) => new(_incarnation, job, await _messages.ReadAsync(job.Record, job.DeliveryCount));
 
     private void OnRead(JobRead read)
     {
-        if (read.Job == _jobBeingRead)
+        bool isAwaited = read.Job == _jobBeingRead;
+        if (isAwaited && read.Job is { Answer: null, LockLost.IsCancellationRequested: false })
         {
             Deliver(read.Message);
             return;
         }
 
-        // The deserializer took longer than MaxLockTime, so this delivery has failed.
+        // The deserializer has outlasted MaxLockTime or the lock. Other members may have done this record, and later ones of its key.
         if (read.Message.Failure is null) Traces.EndSpan(read.Message.Span, SpanError.NotAcknowledged);
         _member.Jobs.FinishJob(read.Job, JobAnswer.Release);
+        if (isAwaited) TakeNext();
     }
 
     private void Deliver(ReadMessage read)
