@@ -20,6 +20,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(2);
 
     private readonly JobQueue _jobs = consumer.Jobs;
+    private readonly OrderedPace _pace = new(TimeSpan.FromMilliseconds(BusyWaitMs));
     private bool _hasBacklog; // True if the last fetch got all records that it asked for, or more than the member could take.
     private Deadline _silentAt = Deadline.In(SilenceMax);
     private Deadline _backoffEnd;
@@ -44,6 +45,9 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
             bool isStopping = stop.IsCancellationRequested; // Read first, so that the last answers are not missed.
             List<DueAnswer> due = _jobs.Locks.TakeDue(this, out bool awaitsAnswers, out Task changed);
             bool holdsLocks = awaitsAnswers || due.Count > 0;
+            _pace.BeginRound(awaitsAnswers && consumer.GroupSettings.IsOrdered, hasAnswers: due.Count > 0);
+            int pauseMs = (int)Math.Ceiling(_pace.PauseLeft.TotalMilliseconds);
+            int busyWaitMs = _pace.ExpectsAnswer ? OrderedPace.WaitMs : BusyWaitMs;
 
             // A fetch may wait for long. Renewals and returns need their result at once.
             if (due.Exists(one => !fetcher.KeepsLocks || one.Answer.Type is JobAnswer.Renew or JobAnswer.Return))
@@ -52,11 +56,11 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
                 due.Clear();
             }
 
-            if (!isStopping && MayFetch(fetcher, out int waitMs) && _jobs.BeginFetch() is > 0 and int room)
-                await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, BusyWaitMs) : waitMs);
+            if (!isStopping && pauseMs == 0 && MayFetch(fetcher, out int waitMs) && _jobs.BeginFetch() is > 0 and int room)
+                await FetchAsync(fetcher, sender, due, room, awaitsAnswers ? Math.Min(waitMs, busyWaitMs) : waitMs);
             else if (due.Count > 0) await sender.SendAsync(due);
             else if (isStopping || (Partitions.Length == 0 && !holdsLocks)) break;
-            else await changed.WaitAsync(TimeSpan.FromMilliseconds(BusyWaitMs), stop).Quietly();
+            else await changed.WaitAsync(TimeSpan.FromMilliseconds(pauseMs > 0 ? pauseMs : BusyWaitMs), stop).Quietly();
         }
 
         await fetcher.CloseAsync();
@@ -96,7 +100,10 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
 
         bool hasJobs = jobs.Count + gaps.Count > 0;
         _hasBacklog = jobs.Count >= room || !keepsAll;
-        if (_hasBacklog && keepsAll) await LingerAsync(jobs);
+        _pace.OnFetched(hadAnswers: due.Count > 0, hasJobs);
+
+        // With order, the answers free the next records, so a fetch without them would often be in vain.
+        if (keepsAll && (_hasBacklog || (hasJobs && consumer.GroupSettings.IsOrdered))) await LingerAsync(jobs);
         consumer.Turns.EndTurn(this, hasJobs);
         if (gaps.Count > 0) await fetcher.AcknowledgeAsync(gaps);
         PlanNextFetch(all, hasJobs, response.ThrottleTimeMs, isPolling: waitMs == 0 && !fetcher.KeepsLocks);
