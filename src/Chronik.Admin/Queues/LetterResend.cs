@@ -5,7 +5,11 @@ namespace Chronik.Admin;
 /// <param name="Trusted">The origins whose letters need no <see cref="LetterProof"/>.</param>
 /// <param name="Overwrites">True to send a record also if its key has a newer value.</param>
 /// <param name="DismissesRefused">True to mark the letters that cannot be sent, too.</param>
-internal sealed record ResendOptions(IReadOnlyCollection<string> Trusted, bool Overwrites = false, bool DismissesRefused = false);
+internal sealed record ResendOptions(IReadOnlyCollection<string> Trusted, bool Overwrites = false, bool DismissesRefused = false)
+{
+    /// <summary>True to give each record a <see cref="ResentHeader"/> with the groups of its letters.</summary>
+    public bool OnlyFailedGroup { get; init; }
+}
 
 /// <summary>Writes the records of dead letters to their original partitions again, and then marks the letters as handled.</summary>
 /// <remarks>
@@ -18,12 +22,15 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
     public const string Consequences =
         "Every group reads such a record again, not only the one that failed. So it is sent once, however many letters are about it.";
 
+    private const string ConsequencesForGroup =
+        "Chronik's .NET workers of other groups skip such a record. Other consumers, and older workers, read it again.";
+
     private const int LettersAtOnce = 64; // A crash leaves at most so many records sent without a mark.
 
     private readonly LetterOriginals _originals = new(cluster, new LetterProof(cluster, choice.Topic, options.Trusted));
-    private readonly NewerValues _newerValues = new(cluster, options.Overwrites, editor.RenewAsync);
+    private readonly NewerValues _newerValues = new(cluster, options, editor.RenewAsync);
     private readonly ParcelWriter _writer = new(cluster);
-    private readonly ResendTally _tally = new();
+    private readonly ResendTally _tally = new(isByGroup: options.OnlyFailedGroup);
     private long _sentAndMarked;
 
     private bool MayMark => editor.Denial is null;
@@ -56,7 +63,8 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
 
         List<string> warnings = [.. _newerValues.Warnings];
         if (!MayMark) warnings.Add($"The letters stay open, so a second run sends them again. {editor.Denial}");
-        return _tally.Finish(warnings, options.DismissesRefused).RequireSome();
+        string consequences = options.OnlyFailedGroup ? ConsequencesForGroup : Consequences;
+        return _tally.Finish(consequences, warnings, options.DismissesRefused).RequireSome();
     }
 
     private async Task WalkAsync(int partition, long from, long end)
@@ -91,6 +99,8 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
             return half > 0 && await TryHandleAsync(walk, parcels[..half]) && await TryHandleAsync(walk, parcels[half..]);
         }
 
+        foreach (Parcel parcel in chosen.Where(parcel => options.OnlyFailedGroup && string.IsNullOrEmpty(parcel.Letter.Group)))
+            parcel.Refusal ??= "its headers name no group. Send it to all groups.";
         IEnumerable<Parcel> sendable = chosen.Where(parcel => parcel.Refusal is null);
         foreach (IEnumerable<Parcel> ofPartition in sendable.GroupBy(parcel => (parcel.Origin.Topic, parcel.Origin.Partition)))
             await SendAsync([.. ofPartition]);
@@ -124,7 +134,7 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
 
         await _newerValues.CheckAsync(parcels[0].Origin.Topic, parcels);
         IEnumerable<Parcel> unsent = parcels.Where(parcel => parcel.Refusal is null && !_tally.HasSent(parcel));
-        Parcel[] due = [.. unsent.DistinctBy(parcel => (parcel.Origin, parcel.Fingerprint))];
+        Parcel[] due = [.. unsent.GroupBy(parcel => (parcel.Origin, parcel.Fingerprint), (_, same) => Join([.. same]))];
         await editor.RenewAsync();
         try
         {
@@ -139,7 +149,14 @@ internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, Lett
         foreach (Parcel parcel in parcels) parcel.DropRecord();
     }
 
-    /// <summary>Marks all other letters about the sent records, because their groups get these records too.</summary>
+    /// <summary>Returns the one parcel that is written for several letters about the same record.</summary>
+    private Parcel Join(Parcel[] same)
+    {
+        same[0].AddressTo(options.OnlyFailedGroup ? [.. same.Select(parcel => parcel.Letter.Group!).Distinct()] : []);
+        return same[0];
+    }
+
+    /// <summary>Marks the other letters about the sent records, if their groups get these records too.</summary>
     private async Task MarkDuplicatesAsync()
     {
         (_, long unmarked) = MayMark ? await editor.MarkMatchingAsync(range: null, _tally.HasSent) : (0, 0);

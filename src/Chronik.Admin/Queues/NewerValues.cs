@@ -11,7 +11,7 @@ namespace Chronik.Admin;
 /// value's hash with that of the key's last value in the topic. Offsets would mean nothing after a topic was mirrored or created again.
 /// </remarks>
 /// <param name="onProgress">Runs between the steps of a long check.</param>
-internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Task> onProgress)
+internal sealed class NewerValues(KafkaCluster cluster, ResendOptions options, Func<Task> onProgress)
 {
     private const string Advice = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
 
@@ -30,8 +30,10 @@ internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Ta
         (bool isCompacted, string index) = _topicSettings[topic];
         foreach (Parcel parcel in keyed.Where(parcel => index == "versions" && HasVersionHeader(parcel)))
             parcel.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
+        foreach (Parcel parcel in keyed.Where(_ => isCompacted && options.OnlyFailedGroup))
+            parcel.Refusal ??= $"{topic} is compacted, so a group that skips this record may never get its key. Send it to all groups.";
         keyed.RemoveAll(parcel => parcel.Refusal is not null);
-        if (overwrites || (!isCompacted && index == "off")) return;
+        if (options.Overwrites || (!isCompacted && index == "off")) return;
         try
         {
             Dictionary<long, long> latest = await (index == "off" ? ScanAsync(topic, keyed) : LookUpAsync(topic, keyed));

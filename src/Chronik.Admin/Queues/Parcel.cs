@@ -30,12 +30,22 @@ internal sealed class Parcel(DeadLetter letter)
 
     public bool IsWritten { get; set; }
 
+    /// <summary>The groups for which the record is written; empty for all.</summary>
+    public IReadOnlyList<string> Groups { get; private set; } = [];
+
     public static Parcel Read(int partition, in RecordBatchView _, in RecordView record)
     {
         DeadLetter letter = DeadLetter.Read(partition, record);
         if (letter.Origin is null) return new(letter) { Refusal = "its headers name no origin." };
         if (record.WhyTooLarge() is { } limit) return new(letter) { Refusal = $"{limit}." };
         return new(letter) { Record = record.CopyWithout(letter.IsOfSubscription ? SubscriptionHeaders.Prefix : DeadLetterHeaders.Prefix) };
+    }
+
+    /// <summary>Also drops the groups of an earlier resending, which the failed record may still name.</summary>
+    public void AddressTo(IReadOnlyList<string> groups)
+    {
+        Groups = groups;
+        _record = _record with { Headers = ResentHeader.Replace(_record.Headers, Origin.Topic, groups) };
     }
 
     /// <summary>Frees the record, but keeps its fingerprint. A page of small letters may stand for very large records.</summary>

@@ -7,12 +7,13 @@ namespace Chronik.Admin;
 /// Counts the dead letters that one command has sent back or refused. Remembers each sent record by its origin (topic, partition and
 /// offset) and its fingerprint (hashes of key and value), because several letters can be about one record.
 /// </summary>
-internal sealed class ResendTally
+/// <param name="isByGroup">True if a sent record serves only the letters of the groups that it names.</param>
+internal sealed class ResendTally(bool isByGroup)
 {
     private const int CausesMax = 10;
     private const int RecordsMax = 100_000;
 
-    private readonly Dictionary<LetterOrigin, Fingerprint> _sentRecords = [];
+    private readonly Dictionary<(LetterOrigin Origin, string? Group), Fingerprint> _sentRecords = [];
     private readonly SortedSet<string> _targets = new(StringComparer.Ordinal);
     private readonly List<string> _causes = [];
     private long _refused;
@@ -28,7 +29,7 @@ internal sealed class ResendTally
     public void AddSent(Parcel parcel)
     {
         Sent++;
-        _sentRecords[parcel.Origin] = parcel.Fingerprint;
+        foreach (string? group in parcel.Groups.DefaultIfEmpty()) _sentRecords[(parcel.Origin, group)] = parcel.Fingerprint;
         _targets.Add(parcel.Origin.Topic);
     }
 
@@ -51,7 +52,7 @@ internal sealed class ResendTally
     public void ForgetRecords() => _sentRecords.Clear();
 
     /// <summary>The result for the user. It lists every topic that gets records, because a letter's headers can name any topic.</summary>
-    public LetterOutcome Finish(List<string> warnings, bool dismissesRefused)
+    public LetterOutcome Finish(string consequences, List<string> warnings, bool dismissesRefused)
     {
         string? summary = Sent > 0 ? $"{Words.Count(Sent, "record")} back to {string.Join(", ", _targets)}" : null;
         if (dismissesRefused && _refused > 0)
@@ -61,9 +62,9 @@ internal sealed class ResendTally
         }
 
         string[] total = _refused > CausesMax ? [$"In all, {Words.Count(_refused, "letter")} cannot be sent back."] : [];
-        return new(summary, LetterResend.Consequences, warnings, [.. _causes, .. total, .. Problems]) { Targets = _targets };
+        return new(summary, consequences, warnings, [.. _causes, .. total, .. Problems]) { Targets = _targets };
     }
 
     private Fingerprint? Find(DeadLetter letter) =>
-        letter.Origin is { } at && _sentRecords.TryGetValue(at, out Fingerprint sent) ? sent : null;
+        letter.Origin is { } at && _sentRecords.TryGetValue((at, isByGroup ? letter.Group : null), out Fingerprint sent) ? sent : null;
 }

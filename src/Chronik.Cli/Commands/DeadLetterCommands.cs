@@ -26,6 +26,11 @@ internal sealed class DeadLetterCommands(Runner run)
     private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Send a record also if its key has a newer value" };
     private readonly Option<bool> _dismiss = new("--dismiss-refused") { Description = "Dismiss the letters that cannot be sent" };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "Say what would happen, but change nothing" };
+    private readonly Option<bool> _onlyFailed = new("--only-failed-group")
+    {
+        Description = "Let Chronik's .NET workers of other groups skip the record. Other consumers still get it",
+    };
+
     private readonly Option<string[]> _trust = new("--trust")
     {
         Description = "Send letters to this topic also if the cluster cannot confirm them; may be repeated",
@@ -41,7 +46,7 @@ internal sealed class DeadLetterCommands(Runner run)
         Command count = new("count", "Counts the open letters in a topic, by group") { _topic, _group, _place.Partition, _from };
         Command resend = new("resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences}")
         {
-            _topic, _place.Partition, _place.Offset, _all, _from, _group, _again, _overwrite, _dismiss, _trust, _dry, run.Yes,
+            _topic, _place.Partition, _place.Offset, _all, _from, _group, _onlyFailed, _again, _overwrite, _dismiss, _trust, _dry, run.Yes,
         };
         Command dismiss = new("dismiss", "Marks letters as handled, without sending them")
         {
@@ -113,7 +118,10 @@ internal sealed class DeadLetterCommands(Runner run)
 
     private Task ResendAsync(Session session)
     {
-        ResendOptions options = new(session.Get(_trust) ?? [], session.Get(_overwrite), session.Get(_dismiss));
+        ResendOptions options = new(session.Get(_trust) ?? [], session.Get(_overwrite), session.Get(_dismiss))
+        {
+            OnlyFailedGroup = session.Get(_onlyFailed),
+        };
         return HandleAsync(session, new Wording("Send", "Would send", "Sent"), (choice, isDry) =>
             LetterResend.RunAsync(session.Cluster, choice with { IncludesHandled = session.Get(_again) }, options, isDry));
     }

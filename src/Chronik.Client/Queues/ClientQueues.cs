@@ -81,7 +81,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
                 Topic = share.Topic,
                 Position = new(record.Partition, record.Offset),
                 Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
-                Headers = TextHeaders.ReadAll(record.Headers),
+                Headers = TextHeaders.ReadAll(ResentHeader.Remove(record.Headers)),
                 Timestamp = record.Time,
                 DeliveryCount = acquired.DeliveryCount,
             };

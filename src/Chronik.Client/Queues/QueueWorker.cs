@@ -73,7 +73,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         _member = member;
         while (!stop.IsCancellationRequested && !_failed.Task.IsCompleted)
         {
-            Job? job = member.Jobs.TryTake(out Task changed);
+            Job? job = member.TryTake(out Task changed);
             if (job is not null) _ = Task.Run(() => RunJobAsync(member, job, abort), CancellationToken.None);
             else await Task.WhenAny(changed, _failed.Task).WaitAsync(stop).Quietly();
         }

@@ -137,24 +137,27 @@ internal sealed class JobQueue
     /// <param name="cause">Why the job has failed. If this was its last delivery, its dead letter says that.</param>
     public void FinishJob(Job job, JobAnswer answer, Exception? cause = null)
     {
-        string? exception = cause is null or SiblingException ? null : ShareAnswer.TextOf(cause);
+        string? exception = cause is null ? null : ShareAnswer.TextOf(cause);
         lock (_lock)
         {
             FreePlace(job);
-
-            // An overdue job has counted as failed, and a record of another type says nothing about the handler.
-            if (job.Answer is null && cause is not SiblingException) NoteResult(job, answer, exception);
+            if (job.Answer is null) NoteResult(job, answer, exception); // An overdue job has counted as failed.
 
             // The failure belongs to the earlier delivery, so it must not use up the new one.
             if (answer == JobAnswer.Release && job is { HasComeAgain: true, Lock.IsHeld: true, Answer: null })
                 Enqueue(Locks.PassToNewDelivery(job));
 
-            job.State = JobState.Ended;
-            job.Answer = answer;
-            job.Exception = exception;
-            job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
-            if (!job.Lock.IsHeld) Locks.LoseLock(job);
-            _changed.Set();
+            End(job, answer, exception);
+        }
+    }
+
+    /// <summary>Accepts a record that is not for this group's handler, and so says nothing about its health.</summary>
+    public void SkipJob(Job job)
+    {
+        lock (_lock)
+        {
+            FreePlace(job);
+            End(job, JobAnswer.Accept, exception: null);
         }
     }
 
@@ -239,6 +242,16 @@ internal sealed class JobQueue
     {
         _places.Enqueue(job);
         _wantsJobs = false;
+        _changed.Set();
+    }
+
+    private void End(Job job, JobAnswer answer, string? exception)
+    {
+        job.State = JobState.Ended;
+        job.Answer = answer;
+        job.Exception = exception;
+        job.GiveUpAt = Deadline.In(ShareOptions.DefaultMaxLockTime);
+        if (!job.Lock.IsHeld) Locks.LoseLock(job);
         _changed.Set();
     }
 

@@ -34,6 +34,19 @@ internal sealed class QueueMember
     /// <summary>Changes when another actor takes the member over.</summary>
     public ReadProblems Problems { get; set; }
 
+    /// <summary>Begins the next job for the application. Accepts the records that were resent for other groups.</summary>
+    /// <inheritdoc cref="JobQueue.TryTake" path="/param"/>
+    public Job? TryTake(out Task changed)
+    {
+        while (Jobs.TryTake(out changed) is { } job)
+        {
+            if (!ResentHeader.IsForOthers(job.Record, Options.Topic, Options.Group)) return job;
+            Jobs.SkipJob(job);
+        }
+
+        return null;
+    }
+
     /// <summary>Why the jobs do not get done as they should; null if they do.</summary>
     public QueueProblem? FindJobProblem() => Jobs.FindProblem()?.In(Options) ?? _consumer.GroupSettings.OrderProblem;
 
@@ -53,7 +66,7 @@ internal sealed class QueueMember
     {
         if (failure is SiblingException)
         {
-            Jobs.FinishJob(job, JobAnswer.Accept, failure);
+            Jobs.SkipJob(job);
             return;
         }
 

@@ -16,8 +16,9 @@ internal static class HandlerQueue
     {
         ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger(QueueWorker.LogCategory);
         ExternalDialer dialer = new(servers, options.Connection) { Warn = log.Warn };
-        MessageReader messages =
-            new(share.Topic, new MessageFactory<T>(), new(services, options.Json), ActorTraces.Of(servers, share.Topic, share.Group));
+        MessageReader messages = new(
+            share.Topic, share.Group, new MessageFactory<T>(), new(services, options.Json),
+            ActorTraces.Of(servers, share.Topic, share.Group));
         StartTopics topics = new(options.Connection.Topics, options.Connection.TopicSettings);
         return new QueueService(services, new QueueWorker(dialer, share, ReadAsync, log))
         {

@@ -97,7 +97,7 @@ internal sealed class ShareActor : ReceiveActor, IWithTimers
     private void TakeNext()
     {
         _jobAtParent = null;
-        _jobBeingRead = _member.Jobs.TryTake(out Task changed);
+        _jobBeingRead = _member.TryTake(out Task changed);
         if (_jobBeingRead is null) changed.PipeTo(Self, success: () => new QueueChanged(_incarnation));
         else ReadAsync(_jobBeingRead).PipeTo(Self);
     }

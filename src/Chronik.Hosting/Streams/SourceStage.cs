@@ -92,10 +92,10 @@ internal sealed class SourceStage<TRecord>(string topic, string group, MessageFa
         private void Deliver(Delivery delivery, ReadMessage read)
         {
             delivery.Span = read.Span;
-            if (read.IsSibling)
+            if (read.IsSkipped)
             {
                 delivery.Acknowledge();
-                _runInStage(TakeNext); // Calling it here would nest one call for each sibling in a row.
+                _runInStage(TakeNext); // Calling it here would nest one call for each skipped record in a row.
                 return;
             }
 

@@ -9,34 +9,39 @@ namespace Chronik.Hosting;
 /// <param name="Failure">Why the message is unreadable; null if it is not.</param>
 internal readonly record struct ReadMessage(object Message, Activity? Span, Exception? Failure)
 {
-    /// <summary>True if the record has another type with the same base. It counts as done, and the application does not get it.</summary>
-    public bool IsSibling => Failure is SiblingException;
+    /// <summary>Stands for a record that was resent for other groups.</summary>
+    public static readonly ReadMessage ForOthers = new(new object(), Span: null, Failure: null);
+
+    /// <summary>True if the record counts as done without the application: it is for other groups, or has a sibling of the type.</summary>
+    public bool IsSkipped => Failure is SiblingException || ReferenceEquals(Message, ForOthers.Message);
 }
 
 /// <summary>Turns records into the application's messages, and starts their spans. Thread-safe.</summary>
 internal sealed class MessageReader
 {
     private readonly string _topic;
+    private readonly string _group;
     private readonly MessageFactory _messages;
     private readonly RecordFormat _format;
     private readonly Traces _traces;
 
-    public MessageReader(string topic, MessageFactory messages, RecordFormat format, Traces traces)
+    public MessageReader(string topic, string group, MessageFactory messages, RecordFormat format, Traces traces)
     {
-        (_topic, _messages, _format, _traces) = (topic, messages, format, traces);
+        (_topic, _group, _messages, _format, _traces) = (topic, group, messages, format, traces);
         messages.WarnOfLosses(format);
     }
 
     public MessageReader(ActorSystem system, string topic, string group, MessageFactory messages)
-        : this(topic, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group))
+        : this(topic, group, messages, new RecordFormat(system), ActorTraces.Of(system.ChronikBootstrapServers(), topic, group))
     {
     }
 
     /// <summary>Completes at once, unless a serializer awaits. Never fails.</summary>
     public async ValueTask<ReadMessage> ReadAsync(ReadRecord record, int? deliveryCount = null)
     {
+        if (ResentHeader.IsForOthers(record, _topic, _group)) return ReadMessage.ForOthers;
         List<RecordHeader> headers = new(record.Headers.Length);
-        foreach ((string name, byte[]? value) in record.Headers) headers.Add(new RecordHeader(name, value));
+        foreach ((string name, byte[]? value) in ResentHeader.Remove(record.Headers)) headers.Add(new RecordHeader(name, value));
         Activity? span = _traces.StartProcess(record, out ActivityContext trace);
         try
         {

@@ -134,10 +134,10 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (read.IsSibling)
+        if (read.IsSkipped)
         {
             AcknowledgeRecord();
-            Self.Tell(new RecordsChanged()); // Calling TakeNext would nest one call for each sibling in a row.
+            Self.Tell(new RecordsChanged()); // Calling TakeNext would nest one call for each skipped record in a row.
             return;
         }
 
