@@ -14,6 +14,7 @@ const string Help = """
       codec-NAME     full batches with none, gzip, snappy, lz4 or zstd
       commits        a consumer that commits after each record
       transactions   one transaction after the other
+      KIND-KEYS-MS   jobs of MS milliseconds with KEYS keys, for a queue (unordered, ordered, failing) or a consumer group (group)
 
     usage: applications steady HOST:PORT,... TOPIC PARTITIONS GROUP BROKER JOBS_AT_ONCE
     Writes and reads with Chronik.Client until it is killed, for illness.py. BROKER is chronik or kafka.
@@ -66,6 +67,8 @@ static ILoad Create(string name, Topic topic) => name.Split('-') switch
     ["codec", string text] when Enum.TryParse(text, ignoreCase: true, out CompressionType codec) => new FullBatches(topic, codec),
     ["commits"] => new Commits(topic),
     ["transactions"] => new Transactions(topic),
+    [string text, string keys, string ms] when Enum.TryParse(text, ignoreCase: true, out WorkerKind kind) =>
+        new KeyedJobs(topic, kind, TasksOf(keys), int.Parse(ms, CultureInfo.InvariantCulture)),
     _ => throw new FormatException($"unknown load {name}"),
 };
 

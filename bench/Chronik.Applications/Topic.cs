@@ -38,13 +38,15 @@ internal sealed class Topic(string address, string name)
 
     public ChronikClient Client() => new(address, options => options.Timeout = Patience);
 
-    public IConsumer<Null, byte[]> Consumer(ConsumerConfig config)
+    public IConsumer<Null, byte[]> Consumer(ConsumerConfig config) => Consumer<Null>(config);
+
+    public IConsumer<TKey, byte[]> Consumer<TKey>(ConsumerConfig config)
     {
         config.GroupId = name;
         config.EnableAutoCommit = false;
         config.AutoOffsetReset = AutoOffsetReset.Earliest;
         config.IsolationLevel = IsolationLevel.ReadCommitted;
-        return new ConsumerBuilder<Null, byte[]>(Configure(config, address)).Build();
+        return new ConsumerBuilder<TKey, byte[]>(Configure(config, address)).Build();
     }
 
     /// <summary>Returns the bytes of the records. Only the last one is awaited; a reader would miss any other that failed.</summary>

@@ -5,6 +5,8 @@ namespace Chronik.Applications;
 /// <summary>The measured part of a load. What prepares it and what checks its result stay outside.</summary>
 internal sealed class Turn(Brokers brokers, TimeSpan duration)
 {
+    public TimeSpan Duration => duration;
+
     /// <summary>Each task repeats the step until the time is over. A step returns how many bytes of JSON it handled.</summary>
     public async Task<Dictionary<string, double>> MeasureAsync(Func<Task<int>> step, int tasks = 1, int stepsMax = int.MaxValue)
     {
