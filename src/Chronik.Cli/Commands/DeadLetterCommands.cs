@@ -44,7 +44,8 @@ internal sealed class DeadLetterCommands(Runner run)
             _topic, _group, _place.Partition, _from, _handled,
         };
         Command count = new("count", "Counts the open letters in a topic, by group") { _topic, _group, _place.Partition, _from };
-        Command resend = new("resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences}")
+        Command resend = new(
+            "resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences} {_onlyFailed.Name} limits that")
         {
             _topic, _place.Partition, _place.Offset, _all, _from, _group, _onlyFailed, _again, _overwrite, _dismiss, _trust, _dry, run.Yes,
         };

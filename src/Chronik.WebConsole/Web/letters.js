@@ -96,7 +96,10 @@ export function DeadLetters({ topic, params }) {
   /** @param {Action} action */
   const chooseAll = action => choose({ action, below: '', params: { group, ends: answer.data.ends.join() } });
   /** @param {Chosen} one */
-  const requestOf = one => ({ method: 'POST', path: `${path}${one.below}/${one.action.route}`, params: one.params, body: {} });
+  const requestOf = one => ({
+    method: 'POST', path: `${path}${one.below}/${one.action.route}`, body: {},
+    params: { ...one.params, 'only-failed-group': one.action === sendBack && !!params.failed },
+  });
   /** @param {{warnings: string[]}} change Its first warning is the same for each run. The others say what went wrong in this one. */
   const finish = ({ warnings: [, ...problems] }) => {
     setRefusals(problems);
@@ -108,6 +111,7 @@ export function DeadLetters({ topic, params }) {
       <${Filter} value=${filter} label="Search the letters" />
       <${GroupChoice} counts=${counts} more=${open?.isPartial ? '+' : ''} group=${group} />
       <${Switch} name="handled" params=${params}>Handled letters, too<//>
+      <${Switch} name="failed" params=${params}>Only for the failed group<//>
     </div>
     ${[open?.doubt, ...refusals].filter(Boolean).map(text => html`<p class="notice warn">${text}</p>`)}
     <${Loaded} of=${answer}>${(/** @type {LetterList} */ list) => html`

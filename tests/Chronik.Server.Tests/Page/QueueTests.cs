@@ -48,6 +48,17 @@ public sealed class QueueTests(ConsoleBroker broker) : QueueSteps(broker)
     }
 
     [Fact]
+    public async Task The_api_sends_a_letter_back_only_for_its_group()
+    {
+        await PrepareAsync("solo", copies: true);
+        await RejectAsync("solo");
+        await UntilAsync("dead-letter list dlq.solo", "Offset rejected");
+        const string Path = "topics/dlq.solo/dead-letters/resend?only-failed-group=true";
+        Assert.Contains("--only-failed-group", (await Broker.Api.CallAsync("POST", Path, new { })).Text("command"));
+        Assert.Matches(@"chronik\.resent\.for.solo:solo", await RunAsync("consume solo --headers"));
+    }
+
+    [Fact]
     public async Task A_group_says_why_its_letters_cannot_be_written()
     {
         await PrepareAsync("barred", copies: false);
