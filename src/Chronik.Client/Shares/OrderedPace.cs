@@ -7,12 +7,11 @@ namespace Chronik.Client;
 /// hardly notices a waiting fetch, so the reader then waits at the leader again, which brings new records sooner.
 /// </remarks>
 /// <param name="pause">The time between two fetches that have neither answers nor records.</param>
-internal sealed class OrderedPace(TimeSpan pause)
+/// <param name="youth">How long a job is young.</param>
+internal sealed class OrderedPace(TimeSpan pause, TimeSpan youth)
 {
     /// <summary>Not zero, because a leader may confirm an answer a moment before it offers the key's next record.</summary>
     public const int WaitMs = 1;
-
-    private static readonly TimeSpan Youth = TimeSpan.FromSeconds(1);
 
     private Deadline _youngUntil;
     private Deadline _pauseEnd;
@@ -34,7 +33,7 @@ internal sealed class OrderedPace(TimeSpan pause)
     /// <param name="hadAnswers">True if the fetch has carried answers. It may have ended before their commit freed any record.</param>
     public void OnFetched(bool hadAnswers, bool hasJobs)
     {
-        if (hasJobs) _youngUntil = Deadline.In(Youth);
+        if (hasJobs) _youngUntil = Deadline.In(youth);
         else if (ExpectsAnswer && !hadAnswers) _pauseEnd = Deadline.In(pause);
     }
 }

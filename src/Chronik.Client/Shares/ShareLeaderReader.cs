@@ -20,7 +20,7 @@ internal sealed class ShareLeaderReader(ShareConsumer consumer, Guid topicId)
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(2);
 
     private readonly JobQueue _jobs = consumer.Jobs;
-    private readonly OrderedPace _pace = new(TimeSpan.FromMilliseconds(BusyWaitMs));
+    private readonly OrderedPace _pace = new(pause: TimeSpan.FromMilliseconds(BusyWaitMs), youth: TimeSpan.FromSeconds(1));
     private bool _hasBacklog; // True if the last fetch got all records that it asked for, or more than the member could take.
     private Deadline _silentAt = Deadline.In(SilenceMax);
     private Deadline _backoffEnd;

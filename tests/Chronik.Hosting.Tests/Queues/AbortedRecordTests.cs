@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Chronik.Cli.Tests;
 using Chronik.Hosting.Tests;
 using Confluent.Kafka;
@@ -64,7 +62,8 @@ public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<Bro
     public async Task A_broker_that_does_not_know_the_isolation_level_gets_the_other_settings()
     {
         List<string> warnings = [];
-        using KafkaCluster cluster = new(new OlderDialer(_queue.Servers), Eventually.Timeout, default);
+        EditingDialer older = new(_queue.Servers, (_, answer) => EditingDialer.Hide(answer, "share.isolation.level"u8));
+        using KafkaCluster cluster = new(older, Eventually.Timeout, default);
         await new GroupSetup(_queue.Name, _queue.Name, new Dictionary<string, string>(), user: null, warnings.Add).ApplyAsync(cluster);
         Assert.Contains("the brokers do not know share.isolation.level", Assert.Single(warnings));
         string settings = await broker.OutputAsync($"group config {_queue.Name}");
@@ -95,38 +94,6 @@ public sealed class AbortedRecordTests(BrokerFixture broker) : IClassFixture<Bro
         {
             log.Warn(Done);
             return Task.CompletedTask;
-        }
-    }
-
-    /// <summary>In this broker's answers, the setting has another name.</summary>
-    private sealed class OlderDialer(string server) : IDialer
-    {
-        public IEnumerable<string> First => [server];
-
-        public string AdviceForFirst => "";
-
-        public string AdviceForNamed => "";
-
-        public string AddressOf(int id, string host, int port) => server;
-
-        public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
-        {
-            Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await socket.ConnectAsync(IPEndPoint.Parse(address), stop);
-            RenamingStream stream = new(socket);
-            return new ClientConnection(address, "worker", stream, stream, timeout, stop);
-        }
-    }
-
-    /// <summary>The client asks for an answer's whole body at once.</summary>
-    private sealed class RenamingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
-    {
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            await using NetworkStream plain = new(Socket, ownsSocket: false);
-            await plain.ReadExactlyAsync(buffer, cancellationToken);
-            if (buffer.Span.IndexOf("share.isolation.level"u8) is >= 0 and int at) buffer.Span[at] = (byte)'x';
-            return buffer.Length;
         }
     }
 }

@@ -1,4 +1,8 @@
+using System.Text;
+using Chronik.Admin;
 using Chronik.Cli.Tests;
+using Chronik.Client;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Schedules.Tests;
 
@@ -21,6 +25,55 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         Assert.Equal("tea\n", await JobsAsync());
         await Broker.OutputAsync($"{Resend} {choice} --again");
         Assert.Equal("tea\ntea\n", await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_record_for_failed_groups_names_them_and_leaves_the_letters_of_others_open()
+    {
+        await CreateAsync();
+        await WriteAsync([Letter("a", 5, "tea"), Letter("b,:ä", 5, "tea"), Letter("c", 5, "tea")]);
+        await WriteAsync([Letter("a", 5, "tea")], partition: 1);
+        Assert.Contains("workers of other groups skip", await Broker.OutputAsync($"{Resend} -p 0 -o 0 --only-failed-group"));
+        Assert.Equal("b,:ä\t1\nc\t1\n", await CountAsync());
+        Assert.StartsWith("Sent 1 record", await Broker.OutputAsync($"{Resend} --all --only-failed-group"));
+        Assert.Equal("", await CountAsync());
+        Assert.Equal([$"{Jobs}:a", $"{Jobs}:b,:ä {Jobs}:c"], await ReadGroupsAsync());
+    }
+
+    [Fact]
+    public async Task A_group_whose_letter_comes_later_gets_the_record_too()
+    {
+        await CreateAsync();
+        await WriteAsync([Letter("a", 5, "tea")]);
+        await WriteAsync([Letter("b", 5, "tea")], partition: 1);
+        await Broker.OutputAsync($"{Resend} --all --only-failed-group");
+        Assert.Equal([$"{Jobs}:a", $"{Jobs}:b"], await ReadGroupsAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_groups_of_an_earlier_resending_do_not_stay(bool hasCopy)
+    {
+        await CreateAsync();
+        string[] earlier = [$"{ResentHeader.Name}={Jobs}:old"];
+        await Broker.OutputAsync($"produce {Jobs} -H {earlier[0]}", "tea");
+        string[] copied = [.. earlier, $"{DeadLetterHeaders.Copied}=true"];
+        await WriteAsync([Record(null, hasCopy ? "tea" : null, [.. KafkaHeaders("a", 0), .. hasCopy ? copied : []])]);
+        await Broker.OutputAsync($"{Resend} --all --only-failed-group");
+        await Broker.OutputAsync($"{Resend} --all --again");
+        Assert.Equal([$"{Jobs}:old", $"{Jobs}:a", ""], await ReadGroupsAsync());
+    }
+
+    [Fact]
+    public async Task A_record_is_not_sent_for_one_group_without_its_name_or_into_a_compacted_topic()
+    {
+        await CreateAsync("cleanup.policy=compact");
+        await Broker.OutputAsync($"produce {Jobs} -k tea", "4");
+        await WriteAsync([Letter("", 0, "4", "tea"), Letter("a", 0, "4", "tea")]);
+        await Broker.FailsAsync($"{Resend} -p 0 -o 0 --only-failed-group", 1, "its headers name no group");
+        await Broker.FailsAsync($"{Resend} -p 0 -o 1 --only-failed-group --overwrite", 1, "is compacted");
+        Assert.Equal("4\n", await JobsAsync());
     }
 
     [Fact]
@@ -114,5 +167,18 @@ public sealed class LetterResendTests(SecuredFixture broker) : LetterRig(broker)
         Assert.Contains(
             "message=Offset rejected by client.,__dlq.errors.remark=The", await Broker.OutputAsync($"consume {Letters} --format %h"));
         Assert.Contains("by client. The record is too large", await Broker.OutputAsync($"dead-letter list {Letters}"));
+    }
+
+    /// <summary>For each record of the topic, the values of its headers.</summary>
+    private async Task<List<string>> ReadGroupsAsync()
+    {
+        List<string> all = [];
+        await Broker.UseAsync(Admin, async kafka =>
+        {
+            LetterRange range = await LetterRange.FromAsync(kafka, Jobs, Position.Start);
+            await foreach (List<ReadRecord> page in range.ReadAsync(kafka, (partition, in _, in one) => ReadRecord.Of(partition, one)))
+                all.AddRange(page.Select(record => string.Join(' ', record.Headers.Select(one => Encoding.UTF8.GetString(one.Value!)))));
+        });
+        return all;
     }
 }

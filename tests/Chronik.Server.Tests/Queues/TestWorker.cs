@@ -76,7 +76,7 @@ internal sealed class TestWorker : IAsyncDisposable
     public async Task FinishAsync(params Job[] jobs)
     {
         foreach (Job job in jobs) Queue.FinishJob(job, JobAnswer.Accept);
-        await Eventually.TrueAsync(() => !Queue.HasAnswers);
+        await Eventually.TrueAsync(() => !Queue.Locks.HasAnswers);
         Assert.All(jobs, job => Assert.False(job.LockLost.IsCancellationRequested));
         Assert.Matches("\"lag\": ?0", await RunAsync(_servers, $"group describe {Jobs} --json"));
     }
