@@ -128,13 +128,13 @@ internal sealed record GroupOrder(string Group)
             using ClientConnection connection = await cluster.OpenAsync(cluster.AddressOf(broker));
             return IsIn(await Settings.ReadAtAsync(connection));
         }
-        catch (ConnectionLostException)
-        {
-            return null;
-        }
-        catch (ClientException)
+        catch (ClientException e) when (e.IsWrongLogin || e.Error == KafkaError.GroupAuthorizationFailed)
         {
             return false; // A broker with old metadata may not know this user's login or permission either.
+        }
+        catch (Exception e) when (e is ConnectionLostException or ClientException)
+        {
+            return null;
         }
     }
 

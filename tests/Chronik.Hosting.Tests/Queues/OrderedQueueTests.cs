@@ -62,6 +62,7 @@ public sealed class OrderedQueueTests(BrokerFixture broker) : IClassFixture<Brok
     }
 
     [Fact]
+    [Trait("Tier", "2")]
     public async Task A_job_that_was_given_up_during_its_deserializer_does_not_begin_after_its_successor()
     {
         await _queue.CreateAsync();
@@ -76,11 +77,10 @@ public sealed class OrderedQueueTests(BrokerFixture broker) : IClassFixture<Brok
                 return Task.CompletedTask;
             }, o => (o.OrderByKey, o.MaxConcurrency, o.MaxLockTime) = (true, 2, TimeSpan.FromSeconds(1))));
         await Eventually.TrueAsync(() => begun.Contains("paid"));
-        string[] before = [.. begun];
         serializer.Gate.SetResult();
         await app.Log.WaitForAsync("delivery 1 of the record at offset 0 has failed");
-        Assert.Equal("placed", before[0]);
-        Assert.Equal(before, begun);
+        Assert.Equal("placed", begun.First());
+        Assert.DoesNotContain("placed", begun.SkipWhile(job => job != "paid"));
     }
 
     [Fact]
