@@ -124,7 +124,7 @@ internal sealed class ClientSecurity : IDisposable
     {
         try
         {
-            ClientProperties properties = new(TextOf(File.ReadAllBytes(file)));
+            ClientProperties properties = new(TextOf(ReplaceableFile.ReadAllBytes(file)));
             return new ClientSecurity(
                 properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), tokenFile, folder);
         }
@@ -158,6 +158,6 @@ internal sealed class ClientSecurity : IDisposable
     private byte[]? PemOf(string textKey, string fileKey)
     {
         if (_properties.Find(textKey) is { } text) return Encoding.UTF8.GetBytes(text);
-        return _properties.Find(fileKey) is { } file ? File.ReadAllBytes(Path.Combine(_folder, file)) : null;
+        return _properties.Find(fileKey) is { } file ? ReplaceableFile.ReadAllBytes(Path.Combine(_folder, file)) : null;
     }
 }

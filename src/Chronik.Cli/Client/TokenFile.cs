@@ -38,8 +38,7 @@ internal sealed class TokenFile
     {
         try
         {
-            using StreamReader reader = new(new FileStream(_path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-            token = reader.ReadToEnd().Trim();
+            token = ReplaceableFile.ReadAllText(_path).Trim();
             return SaslClient.WhyNoToken(token) is { } problem ? $"{Option} {_path}: {problem}" : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

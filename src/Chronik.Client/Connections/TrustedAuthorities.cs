@@ -29,7 +29,7 @@ internal sealed class TrustedAuthorities
         try
         {
             if (options.CaFile is { } file) _file = Path.GetFullPath(file); // The working folder may change.
-            Take(_file is null ? Encoding.UTF8.GetBytes(options.CaPem!) : File.ReadAllBytes(_file));
+            Take(_file is null ? Encoding.UTF8.GetBytes(options.CaPem!) : ReplaceableFile.ReadAllBytes(_file));
         }
         catch (Exception e) when (IsUnusable(e))
         {
@@ -49,7 +49,7 @@ internal sealed class TrustedAuthorities
             try
             {
                 // Comparing times would miss a link that points to another file, which is how Kubernetes updates a secret.
-                byte[] content = ReadSharing(_file);
+                byte[] content = ReplaceableFile.ReadAllBytes(_file);
                 if (!content.AsSpan().SequenceEqual(_content)) Take(content);
                 _hasWarned = false;
             }
@@ -61,15 +61,6 @@ internal sealed class TrustedAuthorities
 
             return _trusted;
         }
-    }
-
-    /// <summary>On Windows, File.ReadAllBytes would make a program fail that replaces the file at this moment.</summary>
-    private static byte[] ReadSharing(string path)
-    {
-        using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        using MemoryStream content = new();
-        file.CopyTo(content);
-        return content.ToArray();
     }
 
     private static bool IsUnusable(Exception failure) =>
