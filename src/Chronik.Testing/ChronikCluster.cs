@@ -143,7 +143,10 @@ public sealed class ChronikCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a killed node again, with the same port and disk. The task completes when the node serves clients.</summary>
+    /// <summary>
+    /// Starts a killed node again, with the same port and disk. The task completes when the node serves clients. While most nodes are still
+    /// lost, it cannot, so the task completes once the node has started.
+    /// </summary>
     /// <param name="node">The number of the node.</param>
     /// <exception cref="InvalidOperationException">The node is running.</exception>
     public async Task BringBackAsync(int node)
@@ -154,7 +157,8 @@ public sealed class ChronikCluster : IAsyncDisposable
         {
             if (back.IsRunning) throw new InvalidOperationException($"Node {node} runs: only a node that was lost can be brought back.");
             await StartNodeAsync(back).ConfigureAwait(false);
-            await back.ReadyAsync(OperationTimeout).ConfigureAwait(false);
+            if (Running.Count() <= _nodes.Length / 2) return;
+            await Task.WhenAll(Running.Select(one => one.ReadyAsync(OperationTimeout))).ConfigureAwait(false);
             await WaitForBrokersAsync(Running.Count()).ConfigureAwait(false);
         }
         finally
