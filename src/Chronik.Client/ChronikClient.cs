@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Chronik.Client;
 
 /// <summary>A client for one cluster. It connects with its first call. In an application with a host, use AddChronikClient.</summary>
-public sealed class ChronikClient : IChronikClient, IAsyncDisposable, IDisposable
+public sealed class ChronikClient : IChronikClient, IBroadcasts, IAsyncDisposable, IDisposable
 {
     private static readonly SendOptions NoOptions = new();
 
@@ -39,6 +39,7 @@ public sealed class ChronikClient : IChronikClient, IAsyncDisposable, IDisposabl
         Cluster = new(options, logs.CreateLogger(ClientTelemetry.Name), _disposed.Token);
         Values = new(options.Json, services);
         Queues = new(Cluster, Values, _telemetry, logs.CreateLogger(QueueWorker.LogCategory));
+        Broadcasts = new(Cluster, Values, _telemetry, logs.CreateLogger(ClientBroadcasts.LogCategory));
         _writers = new(Cluster, options.ForWriters);
         _readers = new(Cluster);
         _keys = new(_readers, Values);
@@ -49,6 +50,8 @@ public sealed class ChronikClient : IChronikClient, IAsyncDisposable, IDisposabl
     internal ClientValues Values { get; }
 
     internal ClientQueues Queues { get; }
+
+    internal ClientBroadcasts Broadcasts { get; }
 
     /// <inheritdoc/>
     public Task<RecordPosition> SendAsync<T>(
@@ -115,6 +118,42 @@ public sealed class ChronikClient : IChronikClient, IAsyncDisposable, IDisposabl
         ArgumentNullException.ThrowIfNull(handler);
         ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, this);
         return Queues.RunAsync(Queues.CreateWorker(topic, group, options ?? new(), handler), cancellationToken);
+    }
+
+    /// <summary>Handles all records of a topic, as <see cref="ChronikClientBuilder.AddBroadcast"/> does in a host.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="handler">Handles a record, as an <see cref="IJobHandler{T}"/> does.</param>
+    /// <param name="options">Where to begin.</param>
+    /// <param name="cancellationToken">Ends the call, without an exception. The handler may finish within the client's Timeout.</param>
+    /// <exception cref="ChronikStartException">The type cannot be read.</exception>
+    /// <exception cref="ChronikException">The broadcast has met an error that no retry cures.</exception>
+    public Task ProcessBroadcastAsync<T>(
+        string topic, Func<Job<T>, CancellationToken, Task> handler, BroadcastOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentNullException.ThrowIfNull(handler);
+        ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, this);
+        return RunAsync(Broadcasts.Add(topic, options ?? new(), handler));
+
+        async Task RunAsync(BroadcastReader reader)
+        {
+            try
+            {
+                await Queues.RunAsync(reader, cancellationToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                Broadcasts.Remove(reader);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task CatchUpAsync(string topic, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        return Broadcasts.CatchUpAsync(topic, cancellationToken);
     }
 
     /// <summary>Gives unfinished writes 2 seconds. Then ends all calls, and closes the connections.</summary>

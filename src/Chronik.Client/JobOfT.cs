@@ -1,8 +1,9 @@
 using System.Collections.ObjectModel;
+using System.Text;
 
 namespace Chronik.Client;
 
-/// <summary>A record of a queue, as its handler gets it.</summary>
+/// <summary>A record of a queue or of a broadcast, as its handler gets it.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class Job<T>
 {
@@ -34,7 +35,7 @@ public sealed class Job<T>
     /// <summary>The record's time; null if it has no valid one.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
-    /// <summary>The number of this attempt, from 1 on.</summary>
+    /// <summary>The number of this attempt, from 1 on. In a broadcast, it counts only the attempts of this process.</summary>
     public int DeliveryCount { get; init; } = 1;
 
     /// <summary>The topic.</summary>
@@ -42,4 +43,19 @@ public sealed class Job<T>
 
     /// <summary>The same in each attempt, so a handler can recognise a job that it has done.</summary>
     public RecordPosition Position { get; init; }
+
+    /// <exception cref="SiblingException">The value has another type with the same base.</exception>
+    internal static Job<T> Read(ClientValues values, string topic, ReadRecord record, int deliveryCount)
+    {
+        bool hasValue = values.TryRead(record.Value, out T? value);
+        return new(value, hasValue)
+        {
+            Topic = topic,
+            Position = new(record.Partition, record.Offset),
+            Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
+            Headers = TextHeaders.ReadAll(ResentHeader.Remove(record.Headers)),
+            Timestamp = record.Time,
+            DeliveryCount = deliveryCount,
+        };
+    }
 }

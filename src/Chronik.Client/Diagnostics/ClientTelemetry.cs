@@ -40,11 +40,11 @@ internal sealed class ClientTelemetry
     }
 
     /// <param name="since">A Stopwatch timestamp.</param>
-    public void OnJobEnded(ShareOptions queue, long since, Exception? failure)
+    public void OnJobEnded(string topic, string? group, long since, Exception? failure)
     {
         if (!_consumed.Enabled && !_jobTime.Enabled) return;
-        TagList tags = TagsOf("process", queue.Topic, failure?.GetType().FullName);
-        tags.Add("messaging.consumer.group.name", queue.Group);
+        TagList tags = TagsOf("process", topic, failure?.GetType().FullName);
+        if (group is not null) tags.Add("messaging.consumer.group.name", group);
         _consumed.Add(1, tags);
         _jobTime.Record(Stopwatch.GetElapsedTime(since).TotalSeconds, tags);
     }

@@ -3,7 +3,8 @@ using Chronik.Model;
 namespace Chronik.Client;
 
 /// <summary>Logs the failures of a reader that tries again, and passes on those that no retry cures. Thread-safe.</summary>
-internal sealed class ReadProblems(string topic, string group, Action<string> warn, Action<Exception> fail)
+/// <param name="group">Null for a reader without one.</param>
+internal sealed class ReadProblems(string topic, string? group, Action<string> warn, Action<Exception> fail)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
 
@@ -25,7 +26,8 @@ internal sealed class ReadProblems(string topic, string group, Action<string> wa
             next = Deadline.In(Interval);
         }
 
-        if (isTemporary) warn($"{topic} cannot be read in the group {group} at the moment, trying again: {failure.Message}");
+        string inGroup = group is null ? "" : $" in the group {group}";
+        if (isTemporary) warn($"{topic} cannot be read{inGroup} at the moment, trying again: {failure.Message}");
         else fail(failure);
     }
 }

@@ -8,7 +8,7 @@ namespace Chronik.Client;
 /// Activity.Current. Without a listener there are no spans and no headers.
 /// </summary>
 /// <param name="servers">The bootstrap servers. Spans name the first.</param>
-/// <param name="group">Null for a producer.</param>
+/// <param name="group">Null for a producer, and for a broadcast.</param>
 internal sealed class Traces(ActivitySource source, string servers, string topic, string? group = null)
 {
     private const string ParentHeader = "traceparent";

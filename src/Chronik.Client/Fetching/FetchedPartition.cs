@@ -19,6 +19,9 @@ internal sealed record FetchedPartition(int Partition, long From, ReadOnlyMemory
     /// <summary>If the partition lacks the offset, because it is deleted or beyond the end: the partition's first offset.</summary>
     public long? RestartAt { get; init; }
 
+    /// <summary>If the log does not fit <see cref="Fetcher.LastEpochs"/>: where that epoch ends. The answer has no batch.</summary>
+    public long? EpochEnd { get; init; }
+
     // A record prints its public properties. For a ref struct, the compiler writes invalid code there, which Native AOT reports.
     internal BatchEnumerator Batches => new(Bytes, Aborted);
 
@@ -31,7 +34,7 @@ internal sealed record FetchedPartition(int Partition, long From, ReadOnlyMemory
         {
             RecordBatchView batch = batches.Batch;
             next = Math.Max(next, batch.NextOffset.Value);
-            if (batches.IsHidden) continue;
+            if (batches.IsHidden || batch.NextOffset.Value <= From) continue;
             foreach (RecordView record in isBounded ? batch.BoundedRecords() : batch.Records())
                 if (record.Offset.Value >= From && !take(batch, record)) return record.Offset.Value;
         }

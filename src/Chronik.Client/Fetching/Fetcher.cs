@@ -13,6 +13,8 @@ namespace Chronik.Client;
 /// <param name="patience">How long a partition may fail before the caller is told; null for the cluster's timeout.</param>
 internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? patience = null)
 {
+    public const int NoEpoch = -1;
+
     private const short Version = 11;
     private const short VersionWithIds = 13;
 
@@ -35,6 +37,12 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     public bool ReadsCommitted { get; init; } = true;
 
     public FetchEnd WantedEnd { get; init; } = FetchEnd.Shown;
+
+    /// <summary>
+    /// By partition: the leader epoch of the batch before the position. With it, a leader notices that its log lacks that batch, although
+    /// the offset is valid (KIP-595). See <see cref="FetchedPartition.EpochEnd"/>.
+    /// </summary>
+    public IReadOnlyDictionary<int, int>? LastEpochs { get; init; }
 
     /// <inheritdoc cref="TopicLeaders.TopicId"/>
     public Guid TopicId => _leaders.TopicId;
@@ -108,7 +116,16 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
     {
         FetchRequest.FetchTopic asked = new() { Topic = topic, TopicId = _leaders.TopicId };
         foreach (int partition in partitions)
-            asked.Partitions.Add(new() { Partition = partition, FetchOffset = positions[partition], PartitionMaxBytes = PartitionBytes });
+        {
+            asked.Partitions.Add(new()
+            {
+                Partition = partition,
+                FetchOffset = positions[partition],
+                LastFetchedEpoch = LastEpochs?.GetValueOrDefault(partition, NoEpoch) ?? NoEpoch,
+                PartitionMaxBytes = PartitionBytes,
+            });
+        }
+
         sbyte isolation = ReadsCommitted ? (sbyte)1 : (sbyte)0;
         return new() { MaxWaitMs = MaxWaitMs, MinBytes = 1, MaxBytes = AnswerBytes, IsolationLevel = isolation, Topics = [asked] };
     }
@@ -150,7 +167,12 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         ReadOnlyMemory<byte> bytes = (data.Records as MemoryRecords)?.Memory ?? default;
         _leaders.OnSuccess(data.PartitionIndex);
         if (!bytes.IsEmpty) _lastServedAt[data.PartitionIndex] = ++_servedCount;
-        return new(data.PartitionIndex, from, bytes) { Aborted = data.AbortedTransactions, StableEnd = data.LastStableOffset };
+        return new(data.PartitionIndex, from, bytes)
+        {
+            Aborted = data.AbortedTransactions,
+            StableEnd = data.LastStableOffset,
+            EpochEnd = data.DivergingEpoch.Epoch == NoEpoch ? null : data.DivergingEpoch.EndOffset,
+        };
     }
 
     // Kafka does not name the first offset of a partition in an OFFSET_OUT_OF_RANGE answer, so this asks for it.

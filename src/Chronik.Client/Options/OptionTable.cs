@@ -53,6 +53,9 @@ internal sealed class OptionTable
         _sections = { [nameof(options.GroupSettings)] = section => Fill(options.GroupSettings, section, one => TextOf(one).Value) },
     };
 
+    public static OptionTable Of(BroadcastOptions options) =>
+        new() { _values = { [nameof(options.FromEnd)] = text => options.FromEnd = text.Switch } };
+
     public OptionTable WithSection(string key, Action<IConfigurationSection> read)
     {
         _sections[key] = read;

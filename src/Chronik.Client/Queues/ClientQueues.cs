@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text;
 using Chronik.Model;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Logging;
@@ -34,7 +33,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
     }
 
     /// <summary>Runs a worker without a host. The client's timeout takes the place of the host's time to stop.</summary>
-    public async Task RunAsync(QueueWorker worker, CancellationToken cancel)
+    public async Task RunAsync(IWorker worker, CancellationToken cancel)
     {
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, cluster.Stop);
         using CancellationTokenSource abort = CancellationTokenSource.CreateLinkedTokenSource(cluster.Stop);
@@ -75,16 +74,7 @@ internal sealed class ClientQueues(ClientCluster cluster, ClientValues values, C
         Activity? span = traces.StartProcess(record, out _);
         try
         {
-            bool hasValue = values.TryRead(record.Value, out T? value);
-            Job<T> job = new(value, hasValue)
-            {
-                Topic = share.Topic,
-                Position = new(record.Partition, record.Offset),
-                Key = record.Key is null ? null : Encoding.UTF8.GetString(record.Key),
-                Headers = TextHeaders.ReadAll(ResentHeader.Remove(record.Headers)),
-                Timestamp = record.Time,
-                DeliveryCount = acquired.DeliveryCount,
-            };
+            Job<T> job = Job<T>.Read(values, share.Topic, record, acquired.DeliveryCount);
             return new JobCall(span, Failure: null, stop => handler(job, stop));
         }
         catch (SiblingException sibling)

@@ -10,7 +10,7 @@ namespace Chronik.Client;
 internal readonly record struct JobCall(Activity? Span, Exception? Failure, Func<CancellationToken, Task>? Handle);
 
 /// <summary>Runs a handler for each job of a share group. A job is one acquired record.</summary>
-internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, ValueTask<JobCall>> read, ILogger log)
+internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, ValueTask<JobCall>> read, ILogger log) : IWorker
 {
     public const string LogCategory = "Chronik.Queue";
 
@@ -95,7 +95,7 @@ internal sealed class QueueWorker(IDialer dialer, ShareOptions share, Func<Job, 
         limit.CancelAfter(share.MaxLockTime);
         JobCall call = await read(job);
         Exception? failure = call.Failure ?? await HandleAsync(job, call, limit.Token, abort);
-        Telemetry?.OnJobEnded(share, began, failure is SiblingException ? null : failure);
+        Telemetry?.OnJobEnded(share.Topic, share.Group, began, failure is SiblingException ? null : failure);
         if (failure is null) member.Jobs.FinishJob(job, JobAnswer.Accept);
         else if (failure == call.Failure) member.RetryUnreadable(job, failure);
         else member.Jobs.FinishJob(job, failure is RejectRecordException ? JobAnswer.Reject : JobAnswer.Release, failure);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Chronik.Client;
 
-/// <summary>Adds queues to a registered client.</summary>
+/// <summary>Adds queues and broadcasts to a registered client.</summary>
 public sealed class ChronikClientBuilder
 {
     private readonly ClientRegistration _registration;
@@ -47,6 +47,34 @@ public sealed class ChronikClientBuilder
             return new QueueService(services, worker) { BeforeStart = _ => UseAsync<THandler>(services, _ => Task.CompletedTask) };
         });
         return this;
+    }
+
+    /// <summary>
+    /// Adds a background service that gives all committed records of a topic to this instance: one at a time, in each partition's order.
+    /// It has no group, so each start reads the topic again. It is Unhealthy until it has caught up, and <see cref="IBroadcasts"/> can
+    /// wait for that. A failed record is retried. An error that no retry cures stops the host, with exit code 1.
+    /// </summary>
+    /// <typeparam name="T">The type of the values. For a derived type, records of its siblings are skipped.</typeparam>
+    /// <typeparam name="THandler">It is a singleton, so it can be the cache, unless you register it yourself.</typeparam>
+    /// <param name="topic">The topic.</param>
+    /// <param name="configure">Changes the options, after those in the client's section under Broadcasts:TOPIC.</param>
+    public ChronikClientBuilder AddBroadcast<T, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        string topic, Action<BroadcastOptions>? configure = null)
+        where THandler : class, IJobHandler<T>
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        _registration.AddBroadcast(Services, topic);
+        Services.TryAddSingleton<THandler>();
+        QueueService.Add(Services, Create, QueueHealth.OfBroadcasts);
+        return this;
+
+        QueueService Create(IServiceProvider services)
+        {
+            BroadcastOptions options = _registration.ReadBroadcastOptions(services, topic, configure);
+            BroadcastReader reader = _registration.ClientOf(services).Broadcasts.Add<T>(
+                topic, options, (job, stop) => UseAsync<THandler>(services, handler => handler.HandleAsync(job, stop)));
+            return new QueueService(services, reader) { BeforeStart = _ => UseAsync<THandler>(services, _ => Task.CompletedTask) };
+        }
     }
 
     /// <summary>

@@ -20,6 +20,9 @@ namespace Chronik.Client;
 internal sealed class ClientRegistration(string name)
 {
     private const string QueuesKey = "Queues";
+    private const string BroadcastsKey = "Broadcasts";
+
+    private readonly HashSet<string> _broadcastTopics = [];
 
     public List<Action<ChronikClientOptions>> Changes { get; } = [];
 
@@ -52,6 +55,21 @@ internal sealed class ClientRegistration(string name)
             + $"Give each queue its own group, or set {QueueKeys.LetterTopic} in their GroupSettings.");
     }
 
+    public void AddBroadcast(IServiceCollection services, string topic)
+    {
+        _broadcastTopics.Add(topic);
+        services.TryAddKeyedSingleton<IBroadcasts>(name, (provider, _) => ClientOf(provider));
+        services.TryAddSingleton<IBroadcasts>(ClientOf);
+    }
+
+    public BroadcastOptions ReadBroadcastOptions(IServiceProvider services, string topic, Action<BroadcastOptions>? configure)
+    {
+        BroadcastOptions options = new();
+        if (SectionOf(services) is { } section) OptionTable.Of(options).Read(section.GetSection(BroadcastsKey).GetSection(topic));
+        configure?.Invoke(options);
+        return options;
+    }
+
     private IConfigurationSection? SectionOf(IServiceProvider services) => services.GetService<IConfiguration>()?.GetSection(name);
 
     private ClientRegistration AddTo(IServiceCollection services)
@@ -74,7 +92,10 @@ internal sealed class ClientRegistration(string name)
     {
         ChronikClientOptions options = new();
         if (services.GetService<IHostEnvironment>()?.ApplicationName is { Length: > 0 } application) options.ClientId = application;
-        if (SectionOf(services) is { } section) OptionTable.Of(options).WithSection(QueuesKey, RequireKnownGroups).Read(section);
+        OptionTable table = OptionTable.Of(options)
+            .WithSection(QueuesKey, queues => RequireKnown(queues, Groups, "no AddQueue has this group"))
+            .WithSection(BroadcastsKey, broadcasts => RequireKnown(broadcasts, _broadcastTopics, "no AddBroadcast has this topic"));
+        if (SectionOf(services) is { } section) table.Read(section);
         if (services.GetService<IConfiguration>()?.GetConnectionString(name) is { } text) ConnectionString.Read(text, options);
         ConfiguredLogin.Values configured = new(options);
         foreach (Action<ChronikClientOptions> change in Changes) change(options);
@@ -94,12 +115,12 @@ internal sealed class ClientRegistration(string name)
         options.GetLogin = new ConfiguredLogin(configuration, name, configured, options, log.Warn).GetAsync;
     }
 
-    private void RequireKnownGroups(IConfigurationSection queues)
+    private static void RequireKnown(IConfigurationSection section, IEnumerable<string> names, string refusal)
     {
-        foreach (IConfigurationSection queue in queues.GetChildren().Select(OptionTable.RequireSection))
+        foreach (IConfigurationSection child in section.GetChildren().Select(OptionTable.RequireSection))
         {
-            if (!Groups.Contains(queue.Key, StringComparer.OrdinalIgnoreCase))
-                throw new ChronikStartException($"{queue.Path}: no AddQueue has this group{Model.Nearest.Question(queue.Key, Groups)}");
+            if (!names.Contains(child.Key, StringComparer.OrdinalIgnoreCase))
+                throw new ChronikStartException($"{child.Path}: {refusal}{Model.Nearest.Question(child.Key, names)}");
         }
     }
 

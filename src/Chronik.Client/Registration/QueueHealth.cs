@@ -4,19 +4,20 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Chronik.Client;
 
-/// <summary>One health check for all queues of a host. It sends no request. Thread-safe.</summary>
+/// <summary>One health check for all queues of a host, and one for its broadcasts. It sends no request. Thread-safe.</summary>
 internal sealed class QueueHealth : IHealthCheck
 {
-    private const string Name = "chronik-queues";
+    public const string OfQueues = "chronik-queues";
+    public const string OfBroadcasts = "chronik-broadcasts";
 
     private readonly ConcurrentQueue<Func<QueueProblem?>> _queues = new();
 
     /// <summary>The check runs only if the application calls AddHealthChecks, before or after this.</summary>
-    public static void AddOnce(IServiceCollection services)
+    public static void AddOnce(IServiceCollection services, string name)
     {
-        if (services.Any(service => service.ServiceType == typeof(QueueHealth))) return;
-        services.AddSingleton<QueueHealth>().Configure<HealthCheckServiceOptions>(options =>
-            options.Registrations.Add(new(Name, provider => provider.GetRequiredService<QueueHealth>(), failureStatus: null, ["ready"])));
+        if (services.Any(service => service.ServiceType == typeof(QueueHealth) && name.Equals(service.ServiceKey))) return;
+        services.AddKeyedSingleton<QueueHealth>(name).Configure<HealthCheckServiceOptions>(options => options.Registrations.Add(
+            new(name, provider => provider.GetRequiredKeyedService<QueueHealth>(name), failureStatus: null, ["ready"])));
     }
 
     /// <param name="findProblem">Returns null while the queue is read, and its jobs get done.</param>

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace Chronik.Client;
 
-/// <summary>Runs a queue's worker while the host runs. An error that no retry cures fails the service, and so the host.</summary>
-internal sealed class QueueService(IServiceProvider services, QueueWorker worker) : BackgroundService
+/// <summary>Runs a queue or a broadcast while the host runs. An error that no retry cures fails the service, and so the host.</summary>
+internal sealed class QueueService(IServiceProvider services, IWorker worker) : BackgroundService
 {
     private readonly CancellationTokenSource _abort = new();
 
@@ -13,15 +13,23 @@ internal sealed class QueueService(IServiceProvider services, QueueWorker worker
 
     public bool SetsExitCode { get; init; } = true;
 
-    public static IServiceCollection Add(IServiceCollection services, Func<IServiceProvider, QueueService> create)
+    private IWorker Worker => worker;
+
+    public static IServiceCollection Add(
+        IServiceCollection services, Func<IServiceProvider, QueueService> create, string healthCheck = QueueHealth.OfQueues)
     {
-        QueueHealth.AddOnce(services);
-        return services.AddSingleton<IHostedService>(create); // AddHostedService would drop a second queue.
+        QueueHealth.AddOnce(services, healthCheck);
+        return services.AddSingleton<IHostedService>(provider => // AddHostedService would drop a second queue.
+        {
+            // A service that starts earlier may already serve the health checks.
+            QueueService service = create(provider);
+            provider.GetRequiredKeyedService<QueueHealth>(healthCheck).Watch(service.Worker.FindProblem);
+            return service;
+        });
     }
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        services.GetRequiredService<QueueHealth>().Watch(worker.FindProblem);
         await BeforeStart(cancellationToken);
         await base.StartAsync(cancellationToken);
     }

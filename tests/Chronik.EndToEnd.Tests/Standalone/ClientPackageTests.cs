@@ -46,6 +46,7 @@ public sealed class ClientPackageTests(Installation user)
             mail 4: zstd, 5000 characters
             conflict: expected 0, actual 1
             version 1: Anna has 3
+            broadcast: 3
 
             """,
             await Shell.RunAsync(worker, connection));

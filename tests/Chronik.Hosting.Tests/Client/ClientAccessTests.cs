@@ -29,6 +29,25 @@ public sealed class ClientAccessTests(SecuredFixture broker)
     }
 
     [Fact]
+    public async Task The_command_in_the_error_is_all_that_a_broadcast_needs()
+    {
+        await using ChronikClient client = await ConnectAsync("listener");
+        await broker.OutputAsync("topic create news");
+        await broker.OutputAsync("produce news", "early");
+        using CancellationTokenSource stop = new(Eventually.Timeout);
+        string? done = null;
+        await RunCommandsInAsync(await Assert.ThrowsAsync<ChronikException>(ProcessAsync), "listener");
+        await ProcessAsync();
+        Assert.Equal("early", done);
+
+        Task ProcessAsync() => client.ProcessBroadcastAsync<string>("news", (job, _) =>
+        {
+            done = job.Value;
+            return stop.CancelAsync();
+        }, cancellationToken: stop.Token);
+    }
+
+    [Fact]
     public async Task A_send_waits_for_a_topic_that_the_broker_has_not_created_yet()
     {
         await using ChronikClient client = await ConnectAsync("waiter");

@@ -21,7 +21,8 @@ public sealed class KafkaDutyTests(KafkaDutyCluster cluster) : DutyTests(cluster
 public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposable
 {
     private static readonly Reader[] All = Enum.GetValues<Reader>();
-    private static readonly Reader[] Following = [Reader.Command, Reader.CommandInGroup, Reader.Subscription, Reader.Source, Reader.Queue];
+    private static readonly Reader[] Following =
+        [Reader.Command, Reader.CommandInGroup, Reader.Subscription, Reader.Source, Reader.Queue, Reader.Broadcast];
 
     private readonly string _topic = $"t{Guid.NewGuid():N}";
     private readonly CancellationTokenSource _stop = new();
@@ -161,7 +162,7 @@ public abstract class DutyTests(DutyCluster cluster) : IAsyncLifetime, IDisposab
     public async Task No_reader_skips_records_of_a_topic_that_is_created_again()
     {
         Reading[] applications = await BeginAsync([Reader.Subscription, Reader.Source, Reader.Queue]);
-        Reading[] others = Start([Reader.Command, Reader.CommandInGroup, Reader.Letters, Reader.Journal]);
+        Reading[] others = Start([Reader.Command, Reader.CommandInGroup, Reader.Broadcast, Reader.Letters, Reader.Journal]);
         await ExpectAsync(others, ["first"]);
         await cluster.Admin.DeleteTopicsAsync([_topic]);
         await cluster.CreateAsync(_topic);

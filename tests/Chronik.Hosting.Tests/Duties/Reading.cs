@@ -20,6 +20,7 @@ internal enum Reader
     Subscription,
     Source,
     Queue,
+    Broadcast,
     Console,
 
     /// <summary>Also reads the waiting records of schedules. Here it reads the first partition.</summary>
@@ -50,6 +51,7 @@ internal sealed class Reading
             Reader.CommandInGroup => ConsumeAsync($"consume {topic} -f -g {Group}"),
             Reader.Subscription or Reader.Source => SubscribeAsync(),
             Reader.Queue => WorkAsync(),
+            Reader.Broadcast => ReadBroadcastAsync(),
             Reader.Console => SearchAsync(),
             Reader.Letters => ReadRangesAsync(),
             _ => ScanAsync(),
@@ -110,6 +112,13 @@ internal sealed class Reading
         BackgroundService queue = (BackgroundService)host.Services.GetRequiredService<IHostedService>();
         await host.RunAsync(_stop);
         await queue.ExecuteTask!;
+    }
+
+    private async Task ReadBroadcastAsync()
+    {
+        await using ChronikClient client = new(
+            _cluster.Servers, o => (o.User, o.Password, o.Tls, o.CaPem) = (_login.User, _login.Password, _login.Tls, _login.CaPem));
+        await client.ProcessBroadcastAsync<string>(_topic, (job, stop) => Task.Run(() => Add(job.Value), stop), cancellationToken: _stop);
     }
 
     // As the console's live view: each search continues at the bookmark of the last one.

@@ -16,6 +16,7 @@ ChronikClientBuilder chronik = builder
         options.TopicSettings["accounts"] = new() { ["key.index"] = "versions" };
     })
     .AddQueue<Mail, Forwarder<Mail>>("mails", "mailers")
+    .AddBroadcast<Account, Balances>("accounts")
     .ValidateType<Account>();
 if (builder.Configuration["parcels"] is { } parcels)
 {
@@ -58,6 +59,8 @@ catch (VersionConflictException e)
 
 Versioned<Account>? account = await client.GetAsync<Account>("accounts", "anna");
 Console.WriteLine($"version {account?.Version}: {account?.Value.Owner} has {account?.Value.Balance}");
+await host.Services.GetRequiredService<IBroadcasts>().CatchUpAsync("accounts");
+Console.WriteLine($"broadcast: {host.Services.GetRequiredService<Balances>().Last}");
 await host.StopAsync();
 
 internal sealed record Mail(string Subject, string Text);
@@ -76,6 +79,17 @@ internal sealed class Forwarder<T>(ChannelWriter<T> handled) : IJobHandler<T>
 {
     public async Task HandleAsync(Job<T> job, CancellationToken cancellationToken) =>
         await handled.WriteAsync(job.Value, cancellationToken);
+}
+
+internal sealed class Balances : IJobHandler<Account>
+{
+    public int Last { get; private set; }
+
+    public Task HandleAsync(Job<Account> job, CancellationToken cancellationToken)
+    {
+        Last = job.Value.Balance;
+        return Task.CompletedTask;
+    }
 }
 
 [JsonSerializable(typeof(Mail))]

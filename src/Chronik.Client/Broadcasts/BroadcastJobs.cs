@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Chronik.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Client;
+
+/// <summary>Gives the records of a broadcast to its handler, and tries again after a failure. Only one call may run at a time.</summary>
+/// <param name="read">Deserializes a record for an attempt, and returns the call of the handler.</param>
+internal sealed class BroadcastJobs(
+    string topic, Func<ReadRecord, int, Func<CancellationToken, Task>> read, Traces traces, ClientTelemetry telemetry, ILogger log)
+{
+    private const double LongestPauseSeconds = 30;
+
+    private static readonly TimeSpan LongJob = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(20);
+
+    private readonly HashSet<Type> _siblings = [];
+    private volatile ReadRecord? _running;
+    private volatile string? _whyRetrying;
+    private volatile string? _whyIncomplete;
+    private long _began;
+    private long _unreadableCount;
+    private Deadline _nextUnreadableLog;
+
+    /// <summary>Null while records get handled, and none was unreadable. Thread-safe.</summary>
+    public string? Problem => _whyRetrying ?? WhyHeldUp() ?? _whyIncomplete;
+
+    /// <summary>Returns when the record is handled or skipped.</summary>
+    public async ValueTask HandleAsync(ReadRecord record, CancellationToken stop, CancellationToken abort)
+    {
+        if (ResentHeader.IsForOthers(record, topic, group: null)) return;
+        for (int attempt = 1; await TryAsync(record, attempt, abort) is { } failure; attempt++)
+        {
+            stop.ThrowIfCancellationRequested();
+            _whyRetrying = $"attempt {attempt} at {NameOf(record)} has failed, and all later records wait: {failure.Message}";
+            log.LogWarning(failure, "The broadcast tries again: {Problem}", _whyRetrying);
+            double seconds = Math.Min(RetryTimeout.Backoff.TotalSeconds * Math.Pow(2, attempt - 1), LongestPauseSeconds);
+            await Task.Delay(TimeSpan.FromSeconds(seconds), stop);
+        }
+
+        _whyRetrying = null;
+    }
+
+    /// <summary>Returns the failure if the record needs another attempt.</summary>
+    private async ValueTask<Exception?> TryAsync(ReadRecord record, int attempt, CancellationToken abort)
+    {
+        Volatile.Write(ref _began, Stopwatch.GetTimestamp());
+        _running = record;
+        Activity? span = Activity.Current = traces.StartProcess(record, out _);
+        Func<CancellationToken, Task>? handle = null;
+        Exception? failure = null;
+        try
+        {
+            handle = read(record, attempt);
+            await handle(abort);
+        }
+        catch (SiblingException sibling) when (handle is null)
+        {
+            if (_siblings.Add(sibling.Actual))
+                log.LogInformation("The broadcast of {Topic} skips the records that have the type {Sibling}", topic, sibling.Actual);
+        }
+        catch (Exception e)
+        {
+            failure = e;
+        }
+
+        _running = null;
+        Traces.EndSpan(span, failure is null ? null : SpanError.Of(failure));
+        telemetry.OnJobEnded(topic, group: null, _began, failure);
+        if (failure is RejectRecordException) log.LogWarning("The broadcast skips {Record}: {Cause}", NameOf(record), failure.Message);
+        else if (failure is not null && handle is null) OnUnreadable(record, failure);
+        else return failure;
+        return null;
+    }
+
+    // Each start reads the topic again. If such a record blocked, one wrong sender would keep all instances from starting.
+    private void OnUnreadable(ReadRecord record, Exception failure)
+    {
+        _whyIncomplete = $"unreadable records are skipped, {++_unreadableCount} so far. The last is {NameOf(record)}: {failure.Message}";
+        if (!_nextUnreadableLog.HasPassed) return;
+        _nextUnreadableLog = Deadline.In(LogInterval);
+        log.LogError(failure, "The broadcast is incomplete: {Problem}", _whyIncomplete);
+    }
+
+    private string? WhyHeldUp() => _running is { } record && Stopwatch.GetElapsedTime(Volatile.Read(ref _began)) > LongJob
+        ? $"the handler has had {NameOf(record)} for more than {LongJob.TotalSeconds} s, and all later records wait"
+        : null;
+
+    private string NameOf(ReadRecord record) => $"offset {record.Offset} of {topic}-{record.Partition}";
+}
