@@ -13,7 +13,7 @@ public sealed partial class TidinessTests
     {
         string solution = Repository.Read("Chronik.Akka.sln").Replace('\\', '/');
         IEnumerable<string> missing = Code.SelectMany(f => Repository.Files(f, ".csproj"))
-            .Where(p => Path.GetFileName(p) != "Chronik.Benchmarks.csproj") // Its packages are large. .ci/run compiles it.
+            .Where(p => Path.GetFileName(p) is not ("Chronik.Benchmarks.csproj" or "WebShop.csproj")) // Their packages are large.
             .Where(p => !p.StartsWith("tests/programs/", StringComparison.Ordinal)) // These are built from our packages.
             .Where(p => !solution.Contains($"\"{p}\"", StringComparison.Ordinal));
         Repository.Empty(missing, "Add these projects with `dotnet sln Chronik.Akka.sln add`:");
