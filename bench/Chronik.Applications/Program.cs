@@ -18,6 +18,9 @@ const string Help = """
 
     usage: applications steady HOST:PORT,... TOPIC PARTITIONS GROUP BROKER JOBS_AT_ONCE
     Writes and reads with Chronik.Client until it is killed, for illness.py. BROKER is chronik or kafka.
+
+    usage: applications asking HOST:PORT,... TOPIC GROUP
+    Prints each job of an ordered queue, and reads "ok" or a failure, until it is killed. For the tests.
     """;
 
 if (args is ["steady", string servers, string topicName, string partitions, string group, string broker, string jobs])
@@ -25,6 +28,12 @@ if (args is ["steady", string servers, string topicName, string partitions, stri
     // Kafka lacks a setting that the worker would add to its group.
     QueueOptions queue = new() { ConfigureGroup = broker != "kafka", MaxConcurrency = TasksOf(jobs) };
     await SteadyClient.RunAsync(servers, topicName, int.Parse(partitions, CultureInfo.InvariantCulture), group, queue);
+    return 1;
+}
+
+if (args is ["asking", string brokerList, string queueTopic, string queueGroup])
+{
+    await AskingWorker.RunAsync(brokerList, queueTopic, queueGroup);
     return 1;
 }
 
