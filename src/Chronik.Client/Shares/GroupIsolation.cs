@@ -8,7 +8,7 @@ internal static class GroupIsolation
     public static string CommandFor(string group) =>
         ShellCommand.Line(["group", "config", group, $"{QueueKeys.Isolation}={QueueKeys.ReadCommitted}"]);
 
-    /// <summary>A group works without this setting, and an administrator may have prepared it without. So a refusal is no failure.</summary>
+    /// <summary>A refusal is no failure: a group works without this setting, and may have been prepared without it.</summary>
     /// <returns>The broker's refusal; none once the group's coordinator knows the setting.</returns>
     public static async Task<KafkaError> TryAddAsync(KafkaCluster cluster, SettingsOwner group)
     {
