@@ -187,7 +187,7 @@ public sealed class OrderedQueueTests : IAsyncLifetime
     private static Task AcceptAsync(TestWorker worker, params Job[] jobs)
     {
         foreach (Job job in jobs) worker.Queue.FinishJob(job, JobAnswer.Accept);
-        return Eventually.TrueAsync(() => !worker.Queue.HasAnswers);
+        return Eventually.TrueAsync(() => !worker.Queue.Locks.HasAnswers);
     }
 
     /// <summary>Takes these jobs. A later record without a key proves that no other one was due.</summary>
