@@ -121,7 +121,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
             {
                 Partition = partition,
                 FetchOffset = positions[partition],
-                LastFetchedEpoch = LastEpochs?.GetValueOrDefault(partition, NoEpoch) ?? NoEpoch,
+                LastFetchedEpoch = LastEpochOf(partition),
                 PartitionMaxBytes = PartitionBytes,
             });
         }
@@ -150,7 +150,7 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         if (response.ErrorCode != 0) Fail([.. wanted.Keys], topic, response.ErrorCode);
         List<FetchedPartition> fetched = [];
         ILookup<short, FetchResponse.PartitionData> byError = response.Responses.SelectMany(one => one.Partitions)
-            .Where(one => wanted.ContainsKey(one.PartitionIndex)).ToLookup(one => one.ErrorCode);
+            .Where(one => wanted.ContainsKey(one.PartitionIndex)).ToLookup(ErrorOf);
         foreach (IGrouping<short, FetchResponse.PartitionData> sameError in byError)
         {
             int[] partitions = [.. sameError.Select(one => one.PartitionIndex)];
@@ -160,6 +160,16 @@ internal sealed class Fetcher(KafkaCluster cluster, string topic, TimeSpan? pati
         }
 
         return fetched;
+    }
+
+    private int LastEpochOf(int partition) => LastEpochs?.GetValueOrDefault(partition, NoEpoch) ?? NoEpoch;
+
+    // A replaced leader lacks the records of its successor, which proves no loss.
+    private short ErrorOf(FetchResponse.PartitionData data)
+    {
+        if (data.ErrorCode != (short)KafkaError.OffsetOutOfRange) return data.ErrorCode;
+        bool mayBeReplaced = _leaders.MayBeReplaced(data.PartitionIndex, LastEpochOf(data.PartitionIndex));
+        return mayBeReplaced ? (short)KafkaError.NotLeaderOrFollower : data.ErrorCode;
     }
 
     private FetchedPartition AcceptAnswer(FetchResponse.PartitionData data, long from)

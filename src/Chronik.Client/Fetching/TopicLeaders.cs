@@ -25,6 +25,7 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
 
     private readonly Dictionary<int, long> _failingSince = [];
     private Dictionary<int, int> _leaders = [];
+    private Dictionary<int, int> _epochs = [];
 
     /// <summary>Empty if the brokers have no topic ids.</summary>
     public Guid TopicId { get; private set; }
@@ -59,6 +60,14 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
         cluster.AvoidBroker(silentLeader);
         NextRefresh = default;
     }
+
+    /// <summary>
+    /// True if the metadata names a leader from before an epoch that the reader has seen. That leader may not know that it was replaced.
+    /// If no broker names a newer one in time, the log itself went back. So this turns false shortly before the patience ends, where
+    /// <see cref="OnFailure"/> would start the time again.
+    /// </summary>
+    public bool MayBeReplaced(int partition, int seenEpoch) => _epochs.GetValueOrDefault(partition, seenEpoch) < seenEpoch
+        && (!_failingSince.ContainsKey(partition) || FailingFor(partition) < patience * 0.8);
 
     public void OnSuccess(int partition) => _failingSince.Remove(partition);
 
@@ -96,6 +105,7 @@ internal sealed class TopicLeaders(KafkaCluster cluster, string topic, TimeSpan 
             return (answer, (KafkaError)answer.ErrorCode);
         });
         _leaders = found.Partitions.Where(one => one.LeaderId >= 0).ToDictionary(one => one.PartitionIndex, one => one.LeaderId);
+        _epochs = found.Partitions.ToDictionary(one => one.PartitionIndex, one => one.LeaderEpoch);
         PartitionCount = found.Partitions.Count;
         NextRefresh = Deadline.In(MaxAge);
         if (found.TopicId == Guid.Empty || found.TopicId == TopicId) return;

@@ -134,6 +134,19 @@ public sealed class BroadcastTests(BrokerFixture broker) : IClassFixture<BrokerF
     }
 
     [Fact]
+    public async Task A_leader_from_before_the_last_epoch_proves_a_loss_only_if_no_newer_one_is_found()
+    {
+        await FillAsync("a");
+        await using ChronikClient client = new(Servers);
+        using CancellationTokenSource stop = new(Eventually.Timeout);
+        using KafkaCluster connections = new(client.Cluster.Dialer, Eventually.Timeout, stop.Token);
+        Dictionary<int, int> epochs = new() { [0] = 99 };
+        Fetcher fetcher = new(connections, _topic, TimeSpan.FromSeconds(1)) { LastEpochs = epochs };
+        Assert.Empty(await fetcher.FetchAsync(new Dictionary<int, long> { [0] = 2 }));
+        Assert.Equal(0, (await fetcher.FetchAsync(partition: 0, offset: 2)).RestartAt);
+    }
+
+    [Fact]
     public async Task A_client_without_a_host_reads_an_answer_that_expands_to_several_pages()
     {
         await broker.Broker.CreateTopicAsync(_topic);
