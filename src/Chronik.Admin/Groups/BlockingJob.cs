@@ -33,15 +33,15 @@ internal sealed record BlockingJob(long Offset, int Attempts, long Waiting)
         Dictionary<LagRow, LagRow> named = [];
         foreach (LagRow row in WorstOf(group).Where(row => mayRead(row.Topic)))
             named[row] = row with { Blocking = row.Blocking! with { Key = await ReadKeyAsync(cluster, row) } };
-        return named.Count == 0 ? group : group with { Partitions = [.. group.Partitions.Select(row => named.GetValueOrDefault(row, row))] };
+        return group with { Partitions = [.. group.Partitions.Select(row => named.GetValueOrDefault(row, row))] };
     }
 
     /// <summary>False while the record may only be running, as the first one of each busy key is.</summary>
     public bool HasFailed() => Attempts > 1;
 
     public string InWords(string topic, int partition) =>
-        $"Record {Offset} of {topic}-{partition}{(Key is null ? "" : $", with the key {Key},")} has had {Words.Count(Attempts, "attempt")}, "
-        + $"and holds up {Words.Count(Waiting, "later record")}.";
+        $"Record {Offset} of {topic}-{partition}{(Key is null ? "" : $", with the key {Key},")} "
+        + $"has had {Words.Count(Attempts, "attempt")}, and holds up {Words.Count(Waiting, "later record")}.";
 
     public string Advice() => HasFailed()
         ? "They go on when it succeeds, or has failed for good. The workers' logs say why it fails."

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Clusters;
 
-/// <summary>Java's share consumer and Chronik.Client work on one queue with order. They ask the test about each job, as a database.</summary>
+/// <summary>Java's share consumer and Chronik.Client work on one queue with order. The test plays their database.</summary>
 [Collection(Scenario.Collection)]
 [Trait("Tier", "2")]
 public sealed class KeyOrderTests(ITestOutputHelper output)
